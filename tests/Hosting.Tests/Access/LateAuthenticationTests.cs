@@ -78,7 +78,7 @@ public sealed class LateAuthenticationTests
             await engine.Parts.Losses.OrderAsync(root, new LossOrder([1]), default);
         }
 
-        await cluster.UntilLoggedAsync("turns them on again");
+        await cluster.UntilLoggedAsync("is enabling authentication again");
         await EngineCluster.UntilAsync(async () => (await cluster.Any.Client.Auth.ListUsersAsync()).Any(user => user is { Name: "root", HasPassword: false, Roles.Count: 1 }));
         foreach (EmbeddedEngine engine in cluster.Running) await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.ClientWith(token: null).PutAsync("k", "v").AsTask());
 

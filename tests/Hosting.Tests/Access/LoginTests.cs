@@ -19,7 +19,7 @@ public sealed class LoginTests
 
         await cluster.Any.Client.Auth.ChangePasswordAsync("app", "another");
 
-        Assert.Contains("password is wrong", (await Assert.ThrowsAsync<UnauthenticatedException>(idle.NextChangeAsync)).Message, StringComparison.Ordinal);
+        Assert.Contains("password is incorrect", (await Assert.ThrowsAsync<UnauthenticatedException>(idle.NextChangeAsync)).Message, StringComparison.Ordinal);
         foreach (EmbeddedEngine engine in cluster.Running) await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.ClientWith(token).GetAsync("own/k").AsTask());
     }
 
@@ -164,7 +164,7 @@ public sealed class LoginTests
             await SaysAsync("range on the keys from \"d\" to \"f\".", async () => await app.GetRangeAsync(KeyRange.Between("d", "f")));
             await SaysAsync("watch on all keys.", async () => await app.WatchAsync(KeyRange.All).FirstAsync());
             await SaysAsync("txn on the key \"g\", the key \"h\".", async () => await app.CommitAsync(Txn.If(Txn.Absent("g")).Then(Txn.Put("g", "v"), Txn.Delete("h"))));
-            await SaysAsync("get_user. It needs the role root.", () => app.Auth.GetUserAsync(new string('x', 300)));
+            await SaysAsync("get_user. Nothing was done. This operation requires the root role.", () => app.Auth.GetUserAsync(new string('x', 300)));
         }
 
         static async Task SaysAsync(string text, Func<Task> request) =>

@@ -154,8 +154,8 @@ public sealed class LoadingTests : IDisposable
         Assert.Empty(result.Mistakes);
         Assert.Equal(
         [
-            "cluster.listen_address: 0.0.0.0:9081 can be reached from other machines, and without TLS whoever reaches it can read and write everything",
-            "raft.persistence.flush_workers: has no effect in this version: one sync runs at a time",
+            "cluster.listen_address: 0.0.0.0:9081 can be reached from other machines, and without TLS, anyone who can connect can read and write all data",
+            "raft.persistence.flush_workers: has no effect in this version: only one flush runs at a time",
         ], result.Notices);
     }
 
@@ -200,7 +200,7 @@ public sealed class LoadingTests : IDisposable
     public void A_directory_without_a_file_is_a_mistake()
     {
         _ = Directory.CreateDirectory(_place.In("empty"));
-        Assert.Equal(["empty: found a directory without a .toml file, allowed: a file, a file without its .toml, or a directory with one .toml file in it"], Shown("empty"));
+        Assert.Equal(["empty: found a directory without a .toml file, allowed: the path of a file, with or without its .toml extension, or of a directory that contains exactly one .toml file"], Shown("empty"));
     }
 
     [Fact]
@@ -208,7 +208,8 @@ public sealed class LoadingTests : IDisposable
     {
         _ = _place.Write("config/n1.toml", "");
         Assert.Equal(
-            ["config/n4: found no such file, allowed: a file, a file without its .toml, or a directory with one .toml file in it; beside it: config/n1.toml"],
+            ["config/n4: found no such file, allowed: the path of a file, with or without its .toml extension, "
+                + "or of a directory that contains exactly one .toml file; files in the same directory: config/n1.toml"],
             Shown("config/n4"));
         _ = Assert.Single(Workplace.LoadPath("").Mistakes);
         _ = Assert.Single(Workplace.LoadPath("no/such/place").Mistakes);

@@ -14,15 +14,17 @@ public sealed class MistakeTests : IDisposable
             "n1.toml:2: cluster.node_id: found 0, allowed: 1 to 4294967295",
             "n1.toml:3: cluster.listen_address: found \"nowhere\", allowed: HOST:PORT or [IPv6]:PORT, port 1 to 65535",
             "n1.toml:5: cluster.initial_cluster[0].role: found 7, allowed: \"voter\", 0 or \"follower\", 1 or \"candidate\", 2 or \"leader\", 3 or \"learner\"",
-            "n1.toml:6: cluster.initial_cluster[1].id: found 1, allowed: an id of its own: cluster.initial_cluster[0] has it",
-            "n1.toml:6: cluster.initial_cluster[1].address: found \"127.0.0.1:9081\", allowed: an address of its own: cluster.initial_cluster[0] has it",
+            "n1.toml:6: cluster.initial_cluster[1].id: found 1, allowed: a unique ID; cluster.initial_cluster[0] already has this ID",
+            "n1.toml:6: cluster.initial_cluster[1].address: found \"127.0.0.1:9081\", allowed: a unique address; "
+                + "cluster.initial_cluster[0] already has this address",
             "n1.toml:7: cluster.initial_cluster[2].adress: found an unknown name, allowed: the nearest known name is cluster.initial_cluster[2].address",
             "n1.toml:7: cluster.initial_cluster[2].address: found nothing, allowed: HOST:PORT or [IPv6]:PORT, port 1 to 65535 (required)",
             "n1.toml:10: raft.election.election_timeout_min: found 5, allowed: 10 to 60000 ms",
             "n1.toml:11: raft.election.timeout_max: found an unknown name, allowed: the nearest known name is raft.election.election_timeout_max",
             "n1.toml:12: raft.read_consistency.default_policy: found \"Lease\", allowed: \"LinearizableRead\", \"LeaseRead\", \"EventualConsistency\"",
             "n1.toml:13: raft.backpressure.max_pending_reads: found \"many\", allowed: an integer, 1 to 10000000 requests",
-            "n1.toml:14: syntax: found snapshot = word (column 12), allowed: TOML 1.1 (Unexpected token `word` for a value); text needs straight quotes",
+            "n1.toml:14: syntax: found snapshot = word (column 12), allowed: TOML 1.1 (Unexpected token `word` for a value); "
+                + "a string must be enclosed in straight quotes",
             "n1.toml:16: storage.log: found \"fast\", allowed: \"wal\", \"memory\", \"faster\"",
         ],
         _place.Mistakes("""
@@ -46,7 +48,7 @@ public sealed class MistakeTests : IDisposable
 
     [Theory]
     [InlineData("election_timeout_min = 100", "n1.toml:8: raft.replication.rpc_append_entries_clock_in_ms: found 100 (the default), allowed: less than half of raft.election.election_timeout_min (100 ms): at most 49 ms")]
-    [InlineData("election_timeout_min = 100", "n1.toml:8: raft.read_consistency.lease_duration_ms: found 500 (the default), allowed: less than raft.election.election_timeout_min (100 ms) with both clocks 5% wrong: at most 90 ms")]
+    [InlineData("election_timeout_min = 100", "n1.toml:8: raft.read_consistency.lease_duration_ms: found 500 (the default), allowed: less than raft.election.election_timeout_min (100 ms), allowing for 5% clock drift on each node: at most 90 ms")]
     [InlineData("election_timeout_max = 1000", "n1.toml:8: raft.election.election_timeout_min: found 1000 (the default), allowed: less than raft.election.election_timeout_max (1000 ms)")]
     public void Times_that_do_not_fit_together_are_placed_at_the_one_that_was_given(string line, string expected) =>
         Assert.Contains(expected, _place.Mistakes(_place.Cluster($"[raft.election]\n{line}")));
@@ -64,11 +66,11 @@ public sealed class MistakeTests : IDisposable
     }
 
     [Theory]
-    [InlineData("[cluster]\nnode_id = 9\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'a:1' }]", "n1.toml:2: cluster.node_id: found 9, allowed: an id in cluster.initial_cluster: 1")]
+    [InlineData("[cluster]\nnode_id = 9\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'a:1' }]", "n1.toml:2: cluster.node_id: found 9, allowed: one of the IDs in cluster.initial_cluster: 1")]
     [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'a:1', role = 3 }]", "n1.toml:4: cluster.initial_cluster: found learners only, allowed: at least one voter (role \"voter\")")]
     [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = []", "n1.toml:4: cluster.initial_cluster: found [], allowed: 1 to 101 members such as { id = 1, address = \"127.0.0.1:9081\" }")]
     [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [7]", "n1.toml:4: cluster.initial_cluster[0]: found 7, allowed: { id = 1, address = \"127.0.0.1:9081\" }")]
-    [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'LOCALHOST:1' }, { id = 2, address = 'localhost:1' }]", "n1.toml:4: cluster.initial_cluster[1].address: found \"localhost:1\", allowed: an address of its own: cluster.initial_cluster[0] has it")]
+    [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'LOCALHOST:1' }, { id = 2, address = 'localhost:1' }]", "n1.toml:4: cluster.initial_cluster[1].address: found \"localhost:1\", allowed: a unique address; cluster.initial_cluster[0] already has this address")]
     public void Members_that_do_not_fit_together(string cluster, string expected) => Assert.Equal([expected], _place.Mistakes(WithDirectories(cluster)));
 
     [Theory]
@@ -76,10 +78,10 @@ public sealed class MistakeTests : IDisposable
     [InlineData("[raft.persistence]\nflush_policy = { Batch = { threshold = 0 } }", "n1.toml:8: raft.persistence.flush_policy.Batch.threshold: found 0, allowed: 1 to 1000000 entries")]
     [InlineData("[raft.persistence]\nflush_policy = { batch = { threshold = 5 } }", "n1.toml:8: raft.persistence.flush_policy.batch: found an unknown name, allowed: the nearest known name is raft.persistence.flush_policy.Batch")]
     [InlineData("[raft.persistence]\nflush_policy = { Batch = 5 }", "n1.toml:8: raft.persistence.flush_policy.Batch: found 5, allowed: a table, [raft.persistence.flush_policy.Batch]")]
-    [InlineData("[tls]\nenable_tls = true", "n1.toml:8: tls.enable_tls: found true, allowed: true only with tls.server_certificate_path and tls.certificate_authority_root_path; `dengine certs init DIRECTORY HOST…` makes the files")]
+    [InlineData("[tls]\nenable_tls = true", "n1.toml:8: tls.enable_tls: found true, allowed: true only with tls.server_certificate_path and tls.certificate_authority_root_path; run `dengine certs init DIRECTORY HOST…` to create the files")]
     [InlineData("[tls]\nenable_mtls = true", "n1.toml:8: tls.enable_mtls: found true, allowed: true only with tls.enable_tls = true")]
     [InlineData("[storage]\nstate_machine = 'wal'", "n1.toml:8: storage.state_machine: found \"wal\", allowed: \"paged\", \"memory\", \"faster\", \"none\"")]
-    [InlineData("[monitoring]\nprometheus_enabled = true\nprometheus_port = 9081", "n1.toml:9: monitoring.prometheus_port: found 9081, allowed: another port than cluster.listen_address has")]
+    [InlineData("[monitoring]\nprometheus_enabled = true\nprometheus_port = 9081", "n1.toml:9: monitoring.prometheus_port: found 9081, allowed: a port that cluster.listen_address does not use")]
     [InlineData("[monitoring]\nprometheus_enabled = 1", "n1.toml:8: monitoring.prometheus_enabled: found 1, allowed: true or false")]
     [InlineData("[raft]\nelection = 5", "n1.toml:8: raft.election: found 5, allowed: a table, [raft.election]")]
     [InlineData("[[raft]]\nelection.election_timeout_min = 5", "n1.toml:7: raft: found [{ election = { election_timeout_min = 5 } }], allowed: a table, [raft]")]
@@ -99,14 +101,14 @@ public sealed class MistakeTests : IDisposable
     {
         string mistake = Assert.Single(_place.Mistakes(_place.Cluster().Replace("9082\"", $"9082\", {numbers}", StringComparison.Ordinal)));
         Assert.Contains(found, mistake, StringComparison.Ordinal);
-        Assert.EndsWith("replace every role and status by its name", mistake, StringComparison.Ordinal);
+        Assert.EndsWith("replace every role and status number with its name", mistake, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("[network.data]\na = 1\n[network.control]\nb = 1", "network", "nothing in its place: remove it")]
-    [InlineData("[raft]\ncmd_channel_capacity = 1", "raft.cmd_channel_capacity", "nothing in its place: remove it")]
-    [InlineData("[raft.snapshot]\nsnapshots_dir = 's'", "raft.snapshot.snapshots_dir", "nothing in its place: remove it")]
-    [InlineData("[raft.persistence.flush_policy.Batch]\nidle_flush_interval_ms = 9", "raft.persistence.flush_policy.Batch.idle_flush_interval_ms", "interval_ms in its place")]
+    [InlineData("[network.data]\na = 1\n[network.control]\nb = 1", "network", "no equivalent setting; remove it")]
+    [InlineData("[raft]\ncmd_channel_capacity = 1", "raft.cmd_channel_capacity", "no equivalent setting; remove it")]
+    [InlineData("[raft.snapshot]\nsnapshots_dir = 's'", "raft.snapshot.snapshots_dir", "no equivalent setting; remove it")]
+    [InlineData("[raft.persistence.flush_policy.Batch]\nidle_flush_interval_ms = 9", "raft.persistence.flush_policy.Batch.idle_flush_interval_ms", "interval_ms instead")]
     public void A_setting_that_only_d_engine_has_is_not_taken_for_a_typo(string rest, string field, string advice)
     {
         ConfigurationMistake mistake = Assert.Single(_place.Load(_place.Cluster(rest)).Mistakes);
@@ -136,18 +138,19 @@ public sealed class MistakeTests : IDisposable
         IReadOnlyList<ConfigurationMistake> mistakes = _place.Load(text).Mistakes;
         Assert.Equal([("cluster.db_root_dir", 5), ("cluster.log_dir", 6)], mistakes.Select(m => (m.Field, m.Line ?? 0)));
         Assert.Equal($"\"{file}\", a file", mistakes[0].Found);
-        Assert.All(mistakes, m => Assert.Equal("a directory that this process can make and write", m.Allowed));
+        Assert.All(mistakes, m => Assert.Equal("a directory that this process can create and write to", m.Allowed));
     }
 
     [Theory]
     [InlineData("listen_address = \"127.0.0.1:9081\"", "listen_address = \"127.0.0.1:9999\"",
-        "cluster.listen_address: this node listens on port 9999, but cluster.initial_cluster sends the others to 127.0.0.1:9081; right only if something forwards the one to the other")]
+        "cluster.listen_address: this node listens on port 9999, but cluster.initial_cluster tells other nodes to connect to 127.0.0.1:9081; this works only if that address is forwarded to this port")]
     [InlineData("127.0.0.1:9081\" }", "127.0.0.1:9081\", status = 1 }",
-        "cluster.initial_cluster[0].status: only a learner is promotable or read-only; member 1 is a voter and counts as active")]
+        "cluster.initial_cluster[0].status: only a learner can be promotable or read-only; member 1 is a voter, so it is treated as active")]
     [InlineData("listen_address = \"127.0.0.1:9081\"", "listen_address = \"[::]:9081\"",
-        "cluster.listen_address: [::]:9081 can be reached from other machines, and without TLS whoever reaches it can read and write everything")]
-    [InlineData("[storage]", "[storage]\nlog = \"memory\"", "storage.log: memory forgets votes and entries when the process ends; for tests only")]
-    [InlineData("[storage]", "[raft.watch]\nevent_queue_size = 1000", "raft.watch.event_queue_size: has no effect in this version: a watch reads from history, and has no queue")]
+        "cluster.listen_address: [::]:9081 can be reached from other machines, and without TLS, anyone who can connect can read and write all data")]
+    [InlineData("[storage]", "[storage]\nlog = \"memory\"",
+        "storage.log: the in-memory log loses all votes and entries when the process exits; use it only for tests")]
+    [InlineData("[storage]", "[raft.watch]\nevent_queue_size = 1000", "raft.watch.event_queue_size: has no effect in this version: watches read directly from the history, without a queue")]
     public void What_is_no_mistake_but_should_be_known_is_a_notice(string from, string to, string expected)
     {
         ConfigurationResult result = _place.Load(_place.Cluster("[storage]").Replace(from, to, StringComparison.Ordinal));

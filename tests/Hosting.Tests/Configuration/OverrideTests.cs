@@ -93,7 +93,7 @@ public sealed class OverrideTests : IDisposable
             "DENGINE__RAFT__BATCHING__MAX_BATCHSIZE: RAFT.BATCHING.MAX_BATCHSIZE: found an unknown name, allowed: the nearest known name is DENGINE__RAFT__BATCHING__MAX_BATCH_SIZE",
             "DENGINE__RAFT__ELECTION__ELECTION_TIMEOUT_MIN: raft.election.election_timeout_min: found \"soon\", allowed: an integer, 10 to 60000 ms",
             "DENGINE__RAFT__WATCH__EVENT_QUEUE_SIZE: raft.watch.event_queue_size: found \"\", allowed: an integer, 1 to 1000000 events",
-            "dengine__cluster__node_id: cluster.node_id: found the same field again, allowed: one variable for it: DENGINE__CLUSTER__NODE_ID is set as well",
+            "dengine__cluster__node_id: cluster.node_id: found a duplicate setting, allowed: one variable per setting; DENGINE__CLUSTER__NODE_ID is also set",
             "--raft.limits.max-key: raft.limits.max_key: found an unknown name, allowed: the nearest known name is --raft.limits.max_key_bytes",
             "--raft.limits.max_key_bytes: raft.limits.max_key_bytes: found 0, allowed: 1 to 65536 bytes",
             "--cluster.listen_address: cluster.listen_address: found \"somewhere\", allowed: HOST:PORT or [IPv6]:PORT, port 1 to 65535",

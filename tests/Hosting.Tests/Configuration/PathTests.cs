@@ -32,7 +32,7 @@ public sealed class PathTests : IDisposable
 
     [Theory]
     [InlineData("$UNSET/data", "$UNSET is not set")]
-    [InlineData("~ada/data", "~ada is no known home directory")]
+    [InlineData("~ada/data", "~ada is not a known home directory")]
     public void What_cannot_be_expanded_is_refused_and_not_made(string directory, string cause)
     {
         Assert.Equal([$"\"{directory}\", and {cause}", $"\"{directory}\", and {cause}"], Load(directory).Mistakes.Select(m => m.Found));
@@ -48,7 +48,8 @@ public sealed class PathTests : IDisposable
         File.WriteAllText(Path.Combine(Directory.CreateDirectory($"{directory}/{owner}").FullName, "identity"), "");
         ConfigurationResult result = Load(directory);
         Assert.Equal(isKept ? Path.GetFullPath(directory) : _place.In("data"), result.Options?.Cluster.DbRootDir);
-        Assert.Equal(isKept, result.Notices.Any(notice => notice.Contains($"has its files in {Path.GetFullPath($"{directory}/1")}", StringComparison.Ordinal)));
+        Assert.Equal(
+            isKept, result.Notices.Any(notice => notice.Contains($"already has files in {Path.GetFullPath($"{directory}/1")}", StringComparison.Ordinal)));
     }
 
     [Fact]

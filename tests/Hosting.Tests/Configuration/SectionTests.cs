@@ -93,7 +93,7 @@ public sealed class SectionTests : IDisposable
                 "DEngine:Batching:MaxBatchSize: found \"many\", allowed: an integer, 1 to 100000 requests",
                 "DEngine:Cluster:InitialCluster:7:Address: found nothing, allowed: HOST:PORT or [IPv6]:PORT, port 1 to 65535",
                 "DEngine:Cluster:InitialCluster:7:Adress: found an unknown name, allowed: the nearest known name is DEngine:Cluster:InitialCluster:7:Address",
-                "DEngine:Cluster:InitialCluster:7:Id: found 1, allowed: an id of its own: DEngine:Cluster:InitialCluster:0 has it",
+                "DEngine:Cluster:InitialCluster:7:Id: found 1, allowed: a unique ID; DEngine:Cluster:InitialCluster:0 already has this ID",
                 "DEngine:Election:ElectionTimeoutMinMs: found 1000, allowed: less than DENGINE__RAFT__ELECTION__ELECTION_TIMEOUT_MAX (900 ms)",
                 "DEngine:Limits:max_key_bytes: found 0, allowed: 1 to 65536 bytes",
                 "DEngine:Persistence:FlushPolicy: found \"Batch\", allowed: \"Immediate\" or { \"Batch\": { \"Threshold\": 100, \"IntervalMs\": 20 } }",
@@ -116,7 +116,7 @@ public sealed class SectionTests : IDisposable
 
     [Fact]
     public void Two_spellings_in_one_source_must_agree() => Assert.Contains(
-        "the same setting again", Assert.Single(Mistakes("""{ "Cluster": { "ClusterId": "a", "cluster_id": "b" } }""")), StringComparison.Ordinal);
+        "a duplicate setting", Assert.Single(Mistakes("""{ "Cluster": { "ClusterId": "a", "cluster_id": "b" } }""")), StringComparison.Ordinal);
 
     [Fact]
     public void Code_may_replace_a_placeholder_and_answers_for_its_own_values()

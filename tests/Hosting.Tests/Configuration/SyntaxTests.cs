@@ -58,7 +58,7 @@ public sealed class SyntaxTests : IDisposable
     {
         File.WriteAllText(_place.In("n1.toml"), _place.Cluster("# café"), Encoding.Latin1);
         Assert.Equal(
-            ["n1.toml:7: syntax: found the byte 0xE9, which is not UTF-8 here (column 6), allowed: UTF-8 text"],
+            ["n1.toml:7: syntax: found the byte 0xE9, which is not valid UTF-8 (column 6), allowed: UTF-8 text"],
             _place.Mistakes(Workplace.LoadPath(_place.In("n1.toml"))));
     }
 
@@ -74,12 +74,12 @@ public sealed class SyntaxTests : IDisposable
         Assert.Equal("café", Workplace.LoadPath(_place.In("n1.toml")).Options?.Tls.ServerCertificatePath);
 
         File.AppendAllText(_place.In("n1.toml"), "\n");
-        Assert.Contains("begins as UTF-16", Assert.Single(_place.Mistakes(Workplace.LoadPath(_place.In("n1.toml")))), StringComparison.Ordinal);
+        Assert.Contains("a UTF-16 file that is truncated", Assert.Single(_place.Mistakes(Workplace.LoadPath(_place.In("n1.toml")))), StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("cluster_id = \"shop", "the closing quote is missing")]
-    [InlineData("cluster_id = [1, 2\nadvertise_address = \"a:1\"", "the array of line 7 lacks its ]")]
+    [InlineData("cluster_id = [1, 2\nadvertise_address = \"a:1\"", "the array that starts on line 7 has no closing ]")]
     [InlineData("cluster_id = \"C:\\Users\\me\"", "write a path with / or in single quotes")]
     [InlineData("cluster_id\u00A0= \"shop\"", "the invisible character U+00A0")]
     [InlineData("[raft.snapshot]\renable = true", "not in CR alone")]

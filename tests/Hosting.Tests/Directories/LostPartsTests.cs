@@ -20,8 +20,8 @@ public sealed class LostPartsTests
         foreach (int node in (int[])[1, 2])
         {
             ForeignStorageException refused = await Assert.ThrowsAsync<ForeignStorageException>(() => cluster.StartNodeAsync(node));
-            Assert.Contains("Files of two directories have been mixed", refused.Message, StringComparison.Ordinal);
-            Assert.Contains("If they have none, or there is no other member, empty nothing", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("Files from two data directories have been mixed", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("If they have no leader, or there are no other members, do not empty the directory", refused.Message, StringComparison.Ordinal);
             Assert.StartsWith("Files of two directories have been mixed", WarningOfBackup(cluster, node), StringComparison.Ordinal);
         }
 
@@ -63,7 +63,7 @@ public sealed class LostPartsTests
         EmbeddedEngine leader = await cluster.LeaderAsync();
         for (int i = 0; i < 5; i++) Assert.Equal("p", (await leader.Client.GetAsync($"precious{i}"))?.ValueText);
 
-        int RefusedVotes() => cluster.Loggers.LinesOf(EngineLog.EngineCategory).Count(line => line.Contains("[Node 2] Refuses node 3 a ", StringComparison.Ordinal));
+        int RefusedVotes() => cluster.Loggers.LinesOf(EngineLog.EngineCategory).Count(line => line.Contains("[Node 2] Denied node 3 a ", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -77,7 +77,7 @@ public sealed class LostPartsTests
         string aside = Directory.CreateDirectory(DataOf(cluster, 1) + "-aside").FullName;
         MoveLog(DataOf(cluster, 1), aside);
         StorageDamagedException refused = await Assert.ThrowsAsync<StorageDamagedException>(() => cluster.StartNodeAsync(1));
-        Assert.Matches("it has had a log, and none is there.*dengine snapshot save.*dengine reset", refused.Message);
+        Assert.Matches("The log is missing, although .* shows that this directory had one.*dengine snapshot save.*dengine reset", refused.Message);
         MoveLog(aside, DataOf(cluster, 1));
         await cluster.StartNodeAsync(1);
         Assert.Equal("1", (await (await cluster.LeaderAsync()).Client.GetAsync("a"))?.ValueText);

@@ -25,7 +25,7 @@ public sealed class EngineObserverTests
         Assert.Equal("1", observer.MissingMembers);
         Tell(RecoveryStage.MembersMissing);
         Assert.Null(observer.MissingMembers);
-        Assert.Single(loggers.LinesOf("DEngine.Engine"), line => line.Contains("None can be elected", StringComparison.Ordinal));
+        Assert.Single(loggers.LinesOf("DEngine.Engine"), line => line.Contains("No leader can be elected without", StringComparison.Ordinal));
         Assert.True(metrics.IsMajorityLost);
 
         Tell(RecoveryStage.Ended);
@@ -40,6 +40,6 @@ public sealed class EngineObserverTests
         using var metrics = new EngineMetrics(1);
         var members = new MembersLog(new NodeId(1), default, new Membership(new NodeId(1)), null, loggers);
         new EngineObserver(1, loggers, new ClusterBoard(_ => ""), metrics, members, "").OnEvent(new LearnerStalls(new NodeId(2), 7));
-        Assert.Contains("Learner 2 makes no progress", Assert.Single(loggers.LinesOf(EngineLog.EngineCategory)), StringComparison.Ordinal);
+        Assert.Contains("Learner 2 is making no progress", Assert.Single(loggers.LinesOf(EngineLog.EngineCategory)), StringComparison.Ordinal);
     }
 }

@@ -86,7 +86,7 @@ public sealed class FasterStorageTests
         await cluster.StopNodeAsync(1);
         IOException refused = await Assert.ThrowsAsync<IOException>(() => cluster.StartNodeAsync(1, options => options.Storage.Log = after));
         Assert.Contains(found, refused.Message, StringComparison.Ordinal);
-        Assert.Contains("Set storage.log", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("set storage.log", refused.Message, StringComparison.Ordinal);
 
         EmbeddedEngine again = await cluster.StartNodeAsync(1);
         await again.WaitReadyAsync().WaitAsync(EngineCluster.Patience);

@@ -53,17 +53,17 @@ public sealed class JoiningTests
         await UntilMembersAsync(second, "1 active, 2 read_only");
         Assert.False(await first.JoinMemberAsync(2, cluster.EndpointOf(2)));
         await RefusedAsync(first.PromoteMemberAsync(2), "read-only");
-        await RefusedAsync(first.TransferLeadershipAsync(2), "cannot lead");
+        await RefusedAsync(first.TransferLeadershipAsync(2), "cannot become the leader");
         await RefusedAsync(first.RemoveMemberAsync(1), "Too few voters");
         await RefusedAsync(first.RemoveMemberAsync(7), "not a member");
-        await RefusedAsync(first.ChangeMembersAsync([2], [2]), "each once");
+        await RefusedAsync(first.ChangeMembersAsync([2], [2]), "distinct node IDs");
         await RefusedAsync(first.JoinMemberAsync(3, cluster.EndpointOf(2)), "is the address of node 2");
-        await RefusedAsync(first.JoinMemberAsync(2, cluster.EndpointOf(3)), "is a member already");
-        await RefusedAsync(first.JoinMemberAsync(3, cluster.EndpointOf(3)), "does not answer");
+        await RefusedAsync(first.JoinMemberAsync(2, cluster.EndpointOf(3)), "is already a member");
+        await RefusedAsync(first.JoinMemberAsync(3, cluster.EndpointOf(3)), "does not respond to the leader");
 
         await StartAsync(cluster, 3, asNode: 2, change: options => options.Cluster.DbRootDir += "-other");
-        await UntilLoggedAsync(cluster, EngineLog.TransportCategory, "another node runs as node 2");
-        await UntilLoggedAsync(cluster, EngineLog.TransportCategory, "another node runs under that number");
+        await UntilLoggedAsync(cluster, EngineLog.TransportCategory, "another process is already running as node 2");
+        await UntilLoggedAsync(cluster, EngineLog.TransportCategory, "another node is running with that ID");
         Assert.Equal("1 active, 2 read_only", await MembersAsync(first));
     }
 

@@ -33,7 +33,7 @@ public sealed class OneNodeTests
         EmbeddedEngine again = await cluster.StartNodeAsync(1);
         await again.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
         Assert.Null(await again.Client.GetAsync("a"));
-        Assert.Contains(cluster.Loggers.LinesOf("DEngine.Engine"), line => line.Contains("storage.log: memory forgets", StringComparison.Ordinal));
+        Assert.Contains(cluster.Loggers.LinesOf("DEngine.Engine"), line => line.Contains("storage.log: the in-memory log loses", StringComparison.Ordinal));
     }
 
     [Fact]

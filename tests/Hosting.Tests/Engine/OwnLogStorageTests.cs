@@ -40,7 +40,7 @@ public sealed class OwnLogStorageTests
 
         await Assert.ThrowsAsync<StorageDamagedException>(() => cluster.StartNodeAsync(1, new EngineServices { LogStorage = _ => new MemoryLog() }));
         Assert.Contains("LogStorage", (await Assert.ThrowsAsync<IOException>(() => cluster.StartNodeAsync(1, new EngineServices()))).Message, StringComparison.Ordinal);
-        Assert.Contains("no backup", (await Assert.ThrowsAsync<IOException>(() => EmbeddedEngine.SaveDirectoryAsync(directory, Stream.Null))).Message, StringComparison.Ordinal);
+        Assert.Contains("not enough for a backup", (await Assert.ThrowsAsync<IOException>(() => EmbeddedEngine.SaveDirectoryAsync(directory, Stream.Null))).Message, StringComparison.Ordinal);
 
         await cluster.StartNodeAsync(1);
         Assert.Equal("value", (await (await cluster.WaitForLeaderAsync()).Client.GetAsync("key"))?.ValueText);
@@ -51,7 +51,8 @@ public sealed class OwnLogStorageTests
     {
         EngineServices own = new() { LogStorage = _ => new MemoryLog() };
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1);
-        Assert.Contains("holds a log", (await Assert.ThrowsAsync<IOException>(() => cluster.StartNodeAsync(1, own))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "already contains a log", (await Assert.ThrowsAsync<IOException>(() => cluster.StartNodeAsync(1, own))).Message, StringComparison.Ordinal);
 
         ConfigurationException refused = await Assert.ThrowsAsync<ConfigurationException>(
             () => LoggedCluster.StartAsync(1, own, options => options.Persistence.Strategy = PersistenceStrategy.MemFirst));

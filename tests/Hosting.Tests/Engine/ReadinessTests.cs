@@ -10,7 +10,7 @@ public sealed class ReadinessTests
     {
         await using var cluster = new EngineCluster(3) { RequestTimeout = TimeSpan.FromMilliseconds(200) };
         await Task.WhenAll(cluster.StartNodeAsync(1), cluster.StartNodeAsync(2));
-        const string Cause = "needs every voter, and this node has no connection to node 3.";
+        const string Cause = "requires every voter, but this node has no connection to node 3.";
 
         await EngineCluster.UntilAsync(async () => (await cluster.Any.GetReadinessAsync()).Reason!.Contains(Cause, StringComparison.Ordinal));
         Assert.Contains(Cause, (await Assert.ThrowsAsync<NoLeaderException>(() => cluster.Any.Client.GetAsync("a").AsTask())).Message, StringComparison.Ordinal);

@@ -8,8 +8,8 @@ namespace DEngine.Hosting.Tests.Engine;
 /// <summary>A node in a long recovery names its present stage and its progress, and asks for no operator while it needs none.</summary>
 public sealed class RecoveryStageTests
 {
-    private const string Receives = @"receives the state from its leader, and has [\d.]+ of 12\.0 MiB";
-    private const string Builds = @"builds it, and has read (9\.9|10\.0) of 12\.0 MiB";
+    private const string Receives = @"is receiving a snapshot from the leader, and has received [\d.]+ of 12\.0 MiB";
+    private const string Builds = @"is loading the snapshot that it received from the leader, and has read (9\.9|10\.0) of 12\.0 MiB";
 
     [Fact]
     public async Task An_empty_member_that_is_replaced_tells_probes_and_callers_each_stage_and_asks_for_no_command()
@@ -74,8 +74,8 @@ public sealed class RecoveryStageTests
 
         string reason = await UntilReasonAsync(back, Builds);
 
-        Assert.Contains("lacks part of what it has acknowledged", reason, StringComparison.Ordinal);
-        Assert.DoesNotContain("waits for a leader", reason, StringComparison.Ordinal);
+        Assert.Contains("has lost entries that it acknowledged", reason, StringComparison.Ordinal);
+        Assert.DoesNotContain("waiting for a leader", reason, StringComparison.Ordinal);
         mayFinish.Set();
         await back.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
     }
@@ -130,7 +130,7 @@ public sealed class RecoveryStageTests
         await ProposeAsync(await cluster.LeaderAsync());
         EmbeddedEngine halted = await StartNodeAsync(cluster, node, new Ballast(mayFinish, static () => throw new InsufficientMemoryException()));
 
-        const string Rebuilds = "Now the node builds the state anew";
+        const string Rebuilds = "The node is rebuilding the state";
         await UntilReasonAsync(halted, $"has halted on this node.*{Rebuilds}");
 
         Assert.Contains(Rebuilds, (await halted.GetStateMachinesAsync()).Single().Problem, StringComparison.Ordinal);

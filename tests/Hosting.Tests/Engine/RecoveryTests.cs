@@ -54,8 +54,8 @@ public sealed class RecoveryTests
         cluster.MachineRun = 2;
         EmbeddedEngine back = await cluster.StartNodeAsync(follower);
         await Waiting.UntilAsync(() => !back.Metrics.IsRecovering && back.Metrics.AppliedIndex >= Keys);
-        await cluster.UntilLoggedAsync("with entries that were acknowledged and not synced yet");
-        await cluster.UntilLoggedAsync("votes and counts again");
+        await cluster.UntilLoggedAsync("before acknowledged entries were flushed to disk");
+        await cluster.UntilLoggedAsync("votes and counts toward a quorum again");
         Assert.Equal(0, back.Metrics.LossesAccepted);
         Assert.Equal(Keys, (await back.Client.ScanAsync("", limit: Keys + 1)).Entries.Count);
     }
@@ -73,7 +73,7 @@ public sealed class RecoveryTests
         cluster.MachineRun = 2;
         EmbeddedEngine first = await cluster.StartNodeAsync(1);
         EmbeddedEngine second = await cluster.StartNodeAsync(2);
-        await Waiting.UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Engine").Any(line => line.Contains("A majority of the voters lacks", StringComparison.Ordinal)));
+        await Waiting.UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Engine").Any(line => line.Contains("a majority of the voters have lost entries", StringComparison.Ordinal)));
         Assert.True(first.Leader is null && second.Leader is null);
         Assert.Equal("unsynced_lost", (await first.GetStatusAsync()).Recovering);
 
@@ -121,7 +121,7 @@ public sealed class RecoveryTests
         cluster.MachineRun = 2;
         await cluster.StartNodeAsync(1);
         EmbeddedEngine waiting = await cluster.StartNodeAsync(2);
-        await Waiting.UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Engine").Any(line => line.Contains("None can be elected without node 3", StringComparison.Ordinal)));
+        await Waiting.UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Engine").Any(line => line.Contains("No leader can be elected without node 3", StringComparison.Ordinal)));
         Assert.Equal([3u], (await waiting.GetStatusAsync()).MissingMembers);
         await Assert.ThrowsAsync<InvalidRequestException>(() => waiting.AcceptLossAsync());
         LossAcceptance accepted = await waiting.AcceptLossAsync([3]);

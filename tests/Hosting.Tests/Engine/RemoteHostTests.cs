@@ -28,7 +28,7 @@ public sealed class RemoteHostTests : IDisposable
 
         await cluster.StopNodeAsync(1);
         await UntilHealthAsync(host, HealthStatus.Unhealthy);
-        await UntilLoggedAsync("has ended, and the client looks for a node");
+        await UntilLoggedAsync("was closed, and the client is reconnecting");
         await cluster.StartNodeAsync(1);
         await UntilHealthAsync(host, HealthStatus.Healthy);
         Assert.DoesNotContain(_loggers.LinesOf("DEngine.Client"), line => line.Contains("secret", StringComparison.Ordinal));
@@ -47,7 +47,7 @@ public sealed class RemoteHostTests : IDisposable
         await Assert.ThrowsAsync<UnauthenticatedException>(() => store.PutAsync("own/a", "2").AsTask());
         await UntilHealthAsync(host, HealthStatus.Unhealthy);
         Reload(host, "no endpoint");
-        await UntilLoggedAsync("keeps its settings");
+        await UntilLoggedAsync("keeps its previous settings");
         Reload(host, $"{cluster.EndpointOf(1)},requestTimeout=60s,user=app,password=another");
         Assert.Equal("3", (await view.WaitForAsync(await store.PutAsync("own/a", "3")).AsTask().WaitAsync(EngineCluster.Patience))["a"]);
 
@@ -99,7 +99,7 @@ public sealed class RemoteHostTests : IDisposable
             services => services.AddDEngineClient().AddDEngineRegistration("n/own", "7").AddDEngineJsonView<int>("n/").AddDEngineJsonView<int>("m/"),
             ("dengine", $"{cluster.EndpointOf(1)},requestTimeout=500"));
         Task starting = host.StartAsync();
-        await UntilLoggedAsync("The view of \"n/\" has a problem");
+        await UntilLoggedAsync("The view of \"n/\" encountered an error");
         await cluster.StartNodeAsync(1);
         await starting.WaitAsync(EngineCluster.Patience);
 

@@ -20,7 +20,7 @@ public sealed class ReplacementTests
         string root = cluster.OptionsOf((int)wiped).Cluster.DbRootDir;
         Directory.Delete(Path.Combine(root, wiped.ToString(CultureInfo.InvariantCulture)), recursive: true);
         EmbeddedEngine back = await cluster.StartNodeAsync((int)wiped);
-        await cluster.UntilLoggedAsync("by another data directory");
+        await cluster.UntilLoggedAsync("data directory does not match the one recorded in the cluster membership");
         Assert.Equal(0, back.Metrics.AppliedIndex);
 
         leader = cluster.Running.First(engine => engine.IsLeader);

@@ -16,8 +16,8 @@ public sealed class SlowDiskLogTests
 
         Assert.Collection(
             loggers.LinesOf("engine"),
-            first => Assert.StartsWith("[Node 2] The disk of this node is slow: a sync of the log took 1200 ms.", first, StringComparison.Ordinal),
-            second => Assert.EndsWith("(29 more since the last such line)", second, StringComparison.Ordinal));
+            first => Assert.StartsWith("[Node 2] The disk of this node is slow: an fsync of the log took 1200 ms.", first, StringComparison.Ordinal),
+            second => Assert.EndsWith("(29 similar messages suppressed)", second, StringComparison.Ordinal));
         Assert.Contains("took 1200 ms", disk.Describe(TimeSpan.FromSeconds(129)), StringComparison.Ordinal);
         Assert.Equal("", disk.Describe(TimeSpan.FromSeconds(130)));
     }

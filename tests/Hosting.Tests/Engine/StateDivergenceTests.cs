@@ -17,7 +17,7 @@ public sealed class StateDivergenceTests
         await DropAsync(leader, "k");
         await wrong.Completion.WaitAsync(EngineCluster.Patience);
         StateDivergedException reason = Assert.IsType<StateDivergedException>(await NodeWatch.TakeAsync(cluster.Fatal));
-        Assert.StartsWith("Applying the log up to entry", reason.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"The state of node {wrong.NodeId} has diverged from the majority", reason.Message, StringComparison.Ordinal);
         Assert.Contains($"node {wrong.NodeId}", reason.Message, StringComparison.Ordinal);
         Assert.True(await leader.Client.PutAsync("k", "3") > 0);
         EngineStatus status = await leader.GetStatusAsync();
@@ -39,7 +39,7 @@ public sealed class StateDivergenceTests
             foreach (ReadConsistency consistency in Enum.GetValues<ReadConsistency>())
             {
                 NotReadyException refused = await Assert.ThrowsAsync<NotReadyException>(async () => await engine.Client.GetAsync("k", consistency));
-                Assert.Contains("not what another one has", refused.Message, StringComparison.Ordinal);
+                Assert.Contains("differs from another node's", refused.Message, StringComparison.Ordinal);
             }
 
             await Assert.ThrowsAsync<NotReadyException>(async () => await engine.Client.PutAsync("k", "3"));
@@ -48,7 +48,7 @@ public sealed class StateDivergenceTests
             Assert.Equal(engine.Metrics.DoubtIndex, (await engine.GetStatusAsync()).DoubtIndex);
         }
 
-        await cluster.UntilLoggedAsync("one of them is wrong");
+        await cluster.UntilLoggedAsync("The state has diverged");
     }
 
     [Fact]

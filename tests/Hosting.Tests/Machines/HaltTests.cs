@@ -59,7 +59,7 @@ public sealed class HaltTests
         await Say(cluster.Any, command);
         await EngineCluster.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.HaltedStateMachines == 1));
         var halted = await Assert.ThrowsAsync<StateMachineHaltedException>(() => ReadAsync(cluster.Any));
-        Assert.InRange(halted.Message.IndexOf("application's code", StringComparison.Ordinal), 0, halted.Message.IndexOf("memory", StringComparison.Ordinal));
+        Assert.InRange(halted.Message.IndexOf("application's code", StringComparison.Ordinal), 0, halted.Message.IndexOf("RAM", StringComparison.Ordinal));
         await cluster.Any.Client.PutAsync("goes", "on");
 
         string chosen = string.Join(' ', cluster.Engines[1]!.StateMachine<Notes>().Local.State.Lines);

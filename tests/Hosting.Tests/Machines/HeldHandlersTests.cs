@@ -42,7 +42,8 @@ public sealed class HeldHandlersTests
         backup.Position = 0;
         await EmbeddedEngine.RestoreSnapshotAsync(backup, restored.OptionsOf(1).Cluster.DbRootDir, 1, new EngineServices { LoggerFactory = restored.Loggers });
         await restored.UntilLoggedAsync(
-            "\"shop\" has 1 pending call, 1 timer, 1 unhandled event. The application does it when it starts. For a drill, or to look first, start it with handlers.hold");
+            "\"shop\" has 1 pending call, 1 timer, 1 unhandled event. The application runs this work at startup. "
+            + "For a restore drill, or to inspect the state first, start the application with handlers.hold");
 
         using IHost free = await StartAsync(restored, isHeld: false, patience: TimeSpan.FromMilliseconds(1));
         await EngineCluster.UntilAsync(() => _world.ToHashSet().SetEquals(["call", "event", "leader"]));

@@ -64,7 +64,7 @@ public sealed class LeaderServiceTests : IAsyncLifetime
         EmbeddedEngine engine = first.Engine;
         HealthCheckService health = _hosts[engine.NodeId - 1].Services.GetRequiredService<HealthCheckService>();
         await engine.TransferLeadershipAsync();
-        await _cluster.UntilLoggedAsync($"[Node {engine.NodeId}] The leader service Billing has not ended");
+        await _cluster.UntilLoggedAsync($"[Node {engine.NodeId}] The leader service Billing did not stop within");
         HealthReportEntry report = (await health.CheckHealthAsync()).Entries["dengine"];
         Assert.Equal(HealthStatus.Unhealthy, report.Status);
         Assert.Contains("Billing", report.Description, StringComparison.Ordinal);

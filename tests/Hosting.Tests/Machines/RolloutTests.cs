@@ -13,8 +13,8 @@ public sealed class RolloutTests
     {
         await using EngineCluster cluster = await StartAsync(version: 2);
         string reason = await NeverReadyAsync(await InstallAsync(cluster, 3, () => new Till(version: 1)), "has halted");
-        Assert.All(["\"till\"", "needs version 2", "Stop no other node"], part => Assert.Contains(part, reason, StringComparison.Ordinal));
-        await cluster.UntilLoggedAsync("Stop no other node");
+        Assert.All(["\"till\"", "needs version 2", "Do not stop any other node"], part => Assert.Contains(part, reason, StringComparison.Ordinal));
+        await cluster.UntilLoggedAsync("Do not stop any other node");
 
         // A restart of the same release does not get the rollout past the node.
         EmbeddedEngine again = await InstallAsync(cluster, 3, () => new Till(version: 1));
@@ -35,8 +35,8 @@ public sealed class RolloutTests
 
         // A peer's state lets the replica run again, and does not mend its code.
         await cluster.UntilLoggedAsync("runs again on node 3");
-        string reason = await NeverReadyAsync(broken, "state of a member");
-        Assert.Contains("the node's log", reason, StringComparison.Ordinal);
+        string reason = await NeverReadyAsync(broken, "copied another member's state");
+        Assert.Contains("this node's log", reason, StringComparison.Ordinal);
         Assert.DoesNotContain(BrokenTill.Secret, reason, StringComparison.Ordinal);
 
         await InstallAsync(cluster, 3, () => new Till(version: 1));
@@ -48,7 +48,7 @@ public sealed class RolloutTests
     {
         await using EngineCluster cluster = await StartAsync(version: 1);
         await Waiting.UntilAsync(async () => (await cluster.Any.GetStateMachinesAsync()).Single().ComparedIndex > 0);
-        await NeverReadyAsync(await InstallAsync(cluster, 3, () => new Till(version: 2, step: 2)), "state of a member");
+        await NeverReadyAsync(await InstallAsync(cluster, 3, () => new Till(version: 2, step: 2)), "copied another member's state");
 
         await InstallAsync(cluster, 3, () => new Till(version: 1));
         await UntilAllAreReadyAsync(cluster);
@@ -58,7 +58,7 @@ public sealed class RolloutTests
     public async Task A_rollout_that_is_forced_past_its_first_node_leaves_a_majority_ready()
     {
         await using EngineCluster cluster = await StartAsync(version: 1);
-        await NeverReadyAsync(await InstallAsync(cluster, 3, () => new BrokenTill()), "state of a member");
+        await NeverReadyAsync(await InstallAsync(cluster, 3, () => new BrokenTill()), "copied another member's state");
         await InstallAsync(cluster, 2, () => new BrokenTill());
         await Waiting.UntilAsync(async () => (await Task.WhenAll(cluster.Running.Select(engine => engine.GetReadinessAsync()))).Count(node => node.IsReady) >= 2);
     }

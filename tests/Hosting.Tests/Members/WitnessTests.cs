@@ -34,7 +34,7 @@ public sealed class WitnessTests
         await using EngineCluster cluster = await StartAsync();
         await Access.SecuredCluster.SecureAsync(await cluster.LeaderAsync());
         InvalidRequestException refusal = await Assert.ThrowsAsync<InvalidRequestException>(() => cluster.Engines[2]!.RemoveMemberAsync(3));
-        Assert.Contains("cannot check a login", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("cannot verify credentials", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class FeatureLevelTests
         for (int node = 1; node <= 3; node++) await RestartAsync(node, FeatureLevel.Newest);
         await RestartAsync(3, old);
         Assert.Equal($"{old}", await UpgradeAsync(cluster));
-        await cluster.UntilLoggedAsync("node 3 runs a program");
+        await cluster.UntilLoggedAsync("node 3 runs a release that does not support");
         await RestartAsync(3, FeatureLevel.Newest);
         Assert.Equal($"{old}", await LevelAsync(cluster.Any));
         Assert.Equal("0.5", await UpgradeAsync(cluster));
@@ -56,7 +56,7 @@ public sealed class FeatureLevelTests
         await StartAsync(cluster, 2, FeatureLevel.First, SecondIsLearner);
         var refusal = await Assert.ThrowsAsync<InvalidRequestException>(() => founder.JoinMemberAsync(2, cluster.EndpointOf(2)));
         Assert.Contains(Needed, refusal.Message, StringComparison.Ordinal);
-        await cluster.UntilLoggedAsync($"[Node 2] Node 2 at {cluster.EndpointOf(2)} has not joined. Node 2 runs a program");
+        await cluster.UntilLoggedAsync($"[Node 2] Node 2 at {cluster.EndpointOf(2)} has not joined. Node 2 runs a DEngine version");
         Assert.Single((await founder.GetStatusAsync()).Members);
     }
 
@@ -69,7 +69,7 @@ public sealed class FeatureLevelTests
         Assert.Equal("0.5", await LevelAsync(founder));
 
         EmbeddedEngine learner = await StartAsync(cluster, 2, FeatureLevel.First);
-        await cluster.UntilLoggedAsync("[Node 1] Node 2 takes no entries and does not count");
+        await cluster.UntilLoggedAsync("[Node 1] Node 2 runs an outdated release, so it receives no entries and does not count");
         var refusal = await Assert.ThrowsAsync<InvalidRequestException>(() => founder.PromoteMemberAsync(2));
         Assert.Contains(Needed, refusal.Message, StringComparison.Ordinal);
         Assert.Equal(0, (await learner.GetStatusAsync()).AppliedIndex);

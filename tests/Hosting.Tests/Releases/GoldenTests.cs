@@ -32,8 +32,8 @@ public sealed class GoldenTests
         await StartAndWriteAsync();
         int migrations = cluster.Loggers.LinesOf(EngineLog.EngineCategory).Count(line => line.Contains("Migrated", StringComparison.Ordinal));
         Assert.Equal(name.StartsWith("0.1.0-preview", StringComparison.Ordinal) ? 4 : 0, migrations);
-        Assert.DoesNotContain(cluster.Loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains("one of them is wrong", StringComparison.Ordinal));
-        Assert.DoesNotContain(cluster.Loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains("is a member already", StringComparison.Ordinal));
+        Assert.DoesNotContain(cluster.Loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains("The state has diverged", StringComparison.Ordinal));
+        Assert.DoesNotContain(cluster.Loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains("is already a member", StringComparison.Ordinal));
 
         async Task<long> StartAndWriteAsync()
         {

@@ -54,7 +54,7 @@ public sealed partial class JsonTests(CoordinationNode node) : IClassFixture<Coo
         Assert.Equal((1, 2), ((int)body["id"]!, (int)body["ID"]!));
 
         await _store.PutAsync(_key, """[{"body":{}}]""");
-        Assert.Contains("\"body\" for \"Body\"", (await Assert.ThrowsAsync<JsonException>(() => _store.GetJsonAsync<Letter[]>(_key).AsTask())).Message, StringComparison.Ordinal);
+        Assert.Contains("\"body\" instead of \"Body\"", (await Assert.ThrowsAsync<JsonException>(() => _store.GetJsonAsync<Letter[]>(_key).AsTask())).Message, StringComparison.Ordinal);
         Assert.NotNull((await _store.GetJsonAsync<Letter[]>(_key, JsonSerializerOptions.Web))!.Value[0].Body);
     }
 

@@ -100,7 +100,7 @@ public sealed class PagedStoreTests
         Garble(PagesOf(cluster, (int)leader.NodeId)[0]);
 
         await Assert.ThrowsAnyAsync<IOException>(() => VerifyAsync(leader.Client, round: 0));
-        await cluster.UntilLoggedAsync("No value in the pages is damaged any more");
+        await cluster.UntilLoggedAsync("pages no longer contain any corrupted values");
         await VerifyAsync(leader.Client, round: 0);
     }
 
@@ -165,7 +165,7 @@ public sealed class PagedStoreTests
         _ = MakeUnreadable(PagesOf(cluster, 1)[0]);
 
         await Assert.ThrowsAnyAsync<IOException>(async () => await store.GetAsync("k0"));
-        await cluster.UntilLoggedAsync("Reads of that value fail here; its key is");
+        await cluster.UntilLoggedAsync("Reads of that value fail on this node; its key is");
 
         await store.PutAsync("k0", "new");
         await store.DeleteAsync("k1");
@@ -183,7 +183,7 @@ public sealed class PagedStoreTests
 
         var refusal = await Assert.ThrowsAsync<NoLeaderException>(() => store.CommitAsync(comparing).AsTask());
 
-        Assert.Contains("the key k0,", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("the key k0 is", refusal.Message, StringComparison.Ordinal);
         Assert.Null(await store.GetAsync("seen"));
         Assert.False((await store.CommitAsync(Txn.If(Txn.Value("k100").Is("other")).Then(Txn.Put("k0", "", new PutOptions { KeepValue = true })))).Succeeded);
         putBack();
@@ -219,7 +219,7 @@ public sealed class PagedStoreTests
         (string Path, byte[] Sound)[] pages = [.. cluster.Running.Select(node => PagesOf(cluster, (int)node.NodeId)[0]).Select(page => (page, File.ReadAllBytes(page)))];
         foreach ((string page, _) in pages) Garble(page);
         Task<TxnResult> comparing = leader.Client.CommitAsync(Txn.If(Txn.Value("k0").Is(ValueOf(0, 0))).Then(Txn.Put("seen", "1"))).AsTask();
-        await cluster.UntilLoggedAsync("Reads of that value fail here");
+        await cluster.UntilLoggedAsync("Reads of that value fail on this node");
 
         foreach ((string page, byte[] sound) in pages) await File.WriteAllBytesAsync(page, sound);
         foreach (EmbeddedEngine node in cluster.Running) await node.Client.GetAsync("k0", ReadConsistency.Eventual);
@@ -235,12 +235,12 @@ public sealed class PagedStoreTests
         await FillAsync(store, round: 0);
         Garble(PagesOf(cluster, 1)[0]);
         await Assert.ThrowsAnyAsync<IOException>(() => store.GetAsync("k0").AsTask());
-        await cluster.UntilLoggedAsync("Reads of that value fail here");
+        await cluster.UntilLoggedAsync("Reads of that value fail on this node");
 
         var refusal = await Assert.ThrowsAsync<NoLeaderException>(
             () => store.CommitAsync(Txn.If(Txn.Value("k50").Is(ValueOf(50, 0)), Txn.Value("k0").Is("x")).Then(Txn.Put("k", "1"))).AsTask());
 
-        Assert.Contains("damaged", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("corrupted", refusal.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<NotReadyException>(() => cluster.Any.WriteSnapshotAsync(Stream.Null));
         await cluster.UntilLoggedAsync("its key is k0.");
         await cluster.StopNodeAsync(1);
@@ -262,7 +262,7 @@ public sealed class PagedStoreTests
 
         Exception refusal = await Record.ExceptionAsync(() => cluster.StartNodeAsync(1)) ?? await NodeWatch.TakeAsync(cluster.Fatal);
 
-        Assert.Matches("sound copy.*restore --from ARCHIVE.*restore FILE.*--salvage", refusal.Message);
+        Assert.Matches("intact copy.*restore --from ARCHIVE.*restore FILE.*--salvage", refusal.Message);
     }
 
     [Fact]

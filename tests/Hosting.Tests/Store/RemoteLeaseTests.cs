@@ -52,7 +52,7 @@ public sealed class RemoteLeaseTests
         RecoveryTests.PutBack(cluster, 2, killed);
         cluster.MachineRun = 2;
         EmbeddedEngine waiting = await cluster.StartNodeAsync(2);
-        await cluster.UntilLoggedAsync("None can be elected without node 3");
+        await cluster.UntilLoggedAsync("No leader can be elected without node 3");
 
         await waiting.AcceptLossAsync([3]);
         await remote.PutAsync("key", "2");

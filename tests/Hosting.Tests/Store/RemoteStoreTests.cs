@@ -73,7 +73,7 @@ public sealed class RemoteStoreTests
         await EngineCluster.UntilAsync(() => cluster.Any.Parts.Store.WatchCount == 3);
 
         Assert.Equal(ErrorCodes.Overloaded, await CodeOfAsync(cluster.Any.Client.OpenWatchAsync("b").AsTask()));
-        await cluster.UntilLoggedAsync("All 3 watches are in use, and 127.0.0.1 has 3 of them");
+        await cluster.UntilLoggedAsync("all 3 watches are in use, and 127.0.0.1 has 3 of them");
     }
 
     [Fact]

@@ -61,7 +61,7 @@ public sealed class RevisionBumpTests
         using MemoryStream backup = await BackupAsync();
         await using var cluster = new EngineCluster(3);
         var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        cluster.Loggers.OnLine = line => _ = line.Contains("another history", StringComparison.Ordinal) && told.TrySetResult();
+        cluster.Loggers.OnLine = line => _ = line.Contains("different cluster history", StringComparison.Ordinal) && told.TrySetResult();
         await RestoreAsync(backup, cluster, 1, Bump);
         await RestoreAsync(backup, cluster, 2, Bump);
         long other = await RestoreAsync(backup, cluster, 3, Bump - 1);
@@ -124,7 +124,7 @@ public sealed class RevisionBumpTests
         using var snapshot = new MemoryStream(await File.ReadAllBytesAsync(Directory.GetFiles(golden.PathOf("cluster/1"), "*.snap")[0]));
         await using var cluster = new EngineCluster(1);
         var refusal = await Assert.ThrowsAsync<InvalidDataException>(() => RestoreAsync(snapshot, cluster, 1, Bump));
-        Assert.Contains("a node's own snapshot", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("a node's internal snapshot", refusal.Message, StringComparison.Ordinal);
         Assert.Empty(Directory.GetFiles(cluster.OptionsOf(1).Cluster.DbRootDir, "snapshot-*", SearchOption.AllDirectories));
     }
 

@@ -126,7 +126,7 @@ public sealed class WatchClusterTests
         RecoveryTests.PutBack(cluster, 2, killed);
         cluster.MachineRun = 2;
         EmbeddedEngine waiting = await cluster.StartNodeAsync(2);
-        await cluster.UntilLoggedAsync("None can be elected without node 3");
+        await cluster.UntilLoggedAsync("No leader can be elected without node 3");
 
         await waiting.AcceptLossAsync([3]);
 

@@ -101,7 +101,7 @@ public sealed class ArchiveKeyTests : IDisposable
         await cluster.StopNodeAsync((int)keyless.NodeId);
 
         AssertNoFileIsClear();
-        await cluster.UntilLoggedAsync($"[Node {keyless.NodeId}] This node stops at revision");
+        await cluster.UntilLoggedAsync($"[Node {keyless.NodeId}] This node is stopping at revision");
     }
 
     [Fact]

@@ -51,7 +51,7 @@ public sealed class ArchiveUpkeepTests : IDisposable
 
         // The leader reads the run when it has enough of them to merge.
         for (int runs = 0; runs < 60 && _place.FilesOf("*.snap").Length < 2; runs++) await _place.UntilArchivedAsync(await cluster.Any.Client.PutAsync("k", "later"));
-        await cluster.UntilLoggedAsync("is damaged");
+        await cluster.UntilLoggedAsync("is corrupted");
         Assert.StartsWith("k=later", await _place.DescribeAsync(point: null), StringComparison.Ordinal);
     }
 
@@ -89,7 +89,7 @@ public sealed class ArchiveUpkeepTests : IDisposable
         using var archive = new BackupArchive(_place.Path);
         Assert.Contains((await archive.VerifyAsync()).Findings, hole => hole.Kind == ArchiveFindingKind.Gap && hole.FirstRevision <= lost && lost <= hole.LastRevision);
         Assert.Contains(await archive.ReadChangesAsync().ToArrayAsync(), change => change.Kind == ArchivedChangeKind.Gap && change.Revision <= lost);
-        await cluster.UntilLoggedAsync("left the log before the archive took them");
+        await cluster.UntilLoggedAsync("were removed from the log before they were archived");
     }
 
     [Fact]
@@ -148,7 +148,8 @@ public sealed class ArchiveUpkeepTests : IDisposable
         LoopCounters counters = leader.Parts.Store.Service.Loop.Counters;
         await EngineCluster.UntilAsync(async () => await NumberAsync("backup_listing_overdue_seconds") > 1);
         string problem = new ArchiveHealth(counters, _place.Path, lateSeconds: 1, static _ => "Access denied.").FindProblem(obstacle: null)!;
-        Assert.Contains($"Node {leader.NodeId} leads, and fails: Access denied. If only node {leader.NodeId}", problem, StringComparison.Ordinal);
+        Assert.Contains(
+            $"Node {leader.NodeId} is the leader, and reports an error: Access denied. If only node {leader.NodeId}", problem, StringComparison.Ordinal);
         Assert.Contains("dengine transfer", problem, StringComparison.Ordinal);
 
         Directory.CreateDirectory(_place.Path);

@@ -59,7 +59,7 @@ public sealed class ArchiveWritingTests : IDisposable
         Assert.StartsWith("k=after", await _place.DescribeAsync(point: null), StringComparison.Ordinal);
         RestorePointException refusal = await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(new RestorePoint { Revision = lost }));
         Assert.Contains("never archived", refusal.Message, StringComparison.Ordinal);
-        await cluster.UntilLoggedAsync("left the log before the archive took them");
+        await cluster.UntilLoggedAsync("were removed from the log before they were archived");
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class ArchiveWritingTests : IDisposable
         Directory.Delete(_place.Path);
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, _place.Configure);
         long revision = await cluster.Any.Client.PutAsync("k", "v");
-        await cluster.UntilLoggedAsync("There is no directory");
+        await cluster.UntilLoggedAsync("does not exist, or this user cannot access it");
         Assert.False(Directory.Exists(_place.Path));
 
         Directory.CreateDirectory(_place.Path);

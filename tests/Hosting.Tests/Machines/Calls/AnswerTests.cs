@@ -50,7 +50,7 @@ public sealed class AnswerTests
             Assert.Contains("cannot be stored", await ProblemAsync(faulty), StringComparison.Ordinal);
 
             await faulty.GiveUpCallAsync(Name, "invoice/2");
-            await cluster.UntilLoggedAsync("\"invoice/2\" of \"shop\" had ended");
+            await cluster.UntilLoggedAsync("\"invoice/2\" of \"shop\" had already ended");
         }
 
         await using EmbeddedEngine mended = await StartAsync(cluster, new Shop(AtOnce), Cashier(_ => new Receipt("paid")));

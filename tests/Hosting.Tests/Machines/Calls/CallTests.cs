@@ -96,7 +96,7 @@ public sealed class CallTests : IDisposable
         await cluster.Running[0].Service(Name).SendAsync(new Order(1));
 
         await Waiting.UntilAsync(() => Measure(cluster.Running[0], "dengine_late_call_outcomes_total") == 1);
-        await Waiting.UntilAsync(() => _loggers.LinesOf(DEngine.Engine.EngineLog.EngineCategory).Any(line => line.Contains("\"invoice/1\" of \"shop\" had ended", StringComparison.Ordinal)));
+        await Waiting.UntilAsync(() => _loggers.LinesOf(DEngine.Engine.EngineLog.EngineCategory).Any(line => line.Contains("\"invoice/1\" of \"shop\" had already ended", StringComparison.Ordinal)));
         Assert.Equal(["1 Unknown"], await ResultsAsync(cluster, 1));
     }
 

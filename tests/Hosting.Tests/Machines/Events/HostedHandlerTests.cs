@@ -75,7 +75,7 @@ public sealed class HostedHandlerTests
         Assert.Throws<ArgumentException>(() => new StoredEventOptions().AddHandler(counter).AddHandler(counter));
         Assert.Throws<ArgumentException>(() => new StoredEventOptions().AddHandler(counter, "two words"));
         await AssertRefusedAsync("stalls", new StoredEventOptions().AddHandler(counter), "[seats]");
-        await AssertRefusedAsync("seats", new StoredEventOptions().AddHandler<IEvent>("All", (_, _, _) => Task.CompletedTask), "for each type");
+        await AssertRefusedAsync("seats", new StoredEventOptions().AddHandler<IEvent>("All", (_, _, _) => Task.CompletedTask), "for each concrete type");
 
         static async Task AssertRefusedAsync(string name, StoredEventOptions events, string advice)
         {

@@ -20,7 +20,7 @@ public sealed class StuckHandlerTests
         Assert.Equal(3, Measure(leader, "dengine_handler_pending_events"));
         Assert.Equal((stuck, "FormatException: No such address."), leader.Parts.Handlers.LastFailureOf(Name, "Mailer:Sold") is { } last ? (last.Position, last.Error) : default);
         Assert.Single(cluster.LinesWith($"dengine machine skip-event seats Mailer:Sold {stuck}"));
-        Assert.Single(cluster.LinesWith($"[Node {leader.NodeId}] The event handler Mailer:Sold of \"seats\" has failed"));
+        Assert.Single(cluster.LinesWith($"[Node {leader.NodeId}] The event handler Mailer:Sold of \"seats\" failed on event"));
         Assert.Contains(cluster.Calls, mail => mail.Context.Attempt == 5);
 
         EmbeddedEngine other = cluster.Nodes.Running.First(engine => engine != leader);
@@ -61,7 +61,7 @@ public sealed class StuckHandlerTests
         await cluster.Any.SkipEventAsync(Name, "Mailer:Sold", hung.Context.Position);
         await cluster.UntilCalledAsync(2);
         Assert.True(hung.Token.IsCancellationRequested);
-        Assert.Equal(heedsToken ? 0 : 1, cluster.LinesWith("has not ended its cancelled call").Length);
+        Assert.Equal(heedsToken ? 0 : 1, cluster.LinesWith("is still running for event").Length);
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class StuckHandlerTests
         await first.TransferLeadershipAsync();
         await cluster.UntilCalledAsync(2);
 
-        await Waiting.UntilAsync(() => cluster.LinesWith("has ended at last").Length > 0);
+        await Waiting.UntilAsync(() => cluster.LinesWith("has now stopped").Length > 0);
         await first.TransferLeadershipAsync(first.NodeId);
         await cluster.BuyAsync(3);
         await cluster.UntilCalledAsync(3);

@@ -23,7 +23,7 @@ public sealed class RolloutRefusalTests
         IServiceClient Named(string name) => isRemote ? client.Service(name) : updated.Service(name);
 
         await RefusedAsync(Named("till").SendAsync(new Refund(1)), ErrorCodes.InvalidRequest, "dengine machine raise till");
-        await RefusedAsync(Named("extra").SendAsync(new OldBuy(1)), ErrorCodes.InvalidRequest, "lacks the state machine \"extra\"");
+        await RefusedAsync(Named("extra").SendAsync(new OldBuy(1)), ErrorCodes.InvalidRequest, "does not have the state machine \"extra\"");
         await RefusedAsync(Named("till").SendAsync(new Steal()), ErrorCodes.NotFound, "no such message");
         var refusal = await Assert.ThrowsAsync<InvalidRequestException>(async () => await Named("till").SendAsync(new NewBuy(1, "gift")));
         Assert.Contains("dengine machine raise till", refusal.Message, StringComparison.Ordinal);

@@ -43,10 +43,11 @@ public sealed partial class ServiceCallTests
         thrown = await Assert.ThrowsAsync<ApplyFailedException>(async () => await shop.QueryAsync(new CountOf("wrong")));
         Assert.Equal(("InvalidOperationException", "no such shelf"), (thrown.ExceptionType, thrown.ExceptionMessage));
 
-        await RefusedAsync(Named("bank").SendAsync(new Buy("tea")), ErrorCodes.NotFound, "no service \"bank\"");
-        await RefusedAsync(Named("bank").QueryAsync(new CountOf("tea")), ErrorCodes.NotFound, "no service \"bank\"");
+        string noBank = isRemote ? "does not expose a service named \"bank\"" : "has no service \"bank\"";
+        await RefusedAsync(Named("bank").SendAsync(new Buy("tea")), ErrorCodes.NotFound, noBank);
+        await RefusedAsync(Named("bank").QueryAsync(new CountOf("tea")), ErrorCodes.NotFound, noBank);
         await RefusedAsync(shop.SendAsync(new Steal()), ErrorCodes.NotFound, "no such message: \"Steal\"");
-        await RefusedAsync(shop.SendAsync(new OtherBuy(7)), ErrorCodes.InvalidRequest, "no valid Buy");
+        await RefusedAsync(shop.SendAsync(new OtherBuy(7)), ErrorCodes.InvalidRequest, "not a valid Buy");
         await RefusedAsync(shop.SendAsync(new Buy(new string('x', 5000))), ErrorCodes.TooLarge, "max_value_bytes");
         await RefusedAsync(shop.QueryAsync(new CountOf(new string('x', 5000))), ErrorCodes.TooLarge, "max_value_bytes");
         await RefusedAsync(shop.QueryAsync(new Catalogue(ServiceRead.ResultBytesMax)), ErrorCodes.TooLarge, "in pages");
@@ -167,7 +168,7 @@ public sealed partial class ServiceCallTests
         for (int refusals = 0, sent = 0; refusals < 20 && sent < 2000; sent++)
         {
             if (await Record.ExceptionAsync(async () => await cluster[1].Service("shop").SendAsync(new Buy("tea", Paper: 1800))) is not { } refusal) continue;
-            Assert.Contains("bound of 2000 bytes, because the handler Mailer:Bought", Assert.IsType<StorageFullException>(refusal).Message, StringComparison.Ordinal);
+            Assert.Contains("limit of 2000 bytes, because the handler Mailer:Bought", Assert.IsType<StorageFullException>(refusal).Message, StringComparison.Ordinal);
             refusals++;
         }
     }
@@ -207,8 +208,8 @@ public sealed partial class ServiceCallTests
         await using DEngineClient app = cluster.Connect("app"), stranger = cluster.Connect(user: null);
         foreach (string name in (string[])["shop", "bank"])
         {
-            await RefusedAsync(stranger.Service(name).SendAsync(new Buy("tea")), ErrorCodes.Unauthenticated, "login");
-            await RefusedAsync(stranger.Service(name).QueryAsync(new CountOf("tea")), ErrorCodes.Unauthenticated, "login");
+            await RefusedAsync(stranger.Service(name).SendAsync(new Buy("tea")), ErrorCodes.Unauthenticated, "Authentication is required");
+            await RefusedAsync(stranger.Service(name).QueryAsync(new CountOf("tea")), ErrorCodes.Unauthenticated, "Authentication is required");
             await RefusedAsync(app.Service(name).SendAsync(new Buy("tea")), ErrorCodes.PermissionDenied, "the command \"Buy\"");
             await RefusedAsync(app.Service(name).QueryAsync(new CountOf("tea")), ErrorCodes.PermissionDenied, "the query \"CountOf\"");
             await RefusedAsync(app.Service(name).GetNewestPositionAsync(), ErrorCodes.PermissionDenied, "events");
