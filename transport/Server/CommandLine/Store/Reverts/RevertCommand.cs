@@ -127,7 +127,9 @@ internal sealed class RevertCommand(Terminal terminal)
             bool isInterrupted = cancellationToken.IsCancellationRequested;
 
             // A refusal speaks of one transaction, and earlier ones may have been written.
-            string reason = ReasonOf(isInterrupted ? new OperationCanceledException() : e).Replace("Nothing was done: ", "", StringComparison.Ordinal);
+            string reason = ReasonOf(isInterrupted ? new OperationCanceledException() : e)
+                .Replace("Nothing was done: ", "", StringComparison.Ordinal)
+                .Replace("Nothing was done. ", "", StringComparison.Ordinal);
             string message = $"{reason} {report?.Standing ?? NothingChanged}";
             string code = isInterrupted ? "interrupted" : (e as DEngineException)?.Code ?? "failed";
             if (_options.IsJson(parsed))
