@@ -101,7 +101,7 @@ internal static class NodeOpener
             if (storage.Life.Logins.IsRequired && OpenSsl.IsMissing)
             {
                 throw new ConfigurationException([new ConfigurationMistake(
-                    "start", null, "authentication", $"that {OpenSsl.Needed("verifying credentials")}", "authentication only with OpenSSL")]);
+                    "start", null, "logins", $"that {OpenSsl.Needed("verifying credentials")}", "authentication only with OpenSSL")]);
             }
 
             NodeEncryption.ThrowIfTooEarly(options.Backup, storage.Recovery.Members);
