@@ -118,14 +118,14 @@ public sealed class BackupTests : IDisposable
 
         Session whole = await Session.Run("snapshot", "inspect", File, "--chunks");
         Assert.Equal(0, whole.ExitCode);
-        Assert.Contains("every checksum holds", whole.Out, StringComparison.Ordinal);
+        Assert.Contains("all checksums match", whole.Out, StringComparison.Ordinal);
         byte[] bytes = await System.IO.File.ReadAllBytesAsync(File);
         bytes[^100] ^= 1;
         await System.IO.File.WriteAllBytesAsync(File, bytes);
         Session inspected = await Session.Run("snapshot", "inspect", File);
         Assert.Equal(1, inspected.ExitCode);
-        Assert.Contains("DOES NOT HOLD", inspected.Out, StringComparison.Ordinal);
-        Assert.Contains("is not what was written", inspected.Error, StringComparison.Ordinal);
+        Assert.Contains("MISMATCH", inspected.Out, StringComparison.Ordinal);
+        Assert.Contains("has a checksum mismatch", inspected.Error, StringComparison.Ordinal);
 
         string data = Path.Combine(_directory.FullName, "db", "1");
         Session restored = await Session.Run("snapshot", "restore", File, "--data-dir", data);
@@ -135,8 +135,8 @@ public sealed class BackupTests : IDisposable
     }
 
     [Theory]
-    [InlineData("one of the two", "snapshot", "restore", "x.snap")]
-    [InlineData("one of the two", "snapshot", "restore", "x.snap", "--config", "a", "--data-dir", "b")]
+    [InlineData("either --config FILE or --data-dir DIR", "snapshot", "restore", "x.snap")]
+    [InlineData("either --config FILE or --data-dir DIR", "snapshot", "restore", "x.snap", "--config", "a", "--data-dir", "b")]
     [InlineData("Could not find", "snapshot", "inspect", "x.snap")]
     [InlineData("Could not find", "snapshot", "restore", "x.snap", "--data-dir", "no-such-directory")]
     public async Task Wrong_use_is_exit_code_2_and_one_line(string expected, params string[] arguments)

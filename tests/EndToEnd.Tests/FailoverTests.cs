@@ -44,7 +44,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
         Assert.Equal(0, (await Session.Run("cluster", "--endpoints", cluster.Addresses[0], "--wait", "--timeout", "60")).ExitCode);
         Session alone = await Session.Run("replace", "2", "--endpoints", cluster.Addresses[0], "--timeout", "5");
         Assert.Equal(3, alone.ExitCode);
-        Assert.Contains("a majority is missing", alone.Error, StringComparison.Ordinal);
+        Assert.Contains("the cluster has no quorum", alone.Error, StringComparison.Ordinal);
 
         Task<Session> early = cluster.Run("replace", "9");
         cluster.Start(2);

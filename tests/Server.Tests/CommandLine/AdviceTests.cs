@@ -16,7 +16,7 @@ public sealed class AdviceTests
         using RealCluster cluster = await StartAsync();
         await WipeAsync(cluster, 3);
         Session put = await Session.Run("put", "a", "1", "--endpoints", cluster.Addresses[2], "--timeout", "30", "--json");
-        Assert.Matches("(?s)counts as a member.*Nothing was changed.*dengine replace 3", put.Error);
+        Assert.Matches("(?s)counts as a cluster member.*Nothing was changed.*dengine replace 3", put.Error);
         Assert.Equal((3, "not_ready"), (put.ExitCode, CodeOf(put)));
     }
 
@@ -50,12 +50,12 @@ public sealed class AdviceTests
         await WipeAsync(cluster, 2);
         await WipeAsync(cluster, 3);
         Assert.Contains("dengine recover", await ReadinessAsync(cluster, 3), StringComparison.Ordinal);
-        await UntilSaysAsync(cluster, 1, "No leader is known", "The data directory of node 2, 3 is not");
+        await UntilSaysAsync(cluster, 1, "No leader is known", "does not recognize the data directory of node 2, 3");
         foreach (string endpoints in (string[])[cluster.Endpoints, cluster.Addresses[0]])
         {
             Session put = await Session.Run("put", "a", "1", "--endpoints", endpoints, "--timeout", "60");
-            string advice = put.Error.Split('\n').First(line => line.Contains("a majority is missing", StringComparison.Ordinal));
-            Assert.Matches("a majority is missing.*Put their data directories back.*dengine recover", advice);
+            string advice = put.Error.Split('\n').First(line => line.Contains("the cluster has no quorum", StringComparison.Ordinal));
+            Assert.Matches("the cluster has no quorum.*Restore their original data directories.*dengine recover", advice);
             Assert.DoesNotContain("Start", advice, StringComparison.Ordinal);
         }
     }
@@ -66,7 +66,7 @@ public sealed class AdviceTests
         using RealCluster cluster = await StartAsync();
         await cluster[2].SignalAsync("STOP");
         await cluster[3].SignalAsync("STOP");
-        await UntilSaysAsync(cluster, 1, "No leader is known", "no answer from node 2, 3");
+        await UntilSaysAsync(cluster, 1, "No leader is known", "no response from node 2, 3");
     }
 
     [Fact]
@@ -86,7 +86,10 @@ public sealed class AdviceTests
         using TcpListener frozen = new(IPAddress.Loopback, 0);
         frozen.Start();
         Session put = await Session.Run("put", "a", "1", "--endpoints", $"{frozen.LocalEndpoint}", "--timeout", "6");
-        Assert.Matches($"^dengine: no endpoint answers; trying for 6 s in all\n  {frozen.LocalEndpoint} gave no answer in time\ndengine: not done", put.Error);
+        Assert.Matches(
+            $"^dengine: no endpoint is responding; retrying for up to 6 s in total\n  {frozen.LocalEndpoint} did not respond in time\n"
+            + "dengine: the request timed out",
+            put.Error);
     }
 
     private static string? CodeOf(Session session) => JsonDocument.Parse(session.Out).RootElement.GetProperty("error").GetString();
@@ -104,7 +107,7 @@ public sealed class AdviceTests
         Directory.Delete(cluster.DataOf(node), recursive: true);
         cluster.Start(node);
         await cluster.UntilLoggedAsync(node, $"dengine replace {node}");
-        await UntilSaysAsync(cluster, node, "another data directory");
+        await UntilSaysAsync(cluster, node, "is not the one that the cluster knows");
     }
 
     private static Task UntilSaysAsync(RealCluster cluster, int node, params string[] texts) => RealCluster.UntilAsync(async () =>

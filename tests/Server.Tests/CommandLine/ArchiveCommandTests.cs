@@ -39,7 +39,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
         Session first = await Session.RunWith(["snapshot", "restore", "--from", Archive, "--data-dir", PathOf("db/1"), "--bump-revision", "1000"], endpoints: null, isScreen: true);
         Assert.Equal(0, first.ExitCode);
         Assert.Matches(@"(?s)^replaying the archive\n.*\[#{50}\]\nwriting the data directory\n.*\[#{50}\]\n$", first.Error.ReplaceLineEndings("\n"));
-        Assert.Matches(@"^restored revision \d+ of lineage [0-9a-f]{8}, the state of \d{4}-\S+Z, to .*: 1 keys", first.Out);
+        Assert.Matches(@"^restored revision \d+ of lineage [0-9a-f]{8}, the state as of \d{4}-\S+Z, to .*: 1 keys", first.Out);
         Assert.Empty(Directory.GetDirectories(PathOf("db/1")));
         await UntilArchivedAsync(await _node.Put("a", "later"));
 
@@ -67,7 +67,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
 
         Session refused = await Session.Run("snapshot", "save", PathOf("old.snap"), "--from", Archive, "--at", "1d");
         Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("The nearest point", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("The nearest restore point", refused.Error, StringComparison.Ordinal);
         Assert.Equal(["archive", "point.snap"], Directory.GetFileSystemEntries(_work).Select(Path.GetFileName).Order());
     }
 
@@ -78,7 +78,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
         long last = await UntilArchivedAsync(await _node.Put("b", "2"));
         Session sound = await Session.Run("backup", "verify", "--from", Archive, "--scratch-dir", _work);
         Assert.Equal((0, ""), (sound.ExitCode, sound.Error));
-        Assert.Matches(@"read 1 full backup and replayed \d+ entries: the archive is sound", sound.Out);
+        Assert.Matches(@"read 1 full backup and replayed \d+ entries: the archive is intact", sound.Out);
         Assert.Matches(@"^lineage [0-9a-f]{8}\s+revisions +from +to +backups +size\s+\d+ to +\d+  \S+Z  \S+Z +1 +\S+ (Ki)?B\s+$", (await Session.Run("backup", "list", "--from", Archive)).Out);
 
         string run = Directory.GetFiles(Archive, "*.log", SearchOption.AllDirectories).Min(StringComparer.Ordinal)!;
@@ -109,7 +109,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
 
         string[] lines = [.. log.Out.Split(Environment.NewLine)[..^1].Select(static line => Regex.Replace(line, @"^\S+Z\t\d+\t", ""))];
         Assert.Contains("-\taccess\tgrants readwrite on prefix jobs/ to the role jobs", lines);
-        Assert.Equal(["-\taccess\tturns logins on", "ada\tput\t$'jobs/\\x1b[2J\\n'", "root\tdelete\t$'jobs/\\x1b[2J\\n'"], lines[^3..]);
+        Assert.Equal(["-\taccess\tenables authentication", "ada\tput\t$'jobs/\\x1b[2J\\n'", "root\tdelete\t$'jobs/\\x1b[2J\\n'"], lines[^3..]);
         Session json = await Session.Run("backup", "log", "--from", Archive, "--prefix", "jobs/", "--until", "2999-01-01T00:00:00Z", "--json");
         JsonElement[] changes = [.. json.Out.Trim().Split('\n').Select(static line => JsonDocument.Parse(line).RootElement)];
         Assert.Equal(["ada put jobs/\e[2J\n", "root delete jobs/\e[2J\n"], changes.Select(static one => $"{one.GetProperty("user")} {one.GetProperty("kind")} {one.GetProperty("key")}"));
@@ -128,7 +128,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
         Directory.Move(Archive, PathOf("away"));
         Session failed = await AskAsync("backup", "now");
         Assert.Equal(1, failed.ExitCode);
-        Assert.Contains("There is no directory", failed.Error, StringComparison.Ordinal);
+        Assert.Matches("The archive directory .* does not exist", failed.Error);
     }
 
     [Fact]
@@ -181,19 +181,19 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
         (string Command, int ExitCode, string Advice)[] mistakes =
         [
             ("snapshot restore --data-dir NEW", 2, "FILE or --from ARCHIVE"),
-            ("snapshot restore file --from ARCHIVE --data-dir NEW", 2, "one of the two"),
+            ("snapshot restore file --from ARCHIVE --data-dir NEW", 2, "either a backup FILE or --from ARCHIVE"),
             ("snapshot restore file --at 10m --data-dir NEW", 2, "add --from ARCHIVE"),
             ("snapshot restore --from ARCHIVE --at 10m --revision 3 --data-dir NEW", 2, "not both"),
-            ("snapshot restore --from ARCHIVE --revision 999 --data-dir NEW", 1, "The nearest point"),
+            ("snapshot restore --from ARCHIVE --revision 999 --data-dir NEW", 1, "The nearest restore point"),
             ("snapshot save NEW --from ARCHIVE --data-dir db/1", 2, "not both"),
             ("backup list", 2, "--from"),
-            ("backup list --from NEW", 2, "There is no directory"),
-            ("backup verify --from NEW", 2, "There is no directory"),
+            ("backup list --from NEW", 2, $"The archive directory {PathOf("new")} does not exist"),
+            ("backup verify --from NEW", 2, $"The archive directory {PathOf("new")} does not exist"),
             ("backup verify --from ARCHIVE --lineage 0", 1, "no such lineage"),
             ("backup verify --from ARCHIVE --history 0", 1, "no such lineage"),
             ("snapshot save NEW --from ARCHIVE --history 0", 1, "no such lineage"),
-            ("snapshot restore file --archive-key k --data-dir NEW", 2, "--archive-key is for an archive"),
-            ("backup verify --from ARCHIVE --scratch-dir NEW", 2, "there is no directory"),
+            ("snapshot restore file --archive-key k --data-dir NEW", 2, "--archive-key applies only to an archive"),
+            ("backup verify --from ARCHIVE --scratch-dir NEW", 2, "for temporary files does not exist"),
             ("backup log --from ARCHIVE --since 1m --until 2m", 2, "later than --until"),
         ];
         foreach ((string command, int exitCode, string advice) in mistakes)

@@ -20,7 +20,7 @@ public sealed class BumpCommandTests : IDisposable
 
         Session restored = await Session.Run("snapshot", "restore", Backup, "--data-dir", Restored, "--bump-revision", "1000");
         Assert.Equal((0, ""), (restored.ExitCode, restored.Error));
-        Assert.Contains($"Revisions go on from {index + 1000}", restored.Out, StringComparison.Ordinal);
+        Assert.Contains($"Revisions continue from {index + 1000}", restored.Out, StringComparison.Ordinal);
         Session inspected = await Session.Run("snapshot", "inspect", Directory.GetFiles(Restored, "*.snap").Single(), "--json");
         JsonElement json = JsonDocument.Parse(inspected.Out).RootElement;
         string[] names = ["index", "revision", "compact_revision", "history_bytes", "keys", "leases"];

@@ -25,8 +25,8 @@ public sealed class CheckCommandTests : IDisposable
         Session check = await CheckAsync(WithPeer, $"cluster.listen_address={running.LocalEndpoint}");
 
         Assert.Equal(0, check.ExitCode);
-        Assert.Contains("shows \"CN=node1\"", check.Out, StringComparison.Ordinal);
-        Assert.Contains("admits all below \"CN=company\"", check.Out, StringComparison.Ordinal);
+        Assert.Contains("presents the certificate \"CN=node1\"", check.Out, StringComparison.Ordinal);
+        Assert.Contains("trusts every certificate that chains to \"CN=company\"", check.Out, StringComparison.Ordinal);
         Assert.Equal(before, Directory.GetFileSystemEntries(_directory.Path, "*", SearchOption.AllDirectories));
     }
 
@@ -60,7 +60,7 @@ public sealed class CheckCommandTests : IDisposable
         Session withPeer = await CheckAsync(WithPeer, "cluster.listen_address=127.0.0.1:9081");
         Assert.Equal(2, withPeer.ExitCode);
         Assert.All(
-            ["comes from \"CN=other\"", "is not a member's", "names no host"],
+            ["was issued by \"CN=other\"", "is not a member certificate", "has no host names"],
             fault => Assert.Contains($"the certificate in {PathOf("node.pem")} {fault}", withPeer.Error, StringComparison.Ordinal));
 
         Session alone = await CheckAsync();

@@ -8,31 +8,31 @@ public sealed class HelpTests
     /// <summary>The flags that commands describe in different words, each with what all those words must say. Any other flag has one description.</summary>
     private static readonly Dictionary<string, string> Meanings = new()
     {
-        ["--all"] = "every key|All that",
+        ["--all"] = "every key|All failed",
         ["--at"] = "time",
-        ["--cacert"] = "authorit",
+        ["--cacert"] = "authorit|CA certificates",
         ["--cert"] = "certificate",
         ["--config"] = "configuration",
         ["--consistency"] = "linearizable",
         ["--data-dir"] = "directory",
         ["--days"] = "valid",
-        ["--dry-run"] = "^Only",
+        ["--dry-run"] = "^Only|without changing anything",
         ["--endpoints"] = "HOST:PORT",
         ["--file"] = "this file",
         ["--from-revision"] = "this revision",
         ["--json"] = "JSON",
         ["--key"] = "^The private key of --cert",
-        ["--key-password-file"] = "password of --key",
+        ["--key-password-file"] = "password (of|for) --key",
         ["--keys-only"] = "the values out",
-        ["--limit"] = "most|so many",
+        ["--limit"] = "at most|only the last N",
         ["--lineage"] = "lineage",
-        ["--password-file"] = "password of --user",
+        ["--password-file"] = "password for --user",
         ["--prefix"] = "keys (that )?begin with",
         ["--revision"] = "this revision",
-        ["--timeout"] = "^Give up",
-        ["--ttl"] = "Delete the key after|outlives",
-        ["--user"] = "A missing password",
-        ["--yes"] = "Do not ask|that is (accepted|wanted)",
+        ["--timeout"] = "^Give up|^The timeout",
+        ["--ttl"] = "Delete the key after|remains held if this process dies",
+        ["--user"] = "If the password is omitted",
+        ["--yes"] = "Do not ask|^Confirm that",
     };
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class HelpTests
     public async Task The_overview_has_the_dangerous_commands_apart_and_fits_100_columns()
     {
         string overview = await HelpAsync("");
-        Assert.Matches("(?s)^DEngine is a Raft engine.*services that you write", overview);
+        Assert.Matches(@"(?s)^DEngine is a Raft consensus engine.*services that you\s+write", overview);
         Assert.Equal(
             ["accept-loss", "recover", "remove", "replace", "reset", "revert"],
             RowsOf("", overview).Where(row => row.Heading.StartsWith("Dangerous", StringComparison.Ordinal)).Select(row => row.Name).Order());
@@ -67,8 +67,8 @@ public sealed class HelpTests
     }
 
     [Theory]
-    [InlineData("lock", "When left out: the wait for the lock has no limit$")]
-    [InlineData("replace", "When left out: it waits for as long as the node makes progress$")]
+    [InlineData("lock", "By default, dengine waits indefinitely for the lock$")]
+    [InlineData("replace", "By default, the command waits as long as the node makes progress$")]
     [InlineData("get", @"\[default: 10\]$")]
     public async Task Help_names_a_default_timeout_only_where_there_is_one(string command, string ending) =>
         Assert.Matches(ending, RowsOf(command, await HelpAsync(command)).Single(row => row.Name == "--timeout").Text);
@@ -86,9 +86,9 @@ public sealed class HelpTests
     [InlineData("snapshot status file", "did you mean 'snapshot inspect'?")]
     [InlineData("compaction 5", "did you mean 'compact'?")]
     [InlineData("lease keep-alive 7", "did you mean 'lease keepalive'?")]
-    [InlineData("user remove ada", "'dengine user' has add, delete,")]
+    [InlineData("user remove ada", "The subcommands of 'dengine user' are add, delete,")]
     [InlineData("get k --write-out=json", "did you mean --json?")]
-    [InlineData("--endpoints=n1:2379 member list", "options follow the command")]
+    [InlineData("--endpoints=n1:2379 member list", "options must come after the command")]
     public async Task A_near_miss_names_the_right_command_and_runs_nothing(string line, string advice)
     {
         Session session = await Session.RunWith(line.Split(' '), endpoints: "no such node");

@@ -75,7 +75,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
 
         // On a busy machine the time may be over before the login, which is another exit code.
         await RealCluster.UntilAsync(async () => await ExitCodeAsync(Start([RealNode.Executable, "lock", _name, "--timeout", "2", "echo", "too early"])) == 1);
-        Assert.Contains("was not free within --timeout. The command was not run", Said, StringComparison.Ordinal);
+        Assert.Contains("was not acquired within --timeout. The command was not run", Said, StringComparison.Ordinal);
         Assert.DoesNotContain("too early", Said, StringComparison.Ordinal);
     }
 
@@ -182,7 +182,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
 
         Assert.Equal((3, null, null, 0), (await ExitCodeAsync(holder), StateOf("worker"), StateOf("detached"), await QueuedAsync()));
         Assert.NotNull(StateOf("other"));
-        Assert.Contains("its supervisor died", Said, StringComparison.Ordinal);
+        Assert.Contains("its supervisor process died", Said, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -313,7 +313,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         Write("job.sh", "echo asks; read -r line </dev/tty; echo \"read $line.\"; trap 'echo >>interrupts' INT; "
             + $"trap 'echo got USR1' USR1; trap 'echo got USR2' USR2; {FindHolder}; echo $holder >holder; {UntilTold}; exit 0");
         Process terminal = await TypeAtTerminalAsync($"DENGINE_PASSWORD= {string.Join(' ', Lock())} sh job.sh");
-        await UntilSaidAsync("Password of");
+        await UntilSaidAsync("Password for");
         await TypeAsync(terminal, "secret:app\n", until: "asks");
 
         // The prompt has turned the echo off.

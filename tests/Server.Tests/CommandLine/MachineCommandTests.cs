@@ -38,7 +38,7 @@ public sealed class MachineCommandTests
         using JsonDocument listed = JsonDocument.Parse(await http.GetStringAsync(new Uri("/machines", UriKind.Relative)));
         long entry = listed.RootElement.GetProperty("machines")[0].GetProperty("members")[0].GetProperty("halted_at").GetInt64();
         Assert.Contains($"dengine machine skip notes {entry}", await RunAsync(1, "list"), StringComparison.Ordinal);
-        Assert.Equal($"notes goes on without entry {entry}", await RunAsync(0, "skip", "notes", $"{entry}"));
+        Assert.Equal($"notes continues without entry {entry}", await RunAsync(0, "skip", "notes", $"{entry}"));
         await UntilWellAsync();
         Assert.Equal("ab", await SayAsync("b"));
 
@@ -46,7 +46,7 @@ public sealed class MachineCommandTests
         await RealCluster.UntilAsync(() => Task.FromResult(cluster.Running.All(engine => engine.Metrics.HaltedStateMachines == 1)));
         Assert.Contains("replicas differ", await RunAsync(1, "list"), StringComparison.Ordinal);
         string chosen = cluster[2].StateMachine<Notes>().Local.State;
-        Assert.Equal("notes goes on with the state of node 2", await RunAsync(0, "adopt", "notes", "2"));
+        Assert.Equal("notes continues with the state of node 2", await RunAsync(0, "adopt", "notes", "2"));
         await UntilWellAsync();
         await SayAsync("c");
         foreach (EmbeddedEngine engine in cluster.Running)

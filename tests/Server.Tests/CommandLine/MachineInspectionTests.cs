@@ -54,7 +54,7 @@ public sealed class MachineInspectionTests
         Assert.EndsWith("-> failed: InvalidOperationException: Nobody sells that.", log[4], StringComparison.Ordinal);
         Assert.Equal(log[4], await RunAsync(node, 0, "log", "shop", "--limit", "1"));
 
-        Assert.Contains("It has: [bytes, notes, shop]", (await MachineAsync(node, "show", "shoe")).Error, StringComparison.Ordinal);
+        Assert.Contains("Available: [bytes, notes, shop]", (await MachineAsync(node, "show", "shoe")).Error, StringComparison.Ordinal);
         Assert.Equal(2, (await MachineAsync(node, "call", "..", "put", """{"key":"k","value":"v"}""")).ExitCode);
 
         await cluster[1].StateMachine<Notes>().ProposeAsync("hello");
@@ -74,7 +74,7 @@ public sealed class MachineInspectionTests
         Session screen = await Session.RunWith(["machine", "show", "shop"], node, isScreen: true);
         Assert.InRange(screen.Out.Length, 2000, 4000);
         Assert.Contains("dengine machine show shop --state", screen.Out, StringComparison.Ordinal);
-        Assert.Contains("timers: 20000 pending; the first 10", screen.Out, StringComparison.Ordinal);
+        Assert.Contains("timers: 20000 pending; showing the first 10", screen.Out, StringComparison.Ordinal);
         JsonElement answer = JsonElement.Parse(await RunAsync(node, 0, "show", "shop", "--json", "--timers", "3"));
         Assert.Equal((true, 3), (answer.GetProperty("state_is_cut").GetBoolean(), answer.GetProperty("timers").GetArrayLength()));
 
@@ -153,9 +153,9 @@ public sealed class MachineInspectionTests
         await RunAsync(follower, 0, "call", "shop", "Order", """{"item":"glass","seconds":3600}""");
         await RunAsync(follower, 0, "call", "shop", "Order", """{"item":"tea","seconds":3600}""");
 
-        string shown = await UntilShownAsync(follower, "has failed: IOException: The glass is broken.");
+        string shown = await UntilShownAsync(follower, "failed: IOException: The glass is broken.");
         Assert.Matches("""Mailer:Ordered: 2 pending, at event 1-\w{16} {"Item":"glass"}""", shown);
-        Assert.Contains("goes on without event 1-", await RunAsync(follower, 0, AdviceIn(shown)), StringComparison.Ordinal);
+        Assert.Contains("continues without event 1-", await RunAsync(follower, 0, AdviceIn(shown)), StringComparison.Ordinal);
         await UntilShownAsync(follower, "Mailer:Ordered: no event pending");
         Assert.Contains("is already past", await RunAsync(follower, 0, AdviceIn(shown)), StringComparison.Ordinal);
         Assert.Equal(2, (await MachineAsync(follower, "skip-event", "shop", "Mailer", "soon")).ExitCode);
@@ -179,7 +179,7 @@ public sealed class MachineInspectionTests
         await cluster[1].Service("shop").SendAsync(new Order("glass", 3600));
         await cluster.StartNodeAsync(1, Application());
 
-        string[] advice = AdviceIn(await UntilShownAsync(node, "the application does not have this handler"));
+        string[] advice = AdviceIn(await UntilShownAsync(node, "the application has not registered this handler"));
         await RunAsync(node, 0, advice);
         Assert.Contains("handlers: none", await RunAsync(node, 0, "show", "shop"), StringComparison.Ordinal);
         await RunAsync(node, 1, advice);
@@ -250,7 +250,7 @@ public sealed class MachineInspectionTests
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(
             1, Application(), options => options.Monitoring = new MonitoringOptions { PrometheusEnabled = true, PrometheusPort = port });
         foreach (string[] words in (string[][])[["show", "shop"], ["show", "shop", "--state"], ["log", "shop"]])
-            Assert.Contains("there is no /machines/", (await MachineAsync($"127.0.0.1:{port}", words)).Error, StringComparison.Ordinal);
+            Assert.Matches(@"path /machines/\S* not found", (await MachineAsync($"127.0.0.1:{port}", words)).Error);
     }
 
     private static Task<Session> MachineAsync(string endpoints, params string[] words) => Session.RunWith(["machine", .. words], endpoints);

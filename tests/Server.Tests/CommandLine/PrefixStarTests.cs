@@ -5,7 +5,7 @@ namespace DEngine.Server.Tests.CommandLine;
 /// <summary><c>dengine top</c> prints a prefix as <c>shop/*</c>, and people paste that.</summary>
 public sealed class PrefixStarTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
-    private const string Warning = "'*' is no wildcard";
+    private const string Warning = "'*' is not a wildcard";
 
     [Theory]
     [InlineData("quota set prefix shop/* --keys 2", 0)]

@@ -45,7 +45,7 @@ public sealed class ReachTests
 
         // A starved machine may use the whole time up before the leader is tried.
         await RealCluster.UntilAsync(async () => (await Session.Run("upgrade", "--endpoints", $"{follower.LocalEndpoint}", "--timeout", "0.7")).Error
-            .Contains($"only the leader can do this, and its address {closed.LocalEndPoint} refuses the connection", StringComparison.Ordinal));
+            .Contains($"only the leader can handle this request, and the leader at {closed.LocalEndPoint} refused the connection", StringComparison.Ordinal));
         await done.CancelAsync();
         await Task.WhenAny(serving);
     }
@@ -59,7 +59,7 @@ public sealed class ReachTests
             Dialing = new ConnectionOptions { Names = new NameResolver(_ => answer.Task.Result) },
         };
         await RealCluster.UntilAsync(async () => (await Assert.ThrowsAsync<UnreachableException>(() => client.GetAsync("/cluster", CancellationToken.None)))
-            .Message.Contains("slow.test:9081 has a name whose look-up is slow", StringComparison.Ordinal));
+            .Message.Contains("slow.test:9081 has a host name that was not resolved in time", StringComparison.Ordinal));
         answer.SetResult([]);
     }
 
@@ -93,7 +93,7 @@ public sealed class ReachTests
         // Reserved for documentation, so no machine has it. It is only bound: nothing is sent there.
         using RealNode node = RealNode.Override(cluster.Configure(1), ["cluster.listen_address=192.0.2.1:9081"]);
         Assert.Equal(ExitCode.Fatal, await node.WaitForExitAsync());
-        await node.UntilSaidAsync("an address that is not this machine's");
+        await node.UntilSaidAsync("an address that does not belong to this machine");
     }
 
     private static RealNode StartWithWildcardMembers(string config)

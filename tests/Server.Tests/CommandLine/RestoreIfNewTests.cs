@@ -21,7 +21,7 @@ public sealed class RestoreIfNewTests : IDisposable
         }
 
         Assert.StartsWith("restored", await RestoreAsync(), StringComparison.Ordinal);
-        Assert.Contains("has data already", await RestoreAsync(), StringComparison.Ordinal);
+        Assert.Contains("already contains data", await RestoreAsync(), StringComparison.Ordinal);
         await File.WriteAllTextAsync(Path.Combine(Data, "unfinished-restore"), "");
         Assert.StartsWith("restored", await RestoreAsync(), StringComparison.Ordinal);
     }

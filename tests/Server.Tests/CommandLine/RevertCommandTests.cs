@@ -35,7 +35,7 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
         Session session = await revert;
 
         Assert.Equal((0, ""), (session.ExitCode, session.Error));
-        Assert.Contains($"this is not atomic: it takes several revisions, and readers see each of them\nif it is interrupted, go on with: dengine revert --prefix 'orders/' --revision {deleted - 1}\n", session.Out, StringComparison.Ordinal);
+        Assert.Contains($"this is not atomic: it takes several revisions, and readers see each of them\nif it is interrupted, continue with: dengine revert --prefix 'orders/' --revision {deleted - 1}\n", session.Out, StringComparison.Ordinal);
         KeyViewState<string> state = await view.WaitForAsync(await store.PutAsync("stock", "last"));
         Assert.Equal(count, state.Count(pair => pair.Value == $"order {pair.Key.Split('/')[^1]}"));
         long[] restored = await store.ScanAllAsync(KeyRange.Prefix("orders/")).Select(entry => entry.Revision).Distinct().Order().ToArrayAsync();
@@ -54,7 +54,7 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
         long last = await node.Put("a/new", "new");
         string at = (await Run("get", "a/changed", "--show-time")).Out.Split('\t')[0];
         string plan = "replace\ta/changed\nrestore\t$'a/line\\nend'\nleased\ta/lock\ndelete\ta/new\n"
-            + $"back to revision {then}: 1 to restore, 1 to replace, 1 to delete\nleft alone because of a lease, now or then: 1 key\n";
+            + $"back to revision {then}: 1 to restore, 1 to replace, 1 to delete\nskipped because of a lease, now or at that revision: 1 key\n";
 
         Assert.Equal(new Session(0, plan, ""), await Run("revert", "--prefix", "a/", "--at", at, "--dry-run", "--yes"));
         Assert.Equal("new\n", (await Run("get", "a/changed")).Out);
@@ -116,17 +116,17 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
 
     [Theory]
     [InlineData("--prefix p/ --revision 1", "add --yes")]
-    [InlineData("--prefix  --revision 1 --yes", "if that is meant, give --all")]
+    [InlineData("--prefix  --revision 1 --yes", "to do that, use --all")]
     [InlineData("--revision 1 --yes", "either --prefix PREFIX or --all")]
     [InlineData("--all --prefix p/ --revision 1 --yes", "either --prefix PREFIX or --all")]
-    [InlineData("--prefix p/ --yes", "give --revision N or --at TIME")]
-    [InlineData("--prefix p/ --revision 1 --yes --settle soon", "--settle takes a time")]
-    [InlineData("--prefix p/ --revision 0 --yes", "a whole number from 1")]
-    [InlineData("--prefix p/ --revision 999999999 --yes", "lies in the future")]
-    [InlineData("--prefix p/ --revision 1 --lineage 1 --yes", "--lineage goes with --from")]
-    [InlineData("--prefix p/ --revision 1 --history 1 --yes", "--lineage goes with --from")]
-    [InlineData("--prefix p/ --revision 1 --archive-key k --yes", "--archive-key is for an archive")]
-    [InlineData("--prefix p/ --revision 1 --from ftp://host/a --yes", "An archive is a directory")]
+    [InlineData("--prefix p/ --yes", "specify --revision N or --at TIME")]
+    [InlineData("--prefix p/ --revision 1 --yes --settle soon", "--settle must be a duration")]
+    [InlineData("--prefix p/ --revision 0 --yes", "a whole number of at least 1")]
+    [InlineData("--prefix p/ --revision 999999999 --yes", "is in the future")]
+    [InlineData("--prefix p/ --revision 1 --lineage 1 --yes", "--lineage requires --from")]
+    [InlineData("--prefix p/ --revision 1 --history 1 --yes", "--lineage requires --from")]
+    [InlineData("--prefix p/ --revision 1 --archive-key k --yes", "--archive-key applies only to an archive")]
+    [InlineData("--prefix p/ --revision 1 --from ftp://host/a --yes", "Specify a directory, or s3://")]
     public async Task Wrong_use_says_what_to_type(string arguments, string words)
     {
         Session session = await Run(["revert", .. arguments.Split(' ')]);
@@ -188,11 +188,11 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
             Session foreign = await Session.RunWith(["revert", "--all", "--revision", $"{then}", "--from", folder.FullName, "--yes"], AddressOf(unrelated));
             await unrelated.DisposeAsync();
             Assert.Equal(1, foreign.ExitCode);
-            Assert.Contains("has nothing of this cluster", foreign.Error, StringComparison.Ordinal);
+            Assert.Contains("has no backups of this cluster", foreign.Error, StringComparison.Ordinal);
 
             Assert.Equal((1, 1, 0, ""), (compacted.ExitCode, beyond.ExitCode, done.ExitCode, done.Error));
             Assert.Contains("add --from ARCHIVE. Nothing was changed.", compacted.Error, StringComparison.Ordinal);
-            Assert.Contains("The nearest point is", beyond.Error, StringComparison.Ordinal);
+            Assert.Contains("The nearest restore point is", beyond.Error, StringComparison.Ordinal);
             Assert.Contains($" --from '{folder.FullName}' --lineage {(await archive.ListAsync())[0].History}\n", done.Out, StringComparison.Ordinal);
             Assert.True($"k/large\t{large}\nk/small\told\n" == (await RunAt("scan", "k/")).Out);
         }

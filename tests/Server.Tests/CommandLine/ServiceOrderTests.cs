@@ -21,14 +21,14 @@ public sealed class ServiceOrderTests
         for (int order = 1; order <= 12; order++) await cluster[1].Service(Name).SendAsync(new Pay($"invoice/{order}", Bank.IsAway));
 
         string shown = await UntilShownAsync(
-            follower, """(?s)invoice/1  for \S+  Charge {"Bank":\S+}\s+attempt \d+ has failed: IOException: No bank for invoice/1\b.*stuck: """);
-        Assert.Contains("calls: 12 pending; the oldest 10", shown, StringComparison.Ordinal);
+            follower, """(?s)invoice/1  for \S+  Charge {"Bank":\S+}\s+attempt \d+ failed: IOException: No bank for invoice/1\b.*stuck: """);
+        Assert.Contains("calls: 12 pending; showing the oldest 10", shown, StringComparison.Ordinal);
         Assert.Contains("dengine machine give-up till 'invoice/1'", shown, StringComparison.Ordinal);
         JsonElement calls = JsonElement.Parse(await RunAsync(follower, 0, "show", Name, "--json", "--timers", "11")).GetProperty("calls");
         Assert.Equal((11, true), (calls.GetArrayLength(), calls[0].GetProperty("failures").GetInt32() > 0));
 
-        Assert.Contains("may have happened", await RunAsync(follower, 0, "give-up", Name, "invoice/1"), StringComparison.Ordinal);
-        Assert.Contains("no pending call 'invoice/1'", await RunAsync(follower, 1, "give-up", Name, "invoice/1"), StringComparison.Ordinal);
+        Assert.Contains("may still have taken effect", await RunAsync(follower, 0, "give-up", Name, "invoice/1"), StringComparison.Ordinal);
+        Assert.Contains("no pending external call 'invoice/1'", await RunAsync(follower, 1, "give-up", Name, "invoice/1"), StringComparison.Ordinal);
         Assert.EndsWith("(result of call invoice/1)  Charge given up  -> done", await RunAsync(follower, 0, "log", Name), StringComparison.Ordinal);
     }
 
@@ -42,7 +42,8 @@ public sealed class ServiceOrderTests
         await till.SendAsync(new Pay("good", Bank.Answers));
         await till.SendAsync(new Pay("bad", Bank.Declines));
         await UntilShownAsync(node, "failed: 3 kept");
-        Assert.Contains("applied 0, and 3 failed again", await RunAsync(node, 1, "retry", Name, "--all"), StringComparison.Ordinal);
+        Assert.Contains(
+            "applied 0 of its failed timers and call results, and 3 failed again", await RunAsync(node, 1, "retry", Name, "--all"), StringComparison.Ordinal);
 
         string shown = await UntilShownAsync(node, @"size: \d+ bytes");
         Assert.Matches(@"later  in \d+d \d+h, at 2999-01-02T03:04:05.000Z  Remind {}", shown);
@@ -50,10 +51,10 @@ public sealed class ServiceOrderTests
         string timer = IndexOf(@"\(timer now\)  Remind {}"), result = IndexOf("""\(result of call good\)  Charge \S+  answered "paid" """);
 
         _till.Mend();
-        Assert.Equal("till has applied 1", await RunAsync(node, 0, "retry", Name, result));
+        Assert.Equal("till applied 1 of its failed timers and call results", await RunAsync(node, 0, "retry", Name, result));
         Assert.EndsWith("""(result of call good)  Charge "paid"  -> done""", await RunAsync(node, 0, "log", Name), StringComparison.Ordinal);
-        Assert.Contains($"with the index {result}", await RunAsync(node, 1, "retry", Name, result), StringComparison.Ordinal);
-        Assert.Equal("till has dropped 1", await RunAsync(node, 0, "drop", Name, timer));
+        Assert.Contains($"with index {result}", await RunAsync(node, 1, "retry", Name, result), StringComparison.Ordinal);
+        Assert.Equal("till dropped 1 of its failed timers and call results", await RunAsync(node, 0, "drop", Name, timer));
         Assert.Equal("""{"succeeded":1,"failed_again":0}""", await RunAsync(node, 0, "retry", Name, "--all", "--json"));
         await RunAsync(node, 1, "drop", Name, "--all");
         Assert.Equal("2", await RunAsync(node, 0, "show", Name, "--state"));

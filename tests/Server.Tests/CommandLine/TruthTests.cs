@@ -10,10 +10,10 @@ namespace DEngine.Server.Tests.CommandLine;
 public sealed class TruthTests
 {
     [Theory]
-    [InlineData("KILL", true, "refuses the connection")]
-    [InlineData("KILL", false, "refuses the connection")]
-    [InlineData("STOP", true, "gave no answer")]
-    [InlineData("STOP", false, "gave no answer")]
+    [InlineData("KILL", true, "refused the connection")]
+    [InlineData("KILL", false, "refused the connection")]
+    [InlineData("STOP", true, "did not respond")]
+    [InlineData("STOP", false, "did not respond")]
     [Trait("Size", "Long")]
     public async Task With_two_of_three_down_every_verb_says_what_is_missing(string signal, bool leaderIsLeft, string sign)
     {
@@ -29,7 +29,7 @@ public sealed class TruthTests
         await Task.WhenAll(verbs.Select(async verb =>
         {
             Session run = await Session.Run([.. verb.Split(' '), "--endpoints", cluster.Endpoints, "--timeout", "3600"]);
-            string[] said = ["a majority is missing: 2 of 3", $"{cluster.Addresses[0]} {sign}", $"{cluster.Addresses[1]} {sign}", "(node 3) answers"];
+            string[] said = ["the cluster has no quorum: 2 of 3", $"{cluster.Addresses[0]} {sign}", $"{cluster.Addresses[1]} {sign}", "(node 3) responded"];
             Assert.All(said, text => Assert.Contains(text, run.Out + run.Error, StringComparison.Ordinal));
             Assert.Equal(verb == "cluster" ? (0, false) : (3, true), (run.ExitCode, run.Error.Contains("Nothing was changed", StringComparison.Ordinal)));
         }));
@@ -73,13 +73,13 @@ public sealed class TruthTests
         await cluster[3].UntilSaidAsync("dengine replace 3");
         foreach (string path in (string[])["readyz", "replica"]) Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync(UriOf(3, path))).StatusCode);
         await UntilMetricAsync(3, "dengine_is_ready{node_id=\"3\"} 0");
-        await cluster.UntilLoggedAsync(1, "Grants node 2 a vote");
+        await cluster.UntilLoggedAsync(1, "Granted node 2 a vote");
         await cluster.UntilLoggedAsync(2, "trying again: Connection refused");
 
         await cluster[2].KillAsync();
         string wipedFirst = string.Join(',', cluster.Addresses.Reverse());
         Assert.Equal("1\n", (await Session.Run("get", "first", "--consistency", "eventual", "--endpoints", wipedFirst)).Out);
-        Assert.Contains("a majority is missing", (await Session.Run("put", "a", "1", "--endpoints", wipedFirst)).Error, StringComparison.Ordinal);
+        Assert.Contains("the cluster has no quorum", (await Session.Run("put", "a", "1", "--endpoints", wipedFirst)).Error, StringComparison.Ordinal);
 
         Uri UriOf(int node, string path) => new($"http://{cluster.Addresses[node - 1]}/{path}");
 

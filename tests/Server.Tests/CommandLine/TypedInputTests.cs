@@ -93,38 +93,38 @@ public sealed class TypedInputTests(ServedNode node) : IClassFixture<ServedNode>
     }
 
     [Theory]
-    [InlineData("put k v --timeout 0,5", "write a decimal point")]
-    [InlineData("put k v --timeout 1,000", "write a decimal point")]
+    [InlineData("put k v --timeout 0,5", "use a decimal point")]
+    [InlineData("put k v --timeout 1,000", "use a decimal point")]
     [InlineData("put k v --timeout NaN", "--timeout: found 'NaN'")]
     [InlineData("scan --limit 1.000", "--limit: found '1.000', allowed: a whole number")]
     [InlineData("scan --limit 99999999999", "from 1 to 2147483647")]
-    [InlineData("scan --json=1", "--json takes no value")]
-    [InlineData("remove 4,5", "put spaces between")]
+    [InlineData("scan --json=1", "--json does not take a value")]
+    [InlineData("remove 4,5", "separate multiple values with spaces")]
     [InlineData("promote 4 --remove 1,2", "repeat the option")]
     [InlineData("transfer n2", "NODE: found 'n2'")]
-    [InlineData("put k --ttl 5", "give KEY VALUE")]
+    [InlineData("put k --ttl 5", "specify KEY VALUE")]
     [InlineData("put k v --ttl=1,5", "--ttl: found '1,5', allowed: a number of seconds")]
     [InlineData("put k v --ttl 1e400", "--ttl: found '1e400'")]
     [InlineData("put k v --ttl 0", "from 0.1 to 9000000000")]
     [InlineData("put k v --ttl 5 --lease 1", "not both")]
-    [InlineData("snapshot save -", "stands for standard output")]
-    [InlineData("get k --keys-only", "goes with --prefix")]
+    [InlineData("snapshot save -", "Cannot write a backup to standard output")]
+    [InlineData("get k --keys-only", "--keys-only requires --prefix")]
     [InlineData("lease grant", "'dengine lease grant --help'")]
     [InlineData("lease revoke 694d", "ID: found '694d'")]
     [InlineData("txn --interactive", "has no option --interactive")]
     [InlineData("txn", "the body is empty")]
-    [InlineData("get k --prefix --raw", "does not go with --prefix")]
+    [InlineData("get k --prefix --raw", "cannot be used with --prefix")]
     [InlineData("watch k --rev 3", "did you mean --from-revision?")]
     [InlineData("lock x ls -h", "nothing was run")]
-    [InlineData("lock x ls --all", "write -- before COMMAND")]
+    [InlineData("lock x ls --all", "put -- before COMMAND")]
     [InlineData("dev --listen nowhere", "--listen: found 'nowhere'")]
     [InlineData("get k --endpoint x", "did you mean --endpoints?")]
     [InlineData("snapshot save", "'dengine snapshot save --help'")]
-    [InlineData("--timeout 5 get k", "options follow the command")]
+    [InlineData("--timeout 5 get k", "options must come after the command")]
     [InlineData("rm k", "did you mean 'delete'?")]
     [InlineData("clsuter", "did you mean 'cluster'?")]
-    [InlineData("vacuum", "'vacuum' is no command. ")]
-    [InlineData("a\nb", @"$'a\nb' is no command")]
+    [InlineData("vacuum", "'vacuum' is not a command. ")]
+    [InlineData("a\nb", @"$'a\nb' is not a command")]
     public async Task A_mistake_is_named(string line, string message)
     {
         Session session = await Run(line.Split(' '));
@@ -152,7 +152,7 @@ public sealed class TypedInputTests(ServedNode node) : IClassFixture<ServedNode>
         Assert.Equal(0, (await Session.RunWith(["cluster"], endpoints: $"http://{Address}/")).ExitCode);
         Assert.Equal(0, (await Session.RunWith(["cluster", $"-e{Address}"], endpoints: "nonsense")).ExitCode);
         Assert.StartsWith("dengine: DENGINE_ENDPOINTS: ", (await Session.RunWith(["cluster"], endpoints: "no such node")).Error, StringComparison.Ordinal);
-        Assert.Contains("name the one node", (await Run("accept-loss", "--yes")).Error, StringComparison.Ordinal);
+        Assert.Contains("specify the target node", (await Run("accept-loss", "--yes")).Error, StringComparison.Ordinal);
     }
 
     [Fact]

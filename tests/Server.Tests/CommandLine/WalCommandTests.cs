@@ -52,7 +52,7 @@ public sealed class WalCommandTests : IDisposable
         using var disk = new RealDisk(_directory.FullName);
         using WriteAheadLog log = Write(disk);
         Assert.Contains("recovering (Damaged): acknowledged entries may be missing", await SummaryAsync(RecoveryReason.Damaged), StringComparison.Ordinal);
-        Assert.Contains("an older image", await SummaryAsync(RecoveryReason.Superseded), StringComparison.Ordinal);
+        Assert.Contains("an outdated copy", await SummaryAsync(RecoveryReason.Superseded), StringComparison.Ordinal);
         Assert.DoesNotContain("recovering", await SummaryAsync(RecoveryReason.None), StringComparison.Ordinal);
 
         async Task<string> SummaryAsync(RecoveryReason reason)
@@ -75,7 +75,7 @@ public sealed class WalCommandTests : IDisposable
         await File.WriteAllBytesAsync(file, bytes);
         Session flipped = await Session.Run("wal", "inspect", _directory.FullName, "--summary");
         Assert.Equal(1, flipped.ExitCode);
-        Assert.Contains("the next start puts right: 1.", flipped.Error, StringComparison.Ordinal);
+        Assert.Contains("will be repaired at the next startup: 1.", flipped.Error, StringComparison.Ordinal);
 
         for (int i = 601; i < 604; i++) bytes[i] ^= 0x5A;
         await File.WriteAllBytesAsync(file, bytes);
@@ -94,7 +94,7 @@ public sealed class WalCommandTests : IDisposable
         Assert.Contains("such as db/1", empty.Error, StringComparison.Ordinal);
         Session missing = await Session.Run("wal", "inspect", Path.Combine(_directory.FullName, "missing"));
         Assert.Equal(2, missing.ExitCode);
-        Assert.Contains("There is no directory", missing.Error, StringComparison.Ordinal);
+        Assert.Matches("The directory .*missing does not exist", missing.Error);
     }
 
     private static WriteAheadLog Write(RealDisk disk)

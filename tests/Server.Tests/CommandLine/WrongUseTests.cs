@@ -49,7 +49,7 @@ public sealed class WrongUseTests : IDisposable
         other.Listen();
         Session session = await Session.Run("accept-loss", "--yes", "--timeout", "2", "--endpoints", $"127.0.0.1:{FreePorts.Take(1)[0]},{((IPEndPoint)other.LocalEndPoint!).Port}");
         Assert.Equal(2, session.ExitCode);
-        Assert.Contains("the order is for that node alone", session.Error, StringComparison.Ordinal);
+        Assert.Contains("this command applies to a single node", session.Error, StringComparison.Ordinal);
         Assert.False(other.Poll(0, SelectMode.SelectRead), "it was not dialled");
     }
 
@@ -102,7 +102,7 @@ public sealed class WrongUseTests : IDisposable
             """);
         Session session = await Session.Run("start", "--config", config);
         Assert.Equal(2, session.ExitCode);
-        Assert.Contains("another process listens on", Assert.Single(session.Error.Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries)), StringComparison.Ordinal);
+        Assert.Contains("in use by another process", Assert.Single(session.Error.Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -110,6 +110,6 @@ public sealed class WrongUseTests : IDisposable
     {
         Session session = await Session.Run("demo");
         Assert.True(session.ExitCode == 0, session.Out + session.Error);
-        Assert.Contains("every value is right", session.Out, StringComparison.Ordinal);
+        Assert.Contains("Every value is correct", session.Out, StringComparison.Ordinal);
     }
 }

@@ -57,8 +57,8 @@ public sealed class BackupCheckTests : IDisposable
 
         Session refused = await Session.Run("snapshot", "restore", Backup, "--data-dir", Restored);
         Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("without a digest", refused.Error, StringComparison.Ordinal);
-        Assert.Contains("without a digest", Assert.Single(await RestoreAsync(Restored)), StringComparison.Ordinal);
+        Assert.Contains("has no digest", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("has no digest", Assert.Single(await RestoreAsync(Restored)), StringComparison.Ordinal);
     }
 
     /// <summary>Below level 0.2, only the application's code can read its state machines.</summary>
@@ -85,7 +85,7 @@ public sealed class BackupCheckTests : IDisposable
         using RealNode holder = RealNode.Run([.. new SmallDisk(Restored, 8).Around(), "sh", "-c", "echo mounted; exec sleep infinity"]);
         await holder.UntilSaidAsync("mounted");
 
-        Assert.Contains("Enlarge the volume", Assert.Single(await RestoreAsync($"/proc/{holder.Id}/root{Restored}")), StringComparison.Ordinal);
+        Assert.Contains("Expand the volume", Assert.Single(await RestoreAsync($"/proc/{holder.Id}/root{Restored}")), StringComparison.Ordinal);
     }
 
     [SmallDiskFact]
@@ -100,8 +100,8 @@ public sealed class BackupCheckTests : IDisposable
         using RealNode recover = RealNode.Run([.. new SmallDisk(cluster.MakeDataOf(1), 12).Around(), "sh", "-c", Script, RealNode.Executable, Backup, cluster.Configure(1)]);
 
         await recover.WaitForExitAsync();
-        Assert.Contains("begins a new cluster", recover.Said, StringComparison.Ordinal);
-        Assert.Contains("Enlarge the volume", recover.Said, StringComparison.Ordinal);
+        Assert.Contains("now contains a new cluster", recover.Said, StringComparison.Ordinal);
+        Assert.Contains("Expand the volume", recover.Said, StringComparison.Ordinal);
     }
 
     /// <summary>The first page of a bbolt database, as far as its magic number.</summary>

@@ -61,7 +61,7 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
         for (int rename = 1; await IsKilledAtAsync("rename", rename, recover); rename++)
         {
             bool isMarked = File.Exists(Path.Combine(Data, "unfinished-recover"));
-            if (isMarked && refusals++ == 0) Assert.Contains("Nothing is lost: run it again", await RefusalOfStartAsync(), StringComparison.Ordinal);
+            if (isMarked && refusals++ == 0) Assert.Contains("No data is lost. Run the command again", await RefusalOfStartAsync(), StringComparison.Ordinal);
             Assert.Equal((0, ""), await Session.Run(recover) is var again ? (again.ExitCode, again.Error) : default);
             Assert.Equal(old.Except(["LOCK"]), NamesIn(Path.Combine(Data, "before-recover")));
             Assert.Equal(3, NamesIn(Data).Length);
@@ -169,7 +169,8 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
         string volume = _cluster.MakeDataOf(2);
         (int exitCode, string said) = await RunAsync([.. new SmallDisk(volume, 4).Around(), "env", $"VOLUME={volume}", "sh", "-c", Script, RealNode.Executable, Backup, Config]);
         Assert.True(exitCode == 0, said);
-        foreach (string words in (string[])["recover: 2", "no room for a copy", "restore: 2", "does not fit", "save: 2"]) Assert.Contains(words, said, StringComparison.Ordinal);
+        foreach (string words in (string[])["recover: 2", "does not have enough space for a copy", "restore: 2", "does not fit", "save: 2"])
+            Assert.Contains(words, said, StringComparison.Ordinal);
     }
 
     [SmallDiskFact]
@@ -178,7 +179,7 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
         using RealNode restore = RealNode.Run([.. new SmallDisk(Data, 8).Around(), RealNode.Executable, "snapshot", "restore", Backup, "--config", Config]);
 
         Assert.Equal(0, await restore.WaitForExitAsync());
-        Assert.Contains("Enlarge the volume before you start it", restore.Said, StringComparison.Ordinal);
+        Assert.Contains("Expand the volume before you start the node", restore.Said, StringComparison.Ordinal);
     }
 
     [SmallDiskFact]

@@ -10,7 +10,7 @@ namespace DEngine.Server.Tests.Members;
 /// <summary>Changes of members that went wrong in other systems, on real processes. Each test names its report.</summary>
 public sealed class MembershipTests(ITestOutputHelper output)
 {
-    private const string Removed = "it has been removed";
+    private const string Removed = "it was removed";
 
     /// <summary>kafka PR 17146, nats-server PR 7600.</summary>
     [Fact]
@@ -48,7 +48,9 @@ public sealed class MembershipTests(ITestOutputHelper output)
             await cluster[2].KillAsync();
             if (restart == 5) Directory.Delete(cluster.DataOf(2), recursive: true);
             cluster.Start(2);
-            await cluster[2].UntilSaidAsync("has been removed");
+            await Waiting.UntilAsync(
+                () => cluster[2].Said.Contains("has been removed", StringComparison.Ordinal) || cluster[2].Said.Contains(Removed, StringComparison.Ordinal),
+                () => cluster[2].Said);
             Assert.Equal(Voters(1), await MembersAsync(cluster, 1));
         }
 

@@ -27,7 +27,7 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
         Assert.Contains("dengine_quota_limit{node_id=\"1\",resource=\"leases\",user=\"ada\"} 3\n", metrics, StringComparison.Ordinal);
 
         Assert.Equal(2, (await RunAsync("quota delete --user ada --user ada:secret:ada")).ExitCode);
-        Assert.Contains("requires a login", (await RunAsync("quota delete --user ada")).Error, StringComparison.Ordinal);
+        Assert.Contains("Authentication is required", (await RunAsync("quota delete --user ada")).Error, StringComparison.Ordinal);
         Assert.Equal(0, (await RunAsync("quota delete --user ada", userVariable: "root:secret:root")).ExitCode);
         Assert.Equal(1, (await RunAsync($"quota delete --user ada {Root}")).ExitCode);
     }
@@ -46,20 +46,20 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Theory]
-    [InlineData("quota set --leases 1", "name the quota")]
+    [InlineData("quota set --leases 1", "specify the quota")]
     [InlineData("quota set app --leases 1", "'dengine quota set user NAME'")]
     [InlineData("quota remove prefix", "'dengine quota remove prefix PREFIX'")]
-    [InlineData("quota set user app --prefix p --keys 1", "one user or of one prefix")]
-    [InlineData("quota set prefix p --user app --keys 1", "one user or of one prefix")]
-    [InlineData("quota set --user app", "Give a limit")]
-    [InlineData("quota set --user app --keys 1", "for a prefix")]
-    [InlineData("quota set --prefix p --leases 1", "for a user")]
-    [InlineData("quota set --prefix p --user app --keys 1", "one user or of one prefix")]
+    [InlineData("quota set user app --prefix p --keys 1", "one user or one prefix")]
+    [InlineData("quota set prefix p --user app --keys 1", "one user or one prefix")]
+    [InlineData("quota set --user app", "The quota has no limit")]
+    [InlineData("quota set --user app --keys 1", "apply only to a prefix")]
+    [InlineData("quota set --prefix p --leases 1", "apply only to a user")]
+    [InlineData("quota set --prefix p --user app --keys 1", "one user or one prefix")]
     [InlineData("quota set --prefix p --bytes 2XB", "a number of bytes")]
     [InlineData("quota set --user nobody --leases 1", "There is no user")]
-    [InlineData("lease revoke --owner app --ownerless", "either the ID")]
-    [InlineData("lease revoke", "either the ID")]
-    [InlineData("lease revoke 7 --owner app", "either the ID")]
+    [InlineData("lease revoke --owner app --ownerless", "exactly one of a lease ID")]
+    [InlineData("lease revoke", "exactly one of a lease ID")]
+    [InlineData("lease revoke 7 --owner app", "exactly one of a lease ID")]
     public async Task A_wrong_use_says_what_is_wrong(string command, string reason)
     {
         Session refused = await RunAsync($"{command} {Root}");
@@ -100,7 +100,7 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
     [Fact]
     public async Task Every_remote_face_names_the_quota_of_a_rate()
     {
-        const string Named = "has reached its quota of 1 requests a second";
+        const string Named = "has reached its quota of 1 requests per second";
         string token = await AddUserAsync("fast"), key = $"{{'key':'{JsonCalls.Base64("fast/k")}'}}";
         await RunAsync($"quota set --user fast --requests-per-second 1 {Root}");
         await using DEngineClient native = Connect("fast", TimeSpan.FromSeconds(1));

@@ -9,10 +9,10 @@ public sealed class S3AnswerTests
     private static readonly EngineServices Services = new EngineServices().WithS3();
 
     [Theory]
-    [InlineData("s3://", "name of a bucket")]
+    [InlineData("s3://", "without a bucket name")]
     [InlineData("s3://127.0.0.1:9000/hunter2", "?endpoint=URL")]
-    [InlineData("s3://backups/a//hunter2", "empty part")]
-    [InlineData("s3://backups/a/../hunter2", "dots")]
+    [InlineData("s3://backups/a//hunter2", "empty segment")]
+    [InlineData("s3://backups/a/../hunter2", "'..' segment")]
     [InlineData("s3://backups/a?secret_key=hunter2", "AWS_SECRET_ACCESS_KEY")]
     [InlineData("s3://backups/a?hunter2", "parameter other than")]
     [InlineData("s3://backups/a?region=a&region=hunter2", "parameter other than")]
@@ -44,8 +44,8 @@ public sealed class S3AnswerTests
     [InlineData(301, "PermanentRedirect", "not in the region us-east-1")]
     [InlineData(400, "AuthorizationHeaderMalformed", "?region=NAME")]
     [InlineData(400, "ExpiredToken", "have expired")]
-    [InlineData(403, "AccessDenied", "Allow these credentials s3:ListBucket")]
-    [InlineData(404, "NoSuchBucket", "no bucket \"backups\"")]
+    [InlineData(403, "AccessDenied", "Grant these credentials the permission s3:ListBucket")]
+    [InlineData(404, "NoSuchBucket", "bucket \"backups\" does not exist")]
     public void A_refusal_says_what_to_do_and_is_not_asked_for_again(int status, string code, string advice)
     {
         using ScriptedServer server = new(_ => (status, ScriptedServer.Error(code)));
@@ -71,7 +71,7 @@ public sealed class S3AnswerTests
     public void A_clock_that_cannot_be_corrected_is_named()
     {
         using ScriptedServer server = new(_ => (403, ScriptedServer.Error("RequestTimeTooSkewed")));
-        Assert.Contains("Set the clock", FailureOfListing(server.Location), StringComparison.Ordinal);
+        Assert.Contains("Correct the clock", FailureOfListing(server.Location), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class S3AnswerTests
 
     [Fact]
     public void A_closed_port_is_named() =>
-        Assert.Contains($"{AwsEnvironment.ClosedEndpoint} has failed: Connection refused", FailureOfListing($"s3://b?endpoint={AwsEnvironment.ClosedEndpoint}"), StringComparison.Ordinal);
+        Assert.Contains($"{AwsEnvironment.ClosedEndpoint} failed: Connection refused", FailureOfListing($"s3://b?endpoint={AwsEnvironment.ClosedEndpoint}"), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("")]

@@ -18,7 +18,7 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
     public async Task A_node_without_credentials_serves_and_says_what_it_lacks()
     {
         using RealCluster cluster = await RealCluster.StartAsync(1, $"[backup]\nto = 's3://backups/a?endpoint={AwsEnvironment.ClosedEndpoint}'", AwsEnvironment.WithoutCredentials);
-        await cluster.UntilLoggedAsync(1, "There are no credentials for S3: none were found. Set AWS_ACCESS_KEY_ID");
+        await cluster.UntilLoggedAsync(1, "Cannot get credentials for S3: none were found. Set AWS_ACCESS_KEY_ID");
         await cluster.PutAsync("key", "value");
         Assert.Equal(0, await cluster[1].TerminateAsync());
     }
@@ -27,17 +27,17 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
     public async Task A_node_that_may_only_read_names_the_permission_that_it_lacks()
     {
         using RealCluster cluster = await RealCluster.StartAsync(1, $"[backup]\nto = '{server.LocationOf(_directory.Name)}'", "env", "AWS_ACCESS_KEY_ID=reader");
-        await cluster.UntilLoggedAsync(1, "Allow these credentials s3:PutObject in the bucket \"backups\"");
+        await cluster.UntilLoggedAsync(1, "Grant these credentials the permission s3:PutObject in the bucket \"backups\"");
     }
 
     [S3Fact]
     public async Task A_wrong_secret_and_a_wrong_bucket_are_told_apart()
     {
         string said = await ListAsync(server.LocationOf("a"), "AWS_ACCESS_KEY_ID=tester", "AWS_SECRET_ACCESS_KEY=hunter2");
-        Assert.Contains("The credentials are wrong", said, StringComparison.Ordinal);
+        Assert.Contains("The credentials are invalid", said, StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", said, StringComparison.Ordinal);
         using S3Archive archive = Files.OpenS3(server.LocationOf("a").Replace(S3Server.Bucket, "other", StringComparison.Ordinal));
-        Assert.Contains("no bucket \"other\"", Assert.ThrowsAny<IOException>(() => archive.Names()).Message, StringComparison.Ordinal);
+        Assert.Contains("bucket \"other\" does not exist", Assert.ThrowsAny<IOException>(() => archive.Names()).Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -48,7 +48,7 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
     {
         using ScriptedServer echo = new(request => (400, page.Replace("{0}", $"{request.Headers["x-amz-security-token"]} {request.Headers["Authorization"]}", StringComparison.Ordinal)));
         string said = await ListAsync(echo.Location, "AWS_ACCESS_KEY_ID=tester", "AWS_SECRET_ACCESS_KEY=hunter2", $"AWS_SESSION_TOKEN={Token}");
-        Assert.Contains($"{echo.Endpoint} answers", said, StringComparison.Ordinal);
+        Assert.Contains($"{echo.Endpoint} responded with", said, StringComparison.Ordinal);
         Assert.DoesNotContain(Token, said, StringComparison.Ordinal);
         Assert.DoesNotMatch("[0-9a-f]{64}", said);
     }

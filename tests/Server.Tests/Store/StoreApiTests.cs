@@ -136,12 +136,12 @@ public sealed class StoreApiTests(ServedNode node)
     }
 
     [Theory]
-    [InlineData("/put", "{'key':'never','value':'v','lease':1e3}", "lease must be the id of a lease")]
+    [InlineData("/put", "{'key':'never','value':'v','lease':1e3}", "lease must be a lease ID")]
     [InlineData("/put", "{'key':'never','value':'v','lease':'1','ttl_secs':5}", "only one of these")]
     [InlineData("/delete", "{}", "key is missing")]
     [InlineData("/delete", "{'key':'a','prefix':'a'}", "not both")]
     [InlineData("/compact", "{'revision':0}", "revision must be")]
-    [InlineData("/lease/revoke", "{'id':'9223372036854775808'}", "id must be the id of a lease")]
+    [InlineData("/lease/revoke", "{'id':'9223372036854775808'}", "id must be a lease ID")]
     [InlineData("/txn", "", "empty")]
     [InlineData("/txn", "[]", "the body is not a JSON object")]
     [InlineData("/txn", "{'success':[}", "line 1, byte 13")]
@@ -153,7 +153,7 @@ public sealed class StoreApiTests(ServedNode node)
     [InlineData("/txn", "{'failure':[{'txn':{'success':[{'put':{'key':'never'}}]}}]}", "failure[0].txn.success[0].put.value is missing")]
     [InlineData("/txn", "{'success':[{'delete':{}}]}", "success[0].delete.key is missing")]
     [InlineData("/txn", "{'success':[{'get':{'key':'a','prefix':'a'}}]}", "only one of")]
-    [InlineData("/txn", "{'success':[{'put':{'key':'never','value':'1'}},{'put':{'key':'never','value':'2'}}]}", "puts a key twice")]
+    [InlineData("/txn", "{'success':[{'put':{'key':'never','value':'1'}},{'put':{'key':'never','value':'2'}}]}", "puts the same key twice")]
     [InlineData("/txn", "{'compare':[{'key':'a','target':'version','op':'==','value':1}]}", "compare[0].op must be =, !=, < or >")]
     [InlineData("/txn", "{'compare':[{'key':'a','target':'version','op':'=','value':1.5}]}", "compare[0].value must be a whole number")]
     [InlineData("/txn", "{'compare':[{'key':'a','target':'value','op':'='}]}", "compare[0].value is missing")]
@@ -162,11 +162,11 @@ public sealed class StoreApiTests(ServedNode node)
     [Theory]
     [InlineData("/get?key=k&revision=-1", "revision must be")]
     [InlineData("/scan?prefix=a&start=a", "only one of")]
-    [InlineData("/scan?order=value&after=a", "order of keys")]
+    [InlineData("/scan?order=value&after=a", "ordered by key")]
     [InlineData("/scan?descending=yes", "true or false")]
     [InlineData("/watch", "key is missing")]
     [InlineData("/watch?key=k&from_revision=now", "from_revision must be")]
-    [InlineData("/lease?id=abc", "id of a lease")]
+    [InlineData("/lease?id=abc", "must be a lease ID")]
     public async Task A_wrong_query_is_refused_with_the_parameter(string query, string reason) => AssertRefused(await node.Get(query), reason);
 
     [Fact]
@@ -176,7 +176,7 @@ public sealed class StoreApiTests(ServedNode node)
             + "{'success':[{'put':{'key':'deep','value':'v'}}]}" + string.Concat(Enumerable.Repeat("}]}", depth - 1));
         static string Gets(int count) => JsonSerializer.Serialize(new { success = Enumerable.Repeat(new { get = new { key = "k" } }, count) });
 
-        foreach (int depth in new[] { 17, 50_000 }) await AssertRefused("/txn", Nested(depth), "nested 16 deep");
+        foreach (int depth in new[] { 17, 50_000 }) await AssertRefused("/txn", Nested(depth), "nested at most 16 levels deep");
         foreach (int count in new[] { 129, 50_000 }) await AssertRefused("/txn", Gets(count), "128");
     }
 

@@ -23,7 +23,7 @@ public sealed class StoreProcessTests
         Assert.Equal("hello", Assert.Single(await watch.NextEventsAsync()).GetProperty("value").GetString());
         Session second = await Session.Run("dev", "--listen", address);
         Assert.Equal(2, second.ExitCode);
-        Assert.Matches("another process listens on.*--listen", second.Error);
+        Assert.Matches("in use by another process.*--listen", second.Error);
 
         Assert.Single(temporary.GetDirectories("dengine-dev-*"));
         Assert.Equal(0, await dev.TerminateAsync());

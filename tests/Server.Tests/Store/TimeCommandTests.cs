@@ -42,10 +42,10 @@ public sealed class TimeCommandTests(ServedNode node)
     }
 
     [Theory]
-    [InlineData("get k --at 2999-01-01T00:00:00Z", 1, "lies in the future by the cluster's date. The nearest time that can be told is 20")]
-    [InlineData("scan --at 900d", 1, "knows no date that old. The nearest time")]
-    [InlineData("get k --at 2030-05-06T12:00", 2, "has no time zone; write 2030-05-06T12:00:00Z for UTC")]
-    [InlineData("get k --at 42", 2, "or how long ago")]
+    [InlineData("get k --at 2999-01-01T00:00:00Z", 1, "is in the future according to the cluster's clock. The nearest available time is 20")]
+    [InlineData("scan --at 900d", 1, "has no timestamps that old. The nearest available time")]
+    [InlineData("get k --at 2030-05-06T12:00", 2, "has no time zone; use 2030-05-06T12:00:00Z for UTC")]
+    [InlineData("get k --at 42", 2, "or a duration before now")]
     [InlineData("get k --at 1m --revision 3", 2, "--revision or --at, not both")]
     [InlineData("watch k --at 1m --from-revision 3", 2, "--from-revision or --at, not both")]
     [InlineData("compact 3 --at 1m", 2, "either REVISION or --at")]

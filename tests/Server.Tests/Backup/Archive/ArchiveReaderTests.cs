@@ -54,7 +54,7 @@ public sealed class ArchiveReaderTests
 
         using S3Archive place = Files.OpenS3(server.Location);
         using PatientArchive hasty = new(place, warn: null, CancellationToken.None) { Patience = TimeSpan.FromSeconds(2) };
-        Assert.Contains("has been away", Assert.Throws<IOException>(() => hasty.Names()).Message, StringComparison.Ordinal);
+        Assert.Contains("has been unavailable", Assert.Throws<IOException>(() => hasty.Names()).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -59,7 +59,7 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
             }
 
             Session pasted = await RunAsync([.. command, option, key.ToLine()]);
-            Assert.Contains("in the place of a key file's name", pasted.Error, StringComparison.Ordinal);
+            Assert.Contains("instead of the path of a key file", pasted.Error, StringComparison.Ordinal);
             Assert.DoesNotContain(key.ToLine()[^32..], $"{pasted}", StringComparison.Ordinal);
             Session done = await RunAsync([.. command, option, Keys]);
             Assert.True(done.ExitCode == 0, $"{done}");
@@ -99,7 +99,7 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
         await PutAsync(Secret);
         Assert.Equal(0, (await Session.Run("certs", "init", PathOf("certs"), "localhost")).ExitCode);
         string[] save = ["snapshot", "save", PathOf("saved"), "--force", "--cert", PathOf("certs/client.pem")], tls = ["--key", PathOf("certs/client-key.pem")];
-        Assert.Contains("no key is given", (await RunAsync([.. save, .. tls])).Error, StringComparison.Ordinal);
+        Assert.Contains("no key file was specified", (await RunAsync([.. save, .. tls])).Error, StringComparison.Ordinal);
         Assert.Equal(0, (await RunAsync([.. save, .. tls, "--archive-key", Keys])).ExitCode);
         Assert.Equal(0, (await RunAsync([.. save, .. tls, "--key", Keys])).ExitCode);
         Assert.Equal(0, (await RunAsync([.. save, "--key", Keys, .. tls])).ExitCode);
@@ -201,7 +201,7 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
     public async Task A_node_does_not_start_without_its_key_file_and_does_not_repeat_a_key_in_the_setting()
     {
         string line = KeyFile.Read(Keys).Newest.ToLine();
-        Assert.Contains("There is no key file", (await Assert.ThrowsAsync<ConfigurationException>(() => StartAsync(PathOf("none")))).Message, StringComparison.Ordinal);
+        Assert.Matches("The key file .* does not exist", (await Assert.ThrowsAsync<ConfigurationException>(() => StartAsync(PathOf("none")))).Message);
         Assert.DoesNotContain(line[^32..], (await Assert.ThrowsAsync<ConfigurationException>(() => StartAsync(line))).Message, StringComparison.Ordinal);
     }
 

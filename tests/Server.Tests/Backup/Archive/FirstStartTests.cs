@@ -28,9 +28,9 @@ public sealed class FirstStartTests : IDisposable
         (string lineage, _) = await RunFirstClusterAsync();
         Directory.Move(Archive, Archive + "-away");
         using RealCluster rebuilt = await RealCluster.StartAsync(1, Settings);
-        await rebuilt[1].UntilSaidAsync("Cannot tell yet");
+        await rebuilt[1].UntilSaidAsync("Cannot determine yet");
         Directory.Move(Archive + "-away", Archive);
-        await rebuilt[1].UntilSaidAsync("This cluster has begun empty");
+        await rebuilt[1].UntilSaidAsync("This cluster started empty");
         Assert.Contains($"in lineage {lineage}", rebuilt[1].Said, StringComparison.Ordinal);
         Assert.Matches(@"(?m)^dengine_backup_left_behind(\{.*\})? 1$", await MetricsAsync(rebuilt, 1));
         Assert.Contains("THE ARCHIVE HAS A LATER STATE", (await rebuilt.Run("cluster")).Out, StringComparison.Ordinal);
@@ -53,7 +53,7 @@ public sealed class FirstStartTests : IDisposable
 
         async Task AssertCalmAsync()
         {
-            await cluster[3].UntilSaidAsync("found nothing amiss");
+            await cluster[3].UntilSaidAsync("found no problems");
             Assert.Matches(@"(?m)^dengine_backup_left_behind(\{.*\})? 0$", await MetricsAsync(cluster, 3));
         }
     }
