@@ -7,6 +7,24 @@ namespace DEngine.Server.Tests.Metrics;
 public sealed class PrometheusTextTests
 {
     [Fact]
+    public void A_scrape_succeeds_although_a_meter_is_disposed_in_the_middle_of_it()
+    {
+        using MetricsCollector collector = new();
+        using Meter leaving = new(MetricsCollector.MeterName), staying = new(MetricsCollector.MeterName);
+        _ = leaving.CreateObservableGauge("test.leaving", () =>
+        {
+            leaving.Dispose();
+            return 1L;
+        });
+        _ = leaving.CreateObservableGauge("test.gone", () => 1L);
+        _ = staying.CreateObservableGauge("test.staying", () => 7L);
+
+        PrometheusText page = new();
+        collector.WriteTo(page);
+        Assert.Contains("\ntest_staying 7\n", Encoding.UTF8.GetString(page.ToUtf8()), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Counters_gauges_and_histograms_are_written_with_their_labels()
     {
         using MetricsCollector collector = new();

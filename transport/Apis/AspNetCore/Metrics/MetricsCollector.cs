@@ -69,7 +69,8 @@ internal sealed class MetricsCollector : IDisposable
 
     private void Record(object? state, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
-        var source = (Source)state!;
+        // An instrument whose meter is disposed during a scrape can still be observed, but has lost its state.
+        if (state is not Source source) return;
         MetricFamily family = source.Family;
         string labels = tags.IsEmpty ? source.MeterLabels : PrometheusText.Labels([.. source.MeterTags, .. tags]);
         lock (_lock)
