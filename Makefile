@@ -33,7 +33,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 .DEFAULT_GOAL := build
 # Two targets would compile the same libraries at once.
 .NOTPARALLEL:
-.PHONY: build server simulator dist packages demo test test-all test-unit release-check coverage tidy api format bench bench-etcd bench-distance bench-check bench-services bench-sqlite bench-calls bench-archive bench-large bench-flat bench-tenants sweep bit-flips search mutants torture limits soak fuzz clean help
+.PHONY: build server simulator dist packages docs demo test test-all test-unit release-check coverage tidy api format bench bench-etcd bench-distance bench-check bench-services bench-sqlite bench-calls bench-archive bench-large bench-flat bench-tenants sweep bit-flips search mutants torture limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
@@ -49,6 +49,9 @@ dist: ## an archive of dengine that needs no .NET, and its checksum: artifacts/d
 packages: ## the NuGet packages, with their symbols: artifacts/packages
 	@dotnet pack -o $(PACKAGES) --nologo -v quiet
 	@echo "The packages are in $(PACKAGES)"
+
+docs: ## the documentation site, with search and an API reference: artifacts/site
+	@.ci/docs.sh
 
 demo: ## three nodes in one process elect a leader, lose it and fail over
 	@.ci/demo.sh

@@ -22,7 +22,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { stages: build format sweep budget }
+          - { stages: build format sweep budget docs }
           - { stages: test }
           - { stages: remainder, lane: processes }
           - { stages: remainder, lane: clocks }
