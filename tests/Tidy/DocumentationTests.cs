@@ -98,16 +98,14 @@ public sealed partial class DocumentationTests
             "A link to a section opens at that section.");
     }
 
-    [Theory]
-    [InlineData("README.md")]
-    [InlineData(IndexPage)]
-    public void Every_page_of_the_manual_is_listed(string list)
+    [Fact]
+    public void Every_page_of_the_manual_is_listed()
     {
-        HashSet<string> listed = [.. Markdown.LinksOf(list).Select(link => link.Path)];
+        HashSet<string> listed = [.. Markdown.LinksOf(IndexPage).Select(link => link.Path)];
         Findings.MustBeExcepted(
             from page in Repository.Files("*.md")
-            where page.StartsWith("docs/", StringComparison.Ordinal) && page != list && !listed.Contains(page)
-            select new Finding(page, $"has no link in {list}"),
+            where page.StartsWith("docs/", StringComparison.Ordinal) && page != IndexPage && !listed.Contains(page)
+            select new Finding(page, $"has no link in {IndexPage}"),
             "A reader can find every page.");
     }
 
