@@ -157,7 +157,7 @@ internal sealed class NodeCondition(
         : "No leader is known: an election is in progress, fewer than a majority of the voters are up, or too many voters report that they have lost data.";
 
     private string MajorityLost =>
-        "A majority of the voters has lost acknowledged entries, so no leader can be elected yet. Start every node that is down, so that each can send the "
+        "A majority of the voters have lost acknowledged entries, so no leader can be elected yet. Start every node that is down, so that each can send the "
         + "others the entries that it can read. If a node's log reports missing or corrupted files, put back intact copies and restart that node. If a node "
         + "cannot be brought back, or if all nodes are running and the problem persists, run `dengine accept-loss --endpoints HOST:PORT --yes` against a "
         + "majority of the voters, one at a time, to continue with the remaining data. Acknowledged writes may then be lost, so first use `--dry-run` and copy "
