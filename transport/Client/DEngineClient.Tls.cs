@@ -2,7 +2,7 @@ using DEngine.Tls;
 
 namespace DEngine;
 
-/// <content>Waiting does not mend a certificate, so a new client's requests end early over one. The client goes on dialling, and works again when the files are right.</content>
+/// <content>Waiting does not fix a certificate, so a new client fails its requests early. It keeps reconnecting, and works once the files are correct.</content>
 public sealed partial class DEngineClient
 {
     /// <summary>The addresses that have failed in this round of dials, and whether it was over a certificate.</summary>

@@ -169,6 +169,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
             return;
         }
 
+        // Decode throws on a command that it cannot read. That halts the replica, so the command is not skipped (U1).
         CommandOutcome outcome = _service.Run(context with { HasSender = true }, Decode(command, context.Level), _handler);
 
         // Nodes compare their replies, and the text of an exception may differ between two versions of .NET.

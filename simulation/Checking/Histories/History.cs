@@ -1,9 +1,12 @@
 namespace DEngine.Simulation.Checking.Histories;
 
 /// <summary>
-/// Represents what clients observed, both as events and as operations. Events are ordered by time, and events with the same time stay in the order in which
-/// they were recorded. Files from several recorders that share a clock can therefore be merged and checked without sorting them first.
+/// Represents the operations that clients ran, for checking linearizability. Each operation has an event for its start and one for its result.
 /// </summary>
+/// <remarks>
+/// A history sorts its events by time, and keeps the recorded order of events with the same time. You can therefore concatenate histories that were
+/// recorded with the same clock.
+/// </remarks>
 public sealed class History
 {
     private History(HistoryEvent[] events, List<Operation> operations)

@@ -243,7 +243,7 @@ public sealed record RestorableSpan
     /// <summary>Gets the number of full backups in the range.</summary>
     public required int FullBackups { get; init; }
 
-    /// <summary>Gets the total size of the files that the range needs, in bytes.</summary>
+    /// <summary>Gets the total size, in bytes, of the archive files that are needed to restore these revisions.</summary>
     public required long Bytes { get; init; }
 
     internal static RestorableSpan Of(ArchiveSpan span) => new()

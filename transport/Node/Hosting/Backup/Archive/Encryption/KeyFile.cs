@@ -117,7 +117,8 @@ internal sealed class KeyFile
             if (content.Length == 0) continue;
             keys.Add(ArchiveKey.TryParse(content)
                 ?? throw new IOException(
-                    $"Line {index + 1} of {path} is not a valid key, or the key was modified. Specify {Allowed}, or replace the file with an intact copy."));
+                    $"Line {index + 1} of {path} is not a valid archive encryption key, or has been modified. "
+                    + $"Replace the file with an intact copy, or use {Allowed}."));
         }
 
         return keys;
