@@ -184,6 +184,27 @@ for hosting in "${hostings[@]}"; do
   grep -qx 'seat 7 is held' "$work/beside-$hosting/said" || fail "the service of README.md has not held the seat"
   echo "packages: beside Microsoft.Extensions.Hosting $hosting: ok"
 done
+
+types=1 block=2 program readme README.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$newest_hosting"
+says readme 'Ada gets seat 7: True'
+diff <(grep ' gets seat 7: [TF]' "$root/README.md") "$work/readme/said" || fail "the program of README.md prints something else than the README shows"
+says readme 'Ada gets seat 7: False'
+types=1 block=3 program readme-simulated README.md Microsoft.NET.Sdk "DEngine.Simulation=$version"
+says readme-simulated '3 seeds passed'
+sed -i 's|\$"seat/{hold.Seat}"|"seat"|' "$work/readme-simulated/Types.cs"
+dotnet build "$work/readme-simulated" --no-restore --nologo -v quiet -o "$work/readme-simulated/out" >/dev/null
+shrunk=$(dotnet "$work/readme-simulated/out/readme-simulated.dll" 2>&1) && fail "the simulator does not find the bug that README.md plants"
+[ "$(grep -c '^at .* proposing Hold' <<<"$shrunk")" -eq 2 ] || fail "the bug that README.md plants is not shrunk to two commands: $shrunk"
+echo "packages: the README: ok"
+
+program storage storage/PACKAGE.md Microsoft.NET.Sdk "DEngine.Storage=$version"
+says storage 'Done: 5'
+
+program simulation simulation/PACKAGE.md Microsoft.NET.Sdk "DEngine.Simulation=$version"
+says simulation 'the balance was never negative'
+
+edit='/^using/a Console.WriteLine(new Counter().State);' program core core/PACKAGE.md Microsoft.NET.Sdk "DEngine.Core=$version"
+
 program testing storage/Testing/README.md Microsoft.NET.Sdk "DEngine.Testing=$version"
 says testing '[1-9][0-9]* promises kept'
 
