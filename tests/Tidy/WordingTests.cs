@@ -38,7 +38,7 @@ public sealed partial class WordingTests
         from match in term.Pattern.Matches(text)
         select new Finding(place, $"says \"{match.Value}\"; write {term.Replacement}");
 
-    /// <summary>Identifiers and file names keep their words. So does a link's text if it is a file name.</summary>
-    [GeneratedRegex(@"`[^`\n]+`|\[[\w.-]+\.\w+\]|\]\([^)]*\)")]
+    /// <summary>Identifiers and paths keep their words.</summary>
+    [GeneratedRegex(@"`[^`\n]+`|\]\([^)]*\)")]
     private static partial Regex CodeOrLinkTarget();
 }

@@ -171,7 +171,7 @@ public sealed class ServiceTests : IDisposable
     [InlineData("Note", """{"Text":"a","At":"2020-01-01T00:00:00+02:00"}""", "Local")]
     [InlineData("Note", """{"Text":"a","Until":"2020-01-01T00:00:00"}""", "no zone")]
     [InlineData("Note", """{"Text":"a","Until":"2020-01-01"}""", "no zone")]
-    [InlineData("Note", """{"Text":""", "no valid Note")]
+    [InlineData("Note", """{"Text":""", "not a valid Note")]
     [InlineData("Note", "null", "null")]
     public void A_remote_command_that_is_hidden_or_malformed_is_refused_with_its_cause(string message, string json, string cause)
     {

@@ -72,7 +72,7 @@ internal static class ConfigurationSchema
         Integer("cluster.replace_empty_after_secs", 0, 86_400, "s", o => o.Cluster.ReplaceEmptyAfterSeconds, (o, v) => o.Cluster.ReplaceEmptyAfterSeconds = v,
             "The leader replaces a member that has reported an empty data directory for this long. 0 disables automatic replacement."),
         Path(FieldPaths.DbRootDir, isRequired: true, o => o.Cluster.DbRootDir, (o, v) => o.Cluster.DbRootDir = v ?? "",
-            "The data directory, which holds the Raft log and snapshots. A relative path starts at the working directory."),
+            "The directory under which the node stores its Raft log and snapshots. A relative path starts at the working directory."),
         Path(FieldPaths.LogDir, isRequired: true, o => o.Cluster.LogDir, (o, v) => o.Cluster.LogDir = v ?? "",
             "The directory for text log files. A relative path starts at the working directory."),
         new ConfigurationField<DEngineOptions, string?>("cluster.cluster_id", new IdentifierType(),
