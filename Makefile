@@ -1,4 +1,4 @@
-# DEngine. `make help` lists what there is. Needs the .NET SDK and make, nothing else.
+# DEngine. `make help` lists the targets. Needs the .NET SDK and make, nothing else.
 
 CONFIGURATION := Release
 EXAMPLE := examples/three-nodes-standalone
@@ -78,7 +78,7 @@ coverage: ## the tests under coverlet, as one report: artifacts/coverage/index.h
 	grep -E '^  (Line|Branch) coverage|^[A-Za-z].*%' artifacts/coverage/Summary.txt; \
 	echo "The report is artifacts/coverage/index.html"; exit $$code
 
-tidy: ## the tests of purity, references, links and the public API alone
+tidy: ## only Tidy's checks of purity, references, links, wording and the public API
 	@.ci/test.sh tests/Tidy/DEngine.Tidy.csproj
 
 api: ## rewrites docs/api from what is compiled
@@ -86,30 +86,31 @@ api: ## rewrites docs/api from what is compiled
 
 # Code style and analyzer rules are build errors, so `dotnet format` need not load the solution, which takes minutes.
 format: ## fixes the whitespace of the C# sources; CI runs this with FORMAT=--verify-no-changes
-	@dotnet format whitespace --folder $(FORMAT) --include $$(git ls-files --cached --others --exclude-standard '*.cs')
+	@dotnet format whitespace --folder $(FORMAT) --include \
+		$$(find * .ci -type d \( -name bin -o -name obj -o -name artifacts \) -prune -o -name '*.cs' -print)
 
 sweep: simulator ## simulated runs under faults; SEEDS=1-1000
 	dist/dengine-sim sweep --seeds $(SEEDS)
 
-bit-flips: simulator ## single bits of a data directory turn over, one in each simulated run; FLIPS=1-5000; three minutes
+bit-flips: simulator ## flips one bit of a data directory in each simulated run; FLIPS=1-5000; three minutes
 	dist/dengine-sim flip-bits --seeds $(FLIPS)
 
-search: ## random orders of events on bare Raft nodes, against the paper's properties; RUNS=200000 SEED=1
+search: ## checks the Raft paper's properties under random orders of events; RUNS=200000 SEED=1
 	@DENGINE_SEARCH_RUNS=$(or $(RUNS),200000) DENGINE_SEARCH_SEED=$(SEED) dotnet test tests/Core.Tests -c $(CONFIGURATION) --nologo -p:RunAnalyzers=false \
 		--filter RaftSearchTests --logger "console;verbosity=detailed"
 
-mutants: ## puts known bugs in, one at a time; tests/mutants/README.md says which a sweep finds; MUTANTS="--only C1 --seeds 500"
+mutants: ## injects known bugs, one at a time; tests/mutants/README.md says which a sweep finds; MUTANTS="--only C1 --seeds 500"
 	@dotnet run --project tests/MutantRunner -c $(CONFIGURATION) -p:RunAnalyzers=false -- $(MUTANTS)
 
 # The tests tell a server on the runtime by the files beside it, so a link is followed.
-torture: server ## real processes under random faults, judged by an exact model, and a restore; MINUTES=30 SEED= RATE=300 MODE=disk-wal CHEAT=1
+torture: server ## real processes under random faults, checked against an exact model, and a restore; MINUTES=30 SEED= RATE=300 MODE=disk-wal CHEAT=1
 	@DENGINE_PROGRAM=$(CURDIR)/dist/$$(readlink dist/dengine || echo dengine) dotnet run --project tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false -- \
 		torture artifacts/torture MINUTES=$(MINUTES) SEED=$(SEED) RATE=$(RATE) MODE=$(MODE) CHEAT=$(CHEAT)
 
 limits: ## floods of connections and bytes against real nodes, at full size, with what they cost; a quarter of an hour
 	@DENGINE_FULL_SIZE=1 dotnet test tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false --filter Tests.Limits --logger "console;verbosity=detailed"
 
-soak: ## 1,000 operations a second and a kill -9 each minute: memory, descriptors and disk may not grow; MINUTES=30
+soak: ## 1,000 operations a second and a kill -9 each minute: memory, file descriptors and disk usage must not grow; MINUTES=30
 	@dotnet run --project tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false -- soak $(MINUTES)
 
 fuzz: ## our parsers under AFL++ (Debian: afl++), which share the time; findings are in artifacts/fuzz; MINUTES=30 TARGET=
@@ -123,16 +124,16 @@ bench: server ## load on three servers and on three embedded engines; then puts 
 beside_release = $(if $(2),releases=$$(.ci/build-released.sh --bench $(2)) &&) \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- $(1) dist/dengine artifacts/bench $(if $(2),--release "$$releases/$(2)-bench")
 
-bench-etcd: server ## three nodes beside three of etcd, by turns: artifacts/bench/ratios.json and a page with plots; RELEASE=0.6.0: beside that release
+bench-etcd: server ## three nodes compared with etcd, in interleaved runs: artifacts/bench/ratios.json and a page with plots; RELEASE=0.6.0 also compares with that release
 	@$(call beside_release,etcd,$(RELEASE)) $(ETCD_BENCH)
 
-bench-distance: server ## three nodes 10 ms apart beside three of etcd, and a client 70 ms away; three minutes; DISTANCE="--cases follower"
+bench-distance: server ## three nodes 10 ms apart compared with etcd, and a client 70 ms away; three minutes; DISTANCE="--cases follower"
 	@$(call beside_release,distance,) $(DISTANCE)
 
-bench-check: server ## fails if a figure is worse than that of RELEASE=0.6.0 by more than a twentieth beyond its error
+bench-check: server ## fails if a figure is worse than that of RELEASE=0.6.0 by more than 5% plus the noise
 	@$(call beside_release,etcd,$(or $(RELEASE),0.6.0)) --cases check --etcd none --window 0.9 --warm-up 7 $(ETCD_BENCH)
 
-bench-services: ## a service's commands beside puts, 100,000 timers, and a JsonStateMachine beside RELEASE=0.6.0; four minutes
+bench-services: ## a service's commands compared with puts, 100,000 timers, and a JsonStateMachine compared with RELEASE=0.6.0; four minutes
 	@releases=$$(.ci/build-released.sh $(or $(RELEASE),0.6.0)) && \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- services "$$releases/$(or $(RELEASE),0.6.0)"
 
@@ -140,10 +141,10 @@ bench-sqlite: ## examples/sqlite with 1 GB of rows in heaps of 512 MiB, through 
 	@dotnet build examples/sqlite -c $(CONFIGURATION) --nologo -v quiet -p:RunAnalyzers=false >/dev/null
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- sqlite examples/sqlite/bin/$(CONFIGURATION)/net10.0/replicated-sqlite $(or $(SQLITE_MB),1000)
 
-bench-calls: ## a service's calls to the outside world: their rate, and 100,000 of them at rest; three minutes
+bench-calls: ## a service's external calls: their rate, and the idle cost of 100,000 pending ones; three minutes
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- calls
 
-bench-archive: server ## a restore from a distant S3 beside 0.4.0's, listings, and puts with a clear and an encrypted archive; 6 GB of disk; ARCHIVE_BENCH="--release-hours 24"
+bench-archive: server ## a restore from a distant S3 compared with 0.4.0, listings, and puts with an unencrypted and an encrypted archive; 6 GB of disk; ARCHIVE_BENCH="--release-hours 24"
 	@releases=$$(.ci/build-released.sh 0.4.0) && \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- archive dist/dengine --release "$$releases/0.4.0" $(ARCHIVE_BENCH)
 	@work=$$(mktemp -d) && trap 'rm -rf "$$work"' EXIT && mkdir "$$work/clear" "$$work/encrypted" && dist/dengine backup key "$$work/key" >/dev/null && \
@@ -151,13 +152,13 @@ bench-archive: server ## a restore from a distant S3 beside 0.4.0's, listings, a
 		--with "encrypted=,backup.to=$$work/encrypted,backup.encryption_key_path=$$work/key" $(ETCD_BENCH) && \
 	dotnet run --project bench -c $(CONFIGURATION) --no-build -- replay "$$work/clear"
 
-bench-large: server ## 1 GB on one node beside etcd, by turns: memory, disk, start; RELEASE=0.6.0; LARGE="--data-mb 4000 --heap-mib 384" or "--cluster"
+bench-large: server ## 1 GB on one node compared with etcd: memory, disk and startup time; RELEASE=0.6.0; LARGE="--data-mb 4000 --heap-mib 384" or "--cluster"
 	@$(call beside_release,large,$(RELEASE)) $(LARGE)
 
 bench-flat: server ## puts at full speed over 20,000 keys; fails if memory or disk of a node grows; FLAT_SECONDS=600
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- flat dist/dengine $(FLAT_SECONDS)
 
-bench-tenants: server ## a quiet tenant's p99 alone, and beside a flood that root has given quotas; under a minute
+bench-tenants: server ## a quiet tenant's p99 alone, and next to a flooding tenant that has quotas; under a minute
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- tenants dist/dengine
 
 # dotnet-trace samples only a server on the runtime.

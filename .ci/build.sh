@@ -96,7 +96,7 @@ build_server() {
   # Files are removed and not overwritten, because a cluster may be running on them. For the same reason the native file leaves dist/server alone.
   rm -f dist/.server
   if [[ $satisfied = yes* ]]; then
-    publish "$server" "compiling one native file, the longest step; NATIVE=no leaves it out" -o artifacts/native -p:NativeFile=true
+    publish "$server" "compiling the Native AOT binary, the longest step; NATIVE=no leaves it out" -o artifacts/native -p:NativeFile=true
     rm -f dist/dengine dist/dengine.{dbg,dll}
     cp -R artifacts/native/dengine* dist/
   else
@@ -107,7 +107,7 @@ build_server() {
     [ -L dist/dengine ] || cp -R dist/server/. dist/
   fi
   printf "%s $sources\n" $satisfied >dist/.server
-  if [ "$native" = any ]; then say "dist/dengine is built. It runs on the .NET runtime; \`make build\` makes it one native file."; else say "dist/dengine is built."; fi
+  if [ "$native" = any ]; then say "dist/dengine is built. It runs on the .NET runtime; \`make build\` makes it a Native AOT binary."; else say "dist/dengine is built."; fi
 }
 
 build_simulator() {

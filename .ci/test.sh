@@ -24,8 +24,8 @@ export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 export NATIVE=${NATIVE:-any} DENGINE_TEST_LOGS=${DENGINE_TEST_LOGS:-$PWD/artifacts/test-logs/$$}
 first_tier=(Core Storage Storage.Faster Simulation EndToEnd)
 repeat=${REPEAT:-1} tier=${TIER:-} lane=${LANE:-}
-[[ $tier =~ ^(first|rest|)$ ]] || { echo "TIER is first or rest, not \"$tier\"."; exit 2; }
-[[ $lane =~ ^(processes|clocks|compute|)$ ]] || { echo "LANE is processes, clocks or compute, not \"$lane\"."; exit 2; }
+[[ $tier =~ ^(first|rest)?$ ]] || { echo "TIER is first or rest, not \"$tier\"."; exit 2; }
+[[ $lane =~ ^(processes|clocks|compute)?$ ]] || { echo "LANE is processes, clocks or compute, not \"$lane\"."; exit 2; }
 [[ $repeat =~ ^[1-9][0-9]*$ ]] || { echo "REPEAT is a number of rounds, such as 20, not \"$repeat\"."; exit 2; }
 [[ ${HANG_MINUTES:=10} =~ ^[1-9][0-9]*$ ]] || { echo "HANG_MINUTES is a number of minutes, such as 10, not \"$HANG_MINUTES\"."; exit 2; }
 
@@ -183,9 +183,9 @@ for project in "${projects[@]}"; do
     *) computing+=("$project") ;;
   esac
 done
-[[ $lane =~ ^(processes|)$ ]] || processes=()
-[[ $lane =~ ^(clocks|)$ ]] || on_clocks=()
-[[ $lane =~ ^(compute|)$ ]] || computing=()
+[[ $lane =~ ^(processes)?$ ]] || processes=()
+[[ $lane =~ ^(clocks)?$ ]] || on_clocks=()
+[[ $lane =~ ^(compute)?$ ]] || computing=()
 selected=$((${#processes[@]} + ${#on_clocks[@]} + ${#computing[@]}))
 # Without Server.Tests a core is free, so two projects compute at once.
 beside=()
@@ -216,7 +216,7 @@ elif [ -z "${FILTER:-}" ]; then
   echo "The long tests were left out. \`make release-check\` runs them, and TEST=part_of_a_name runs one."
 fi
 if [ "$tier" != first ] && [ -n "$tests_dist" ] && [ -e dist/.server ] && ! grep -q '^yes ' dist/.server; then
-  echo "The real processes ran on the .NET runtime. After \`make build\`, or with NATIVE=yes, they are the native file."
+  echo "The real processes ran on the .NET runtime. After \`make build\`, or with NATIVE=yes, they are the Native AOT binary."
 fi
 # Once more, because the end of the output is what one reads first.
 cat "$work/failures"

@@ -26,7 +26,8 @@ WriteNavigation("docs/toc.yml", [new("Overview", "README.md"), .. Sections()]);
 foreach (string message in broken) Console.Error.WriteLine(message);
 return broken.Count == 0 ? 0 : 1;
 
-static string StagedPath(string file) => file == Home ? "index.md" : file;
+// DocFX and GitHub Pages skip directories whose name starts with a dot.
+static string StagedPath(string file) => file == Home ? "index.md" : file.TrimStart('.');
 
 static string Relative(string directory, string path) => Path.GetRelativePath(directory, path).Replace('\\', '/');
 

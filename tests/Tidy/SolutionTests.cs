@@ -26,19 +26,30 @@ public sealed partial class SolutionTests
     }
 
     [Fact]
-    public void The_jobs_of_the_workflow_run_every_stage_of_CI()
+    public void The_jobs_of_the_workflow_run_every_stage_of_CI_once()
     {
-        IEnumerable<string> stages = Stage().Matches(Repository.Read(".ci/run")).Select(match => match.Groups["name"].Value);
-        IEnumerable<string> inJobs = StagesOfJob().Matches(Repository.Read(".github/workflows/ci.yml")).SelectMany(match => match.Groups["names"].Value.Trim().Split(' '));
+        string[] lanes = Lanes().Match(Repository.Read(".ci/test.sh")).Groups["names"].Value.Split('|');
+        IEnumerable<string> stages =
+            from match in Stage().Matches(Repository.Read(".ci/run"))
+            let stage = match.Groups["name"].Value
+            from lane in stage == "remainder" ? lanes : [""]
+            select $"{stage} {lane}";
+        IEnumerable<string> inJobs =
+            from job in Job().Matches(Repository.Read(".github/workflows/ci.yml"))
+            from stage in job.Groups["stages"].Value.Trim().Split(' ')
+            select $"{stage} {job.Groups["lane"]}";
         Assert.NotEmpty(stages);
-        Assert.Equal(stages.ToHashSet(), inJobs.ToHashSet());
+        Assert.Equal(stages.Order(StringComparer.Ordinal), inJobs.Order(StringComparer.Ordinal));
     }
+
+    [GeneratedRegex(@"\$lane =~ \^\((?<names>[a-z|]+)\)")]
+    private static partial Regex Lanes();
 
     [GeneratedRegex(@"^stage_(?<name>\w+)\(\)", RegexOptions.Multiline)]
     private static partial Regex Stage();
 
-    [GeneratedRegex(@"- \{ stages: (?<names>[a-z ]+)")]
-    private static partial Regex StagesOfJob();
+    [GeneratedRegex(@"- \{ stages: (?<stages>[a-z ]+)(, lane: (?<lane>\w+))?")]
+    private static partial Regex Job();
 
     [GeneratedRegex(@" Version=""\d+(\.\d+)+(-[\w.]+)?""")]
     private static partial Regex OneNumber();
