@@ -13,8 +13,8 @@ public sealed partial class DEngineClient
     private readonly SharedEventReads _eventReads = new();
 
     /// <summary>
-    /// Returns a client for one of the cluster's replicated services. The client can use only the messages that the service exposes. The cluster checks the
-    /// name on each request, not in this call.
+    /// Returns a client for one of the cluster's replicated services. The client can use only the commands, queries and events that the service marks with
+    /// <c>Expose()</c>. The cluster checks the service name on each request, not in this call.
     /// </summary>
     /// <param name="name">The name under which the service is registered on the nodes.</param>
     /// <param name="json">The JSON options that the service uses, such as those of a source-generated context, or null to use reflection.</param>

@@ -28,8 +28,8 @@ public sealed class UnknownOutcomeException(string message, Exception? inner = n
 public sealed class NotReadyException(string message) : DEngineException(ErrorCodes.NotReady, message);
 
 /// <summary>
-/// The exception that is thrown when one of the application's state machines has halted. The request had no effect, and the message gives the cause and the
-/// fix. The store and other state machines keep running.
+/// The exception that is thrown when one of the application's state machines has halted: it has stopped applying commands after a fault. The request had no
+/// effect, and the message gives the cause and the fix. The store and other state machines keep running.
 /// </summary>
 public sealed class StateMachineHaltedException(string message) : DEngineException(ErrorCodes.Halted, message);
 

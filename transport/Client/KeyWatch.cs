@@ -35,8 +35,8 @@ public static class KeyWatchExtensions
 
 /// <summary>
 /// An established watch, returned by <see cref="KeyWatchExtensions.OpenWatchAsync"/>, with the same batches and exceptions as
-/// <see cref="IKeyValueClient.WatchAsync"/>. Only one reader at a time can enumerate it. A <c>break</c> or a cancellation ends only that enumeration, and the
-/// next one continues where it stopped.
+/// <see cref="IKeyValueClient.WatchAsync"/>. Only one reader at a time can enumerate it. A <c>break</c> or a cancellation ends the enumeration, but not the
+/// watch: the next enumeration continues where the last one stopped.
 /// </summary>
 public sealed class KeyWatch : IAsyncEnumerable<WatchBatch>, IAsyncDisposable
 {
@@ -99,7 +99,8 @@ public sealed class KeyWatch : IAsyncEnumerable<WatchBatch>, IAsyncDisposable
     /// <summary>The first batch of a watch with progress has no events, and names the revision before its first.</summary>
     internal async Task EstablishAsync(CancellationToken cancellationToken) => StartRevision = await PeekAsync(cancellationToken).ConfigureAwait(false) is { Events.Count: 0 } first
         ? first.Revision
-        : throw new NotSupportedException("This client's WatchAsync did not return a progress batch first, which KeyWatchOptions.WithProgress requires.");
+        : throw new NotSupportedException(
+            "This client's WatchAsync did not return a progress batch (one without events) first, which KeyWatchOptions.WithProgress requires.");
 
     private Task<WatchBatch?> PeekAsync(CancellationToken cancellationToken)
     {

@@ -66,8 +66,9 @@ public static class StoreCoordinationExtensions
     }
 
     /// <summary>
-    /// Observes an election: returns the current leader, then each new leader and each proclaimed value, or null while there is no candidate. A reader that
-    /// falls behind a compaction skips to the current leader. If the node has no capacity for another watch, the leader is polled every few seconds.
+    /// Observes an election: returns the current leader, then each new leader and each value that a leader sets with <c>ProclaimAsync</c>, or null while there
+    /// is no candidate. If changes are compacted before the caller has read them, it skips to the current leader. If the node has no capacity for another
+    /// watch, the leader is polled every few seconds.
     /// </summary>
     /// <exception cref="DEngineException">The observation cannot continue, or all reads failed for 30 seconds. The message gives the reason.</exception>
     public static IAsyncEnumerable<KeyValueEntry?> ObserveElectionAsync(this IKeyValueClient client, string name, CancellationToken cancellationToken = default)

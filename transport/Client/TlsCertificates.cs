@@ -42,8 +42,8 @@ public sealed class TlsCertificates
     internal CertificateSet Current => _current;
 
     /// <summary>
-    /// Loads certificates from files, without a password file, and reloads them when they change. While the files are invalid, the last valid certificates
-    /// remain in use.
+    /// Loads certificates from files, and reloads them when they change. Unlike <c>FromFiles</c>, it takes no file with the private key's password. While the
+    /// files are invalid, the last valid certificates remain in use.
     /// </summary>
     /// <inheritdoc cref="FromFiles(string, string, string, string)"/>
     public static TlsCertificates FromPemFiles(string? authorityPath, string? certificatePath = null, string? privateKeyPath = null) =>
@@ -75,8 +75,8 @@ public sealed class TlsCertificates
         : new TlsCertificates(new CertificateFiles(authorityPath, certificatePath, privateKeyPath, passwordPath, variable(KeyPassword.Variable)));
 
     /// <summary>
-    /// Replaces the certificates, and stops reloading files. As long as other nodes would reject the new certificates, a running node keeps the previous ones
-    /// and logs a warning.
+    /// Replaces the certificates, and stops reloading files. If other nodes would reject the new certificates, a running node logs a warning, and keeps the
+    /// previous ones until they would accept the new ones.
     /// </summary>
     /// <inheritdoc cref="TlsCertificates(X509Certificate2, IEnumerable{X509Certificate2}, IEnumerable{X509Certificate2})"/>
     /// <exception cref="ArgumentException">The certificate or the list of CAs is invalid, or is null although it was set before.</exception>

@@ -75,8 +75,8 @@ public sealed class StoreAuth
         ChangeAsync(new(AccessAction.RevokePermission, Role: role) { Keys = keys }, cancellationToken);
 
     /// <summary>
-    /// Grants a role a permission on a service, which does not need to exist yet. It replaces the role's existing permission on the same service and message.
-    /// This requires feature level 0.4 or later.
+    /// Grants a role a permission on a service, which does not need to exist yet. It replaces the role's existing permission on the same service and message (a
+    /// command, query or event). The cluster's feature level (the set of formats and commands that it writes) must be 0.4 or later.
     /// </summary>
     /// <param name="role">The name of the role.</param>
     /// <param name="service">The name under which the nodes register the service.</param>
@@ -87,8 +87,8 @@ public sealed class StoreAuth
         ChangeAsync(new(AccessAction.GrantServicePermission, Role: role) { Service = PermissionOf(service, access, message) }, cancellationToken);
 
     /// <summary>
-    /// Revokes a role's permission on exactly the specified service and message. If the message is null, only the permission on the whole service is revoked,
-    /// and permissions on individual messages are kept.
+    /// Revokes a role's permission on exactly the specified service and message (a command, query or event). If the message is null, only the permission on the
+    /// whole service is revoked, and permissions on individual messages are kept.
     /// </summary>
     public Task RevokeServicePermissionAsync(string role, string service, string? message = null, CancellationToken cancellationToken = default) =>
         ChangeAsync(new(AccessAction.RevokeServicePermission, Role: role) { Service = PermissionOf(service, ServiceAccess.None, message) }, cancellationToken);
@@ -111,7 +111,7 @@ public sealed class StoreAuth
 
     /// <summary>An empty message, as from a variable that is not set, would widen the permission to the whole service.</summary>
     private static ServicePermission PermissionOf(string service, ServiceAccess access, string? message) => message is ""
-        ? throw new InvalidRequestException("The message name is empty. Omit it to refer to all of the service's messages.")
+        ? throw new InvalidRequestException("The message name is empty. Omit it to refer to all of the service's commands, queries and events.")
         : new ServicePermission(service, access, message ?? "");
 
     private static InvalidRequestException ErrorOf(AccessStatus status, AccessCommand command) => status switch

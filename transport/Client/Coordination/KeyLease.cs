@@ -49,8 +49,9 @@ public sealed class KeyLease : IAsyncDisposable
     public TimeSpan TimeToLive { get; }
 
     /// <summary>
-    /// Gets a token that is canceled when the lease can no longer be relied on, after which it is not renewed. This happens when no renewal sent within the
-    /// last 90% of the TTL has succeeded, a renewal finds that the lease is gone, the cluster is restored or accepts data loss, or the lease is disposed.
+    /// Gets a token that is canceled when the lease can no longer be relied on, after which it is not renewed. This happens when the lease is disposed or found
+    /// to be gone, or when 90% of the TTL has passed since the last successful renewal was sent. It also happens when the cluster is restored from a backup, or
+    /// continues without log entries that a majority lost (accepted data loss).
     /// </summary>
     /// <remarks>
     /// Callbacks run on a few dedicated threads, so they do not depend on the thread pool unless many of them block. A callback that blocks does not delay

@@ -15,8 +15,9 @@ public sealed class KeyLock : IAsyncDisposable
     public string Key => _owner.Key;
 
     /// <summary>
-    /// Gets the fencing token: the revision that created <see cref="Key"/>, which is greater than the token of every earlier holder. A restore preserves this
-    /// guarantee only with <c>--bump-revision</c>. After the cluster accepts data loss, the revisions of the lost entries can be reused.
+    /// Gets the fencing token: the revision that created <see cref="Key"/>, which is greater than the token of every earlier holder. Restoring a backup
+    /// preserves this guarantee only with <c>--bump-revision</c>. If the cluster continues without log entries that a majority lost (accepted data loss), their
+    /// revisions can be reused.
     /// </summary>
     public long FencingNumber => _owner.CreateRevision;
 

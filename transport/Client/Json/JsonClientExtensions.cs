@@ -31,8 +31,8 @@ public static class JsonClientExtensions
         ReadTextKeyAsync(client, key, type, consistency, cancellationToken);
 
     /// <summary>
-    /// Serializes a value as JSON and stores it, if the key still has the bytes that <paramref name="expected"/> was read from. If <paramref name="expected"/>
-    /// is null, the key must not exist.
+    /// Serializes a value as JSON and stores it, if the key's current value is byte for byte that of <paramref name="expected"/>, an entry that you read
+    /// earlier. If <paramref name="expected"/> is null, the key must not exist.
     /// </summary>
     /// <inheritdoc cref="IKeyValueClient.CompareAndSwapAsync(ReadOnlyMemory{byte}, byte[], ReadOnlyMemory{byte}, CancellationToken)"/>
     public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(

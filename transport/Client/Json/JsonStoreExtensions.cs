@@ -72,8 +72,8 @@ public static class JsonStoreExtensions
         JsonClientExtensions.ReadAsync(client, key, Of<T>(json), consistency, cancellationToken);
 
     /// <summary>
-    /// Serializes a value as JSON and stores it with a lease or a time to live (TTL), if the key still has the bytes that <paramref name="expected"/> was read
-    /// from. If <paramref name="expected"/> is null, the key must not exist.
+    /// Serializes a value as JSON and stores it with a lease or a time to live (TTL), if the key's current value is byte for byte that of
+    /// <paramref name="expected"/>, an entry that you read earlier. If <paramref name="expected"/> is null, the key must not exist.
     /// </summary>
     public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(
         this IKeyValueClient client, StoreBytes key, JsonEntry<T>? expected, T value, JsonTypeInfo<T> type, PutOptions options, CancellationToken cancellationToken = default) =>
@@ -86,8 +86,8 @@ public static class JsonStoreExtensions
         client.CompareAndSwapJsonAsync(key, expected, value, Of<T>(), options, cancellationToken);
 
     /// <summary>
-    /// Serializes a value as JSON and stores it, if the key still has the bytes that <paramref name="expected"/> was read from. If <paramref name="expected"/>
-    /// is null, the key must not exist.
+    /// Serializes a value as JSON and stores it, if the key's current value is byte for byte that of <paramref name="expected"/>, an entry that you read
+    /// earlier. If <paramref name="expected"/> is null, the key must not exist.
     /// </summary>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(

@@ -42,14 +42,14 @@ public interface IServiceClient
     ValueTask<TResult> QueryAsync<TResult>(IQuery<TResult> query, ReadConsistency? consistency = null, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Gets the position of the service's latest event. To miss no change, get the position first, then query the state, and then read the events after that
-    /// position.
+    /// Gets the position of the service's latest event. To miss no change, get the position first, then query the service's state, and then read the events
+    /// after that position.
     /// </summary>
     ValueTask<EventPosition> GetNewestPositionAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Reads the events after a position, in order and without duplicates, and then new events as they occur. Reading continues automatically if a node fails.
-    /// Remote clients receive only exposed events.
+    /// Reads the service's events after a position, in order and without duplicates, and then new events as they occur. Reading continues automatically if a
+    /// node fails. Remote clients receive only the event types that the service marks with <c>Expose()</c>.
     /// </summary>
     /// <remarks>The readers of one client share their requests, so a client can have thousands of readers.</remarks>
     /// <param name="after">The position of the last event that the reader has processed, or <c>default</c> to start at the first event.</param>

@@ -29,8 +29,8 @@ internal static class ServiceErrors
         { Status: ServiceStatus.Failed } reply => throw HandlerThrew(message, reply.Text),
         { Status: ServiceStatus.Deferred } reply => throw new UnknownOutcomeException(reply.Text),
         { } => throw new InvalidRequestException(
-            $"This idempotency key has been used for another command, and that first command was applied. This {message} differs from it, and has not run. "
-            + "Resend the first command with this key to get its reply, or query the service to see what it did."),
+            $"This idempotency key has been used for another command, and that first command was applied. This {message} command differs from it, "
+            + "and has not run. Resend the first command with this key to get its reply, or query the service to see what it did."),
 
         // A leader of an older release has handed the command to its store, which has refused it.
         null => throw UpgradeRequired(),
@@ -69,7 +69,7 @@ internal static class ServiceErrors
             ? $"The service \"{service}\" has no event {after}: this is a different cluster, or it has been restored or has accepted data loss, so "
                 + "events that were already read may have been rolled back."
             : $"The service \"{service}\" no longer retains the events that follow {after}: it retains only those after {page.Next}.";
-        return new EventsLostException($"{cause} Get the newest position, query the state, and continue reading from that position.")
+        return new EventsLostException($"{cause} Get the newest event position, query the service's state, and continue reading from that position.")
         {
             KeptAfter = page.Next,
             HasHistoryChanged = hasHistoryChanged,

@@ -6,7 +6,9 @@ using DEngine.Protocol.Services;
 
 namespace DEngine;
 
-/// <summary>An event that a state machine has stored. Readers should skip event types that they do not recognize.</summary>
+/// <summary>
+/// An event that a replicated service or state machine has emitted and stored for readers. Readers should skip event types that they do not recognize.
+/// </summary>
 public sealed class ServiceEvent
 {
     private readonly StoredEvent _stored;
@@ -16,7 +18,7 @@ public sealed class ServiceEvent
     /// <param name="json">See <see cref="ServiceJson.OfCaller"/>.</param>
     internal ServiceEvent(StoredEvent stored, JsonSerializerOptions json) => (_stored, _json) = (stored, json);
 
-    /// <summary>Gets the event's position. Save it to resume reading after this event.</summary>
+    /// <summary>Gets the event's position in the service's event stream. Save it to resume reading after this event.</summary>
     public EventPosition Position => _stored.Position;
 
     /// <summary>Gets the name of the event's type. See <see cref="MessageNameAttribute"/>.</summary>

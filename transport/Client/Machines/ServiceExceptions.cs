@@ -1,23 +1,32 @@
 namespace DEngine;
 
-/// <summary>The exception that is thrown when a state machine's handler throws on a command or a query. The state is unchanged.</summary>
+/// <summary>The exception that is thrown when a state machine's handler throws on a command or a query. The state machine's state is unchanged.</summary>
 public sealed class ApplyFailedException(string message) : Exception(message)
 {
     /// <summary>Gets the type name of the exception that the handler threw, such as "InvalidOperationException".</summary>
     public string? ExceptionType { get; init; }
 
-    /// <summary>Gets the message of the exception that the handler threw, truncated to 1,000 characters. It is null below feature level 0.2.</summary>
+    /// <summary>
+    /// Gets the message of the exception that the handler threw, truncated to 1,000 characters. It is null while the cluster's feature level (the set of
+    /// formats and commands that it writes) is below 0.2.
+    /// </summary>
     public string? ExceptionMessage { get; init; }
 }
 
 /// <summary>
-/// The exception that is thrown when an event reader or a watcher has missed events. Start again from the current position, and then read the state.
+/// The exception that is thrown when a reader of a state machine's events (<c>ReadEventsAsync</c> or <c>WatchAsync</c>) has missed some. Start again from the
+/// newest event, and then query the state machine for its current state.
 /// </summary>
 public sealed class EventsLostException(string message) : Exception(message)
 {
-    /// <summary>Gets the position after which all stored events are still retained. It is null for a watcher.</summary>
+    /// <summary>
+    /// Gets the position after which the service still has every event that it stored. It is null if a state machine's <c>WatchAsync</c> threw the exception.
+    /// </summary>
     public EventPosition? KeptAfter { get; init; }
 
-    /// <summary>Gets whether the cluster has been restored or has accepted data loss, so that events already read may have been rolled back.</summary>
+    /// <summary>
+    /// Gets whether the cluster has been restored from a backup, or has continued without log entries that a majority lost (accepted data loss). If so, events
+    /// that were already read may have been rolled back.
+    /// </summary>
     public bool HasHistoryChanged { get; init; }
 }

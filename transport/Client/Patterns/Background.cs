@@ -29,8 +29,8 @@ internal sealed class Background
     public Exception? Stall =>
         _stopping.IsCancellationRequested ? new ObjectDisposedException(null, "This view or registration has been disposed of, and no longer follows the store.")
         : _pool is { IsStalled: true } ? new NotReadyException(
-            "Thread pool starvation: work has been queued for several seconds, so this view or registration is not tracking the store. Find the code "
-            + "that blocks the application's thread pool threads.")
+            "Thread pool starvation: work has been queued for several seconds, so this KeyView or KeyRegistration is not tracking the store. "
+            + "Find the code that blocks the application's thread pool threads.")
         : null;
 
     /// <summary>Begins, and completes when an attempt has called <see cref="OnStarted"/>. If it throws, the work has been stopped.</summary>

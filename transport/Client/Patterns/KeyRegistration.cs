@@ -33,8 +33,8 @@ public static class KeyRegistrationExtensions
 }
 
 /// <summary>
-/// A registered key that is put again automatically whenever it disappears: after an outage longer than its TTL, a restore, or a deletion. If another process
-/// puts the same key, that value remains until it is deleted.
+/// A key that exists while this process is running, for example for service discovery. It is put again automatically whenever it disappears: after a deletion,
+/// a restore from a backup, or an outage longer than its TTL. If another process overwrites the key, that process's value remains until the key is deleted.
 /// </summary>
 /// <remarks>The key is polled at least every 2 seconds, and uses no watch. This type is thread-safe.</remarks>
 public sealed class KeyRegistration : IAsyncDisposable, IDisposable

@@ -21,8 +21,8 @@ public sealed class KeyViewState<T> : IReadOnlyDictionary<string, T>
         (_values, _unreadable, Revision) = (values, unreadable, revision);
 
     /// <summary>
-    /// Gets the revision of the snapshot, which includes every change up to this revision and none after it. A later state has a lower revision only after a
-    /// restore or accepted data loss.
+    /// Gets the revision of the snapshot, which includes every change up to this revision and none after it. A later snapshot has a lower revision only if the
+    /// cluster was restored from a backup, or continued without log entries that a majority lost (accepted data loss).
     /// </summary>
     public long Revision { get; }
 
@@ -69,7 +69,7 @@ public sealed class KeyViewState<T> : IReadOnlyDictionary<string, T>
             if (type == KeyEventType.Delete) continue;
             try
             {
-                if (!isText) throw new FormatException($"The key that ends in {name} is not valid UTF-8.");
+                if (!isText) throw new FormatException($"The key that ends in the bytes {name} (hexadecimal) is not valid UTF-8.");
                 values[name] = read(entry) ?? throw new FormatException($"The value of the key \"{CertificateChecks.Show(entry.KeyText)}\" is null.");
             }
             catch (Exception error) when (error is not OutOfMemoryException)

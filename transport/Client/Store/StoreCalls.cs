@@ -150,7 +150,8 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         bool isUpgraded = bytes is null && (await QueryAsync(Nothing, ReadConsistency.Linearizable, cancellationToken)).CompactRevision > 0;
         throw isUpgraded
             ? new InvalidRequestException(
-                "The cluster rejected this request: a key or value exceeds its limits (raft.limits), or the cluster has only just been upgraded.")
+                "The cluster rejected this request: a key or value exceeds its limits (raft.limits), or the request arrived just before "
+                + "`dengine upgrade` took effect.")
             : StoreErrors.UpgradeRequired();
     }
 }

@@ -14,15 +14,16 @@ internal static class StoreErrors
         StoreStatus.LeaseExists => new InvalidRequestException(
             $"Lease {detail} already exists. Omit the ID to let the store choose one.", ErrorCodes.LeaseExists),
         StoreStatus.KeyNotFound => new InvalidRequestException(
-            "The key was not found: a put can keep the value or the lease only of an existing key. Nothing was written.", ErrorCodes.KeyNotFound),
+            "The key was not found: a put that keeps the current value or lease requires an existing key. Nothing was written.", ErrorCodes.KeyNotFound),
         StoreStatus.Compacted => new RevisionCompactedException(detail),
         StoreStatus.FutureRevision => new InvalidRequestException(
             $"The requested revision is in the future: the store is at revision {detail}.", ErrorCodes.FutureRevision),
         StoreStatus.QuotaExceeded => QuotaExceeded(),
         StoreStatus.TooManyKeys => new InvalidRequestException(
-            $"The request affects too many keys or bytes: one request can compare and delete at most {StoreLimits.KeysPerRevisionMax} keys, and compare "
-            + $"or keep at most {StoreLimits.StoredBytesMax >> 20} MiB of values; one lease can have at most {StoreLimits.KeysPerRevisionMax} keys. Nothing "
-            + "was done. Use more leases, or delete in batches: read keys with a limit, and delete up to the last key returned. DeleteAllAsync and "
+            $"The request affects too many keys or bytes: one request can compare and delete at most {StoreLimits.KeysPerRevisionMax} keys. It can use "
+            + $"at most {StoreLimits.StoredBytesMax >> 20} MiB of stored values, in comparisons and in puts that keep the current value. "
+            + $"One lease can have at most {StoreLimits.KeysPerRevisionMax} keys. Nothing was done. "
+            + "Use more leases, or delete in batches: read keys with a limit, and delete up to the last key returned. DeleteAllAsync and "
             + "'dengine delete --prefix --in-pieces' do this for you.",
             ErrorCodes.TooLarge),
         StoreStatus.TooManyLeases => new OverloadedException(

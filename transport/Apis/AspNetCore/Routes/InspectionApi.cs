@@ -39,7 +39,8 @@ internal sealed class InspectionApi(NodeHandle node)
     {
         (MachineInspector inspector, string name) = (node.Require().Inspector, NameIn(new QueryText(context.Request.QueryString.Value, "name")));
         if (!await _downloads.WaitAsync(TimeSpan.Zero, context.RequestAborted).ConfigureAwait(false))
-            throw new OverloadedException($"Too many state downloads: this node is already serving {DownloadsMax}. Retry later, or use another node.");
+            throw new OverloadedException(
+                $"Too many downloads of a state machine's state: this node is already serving {DownloadsMax}. Retry later, or use another node.");
         try
         {
             context.Response.ContentType = ApiResponse.Json;

@@ -13,7 +13,8 @@ public enum RevertAction
     Delete,
 
     /// <summary>
-    /// The key is skipped because it has a lease, or had one at the target revision. Such a key is typically a lock or a registration of a running process.
+    /// The key is skipped because it has a lease, or had one at the target revision. Such a key is typically a lock, or announces a running process for service
+    /// discovery.
     /// </summary>
     Leased,
 }

@@ -27,7 +27,7 @@ public sealed class RevertPlan : IDisposable
     /// <summary>Gets the revision that the keys are reverted to. To complete an interrupted revert, create a new plan for this revision.</summary>
     public long Revision { get; }
 
-    /// <summary>Gets the store's revision when planning began. Reverting to this revision undoes this revert.</summary>
+    /// <summary>Gets the store's revision when planning began. To undo the plan after applying it, revert the same keys to this revision.</summary>
     public long UndoRevision { get; }
 
     /// <summary>Gets the number of keys that the plan would change.</summary>
@@ -39,10 +39,13 @@ public sealed class RevertPlan : IDisposable
     /// </summary>
     public bool IsAtomic => RevertWriter.FitsOneTransaction(Count, _bytes);
 
-    /// <summary>Gets the confirmed progress of <see cref="ApplyAsync"/>, even after it has thrown an exception.</summary>
+    /// <summary>Gets how many keys <see cref="ApplyAsync"/> is known to have reverted or skipped so far, even after it has thrown an exception.</summary>
     public RevertResult Progress => _writer.Progress;
 
-    /// <summary>Gets the number of additional keys whose outcome is unknown after <see cref="ApplyAsync"/> has thrown an exception.</summary>
+    /// <summary>
+    /// Gets the number of keys that may or may not have been reverted when <see cref="ApplyAsync"/> threw an exception. <see cref="Progress"/> does not count
+    /// them.
+    /// </summary>
     public int KeysInDoubt => _writer.KeysInDoubt;
 
     internal static RangeOptions Pages { get; } = new() { Limit = StoreLimits.PageEntriesMax };
@@ -56,7 +59,10 @@ public sealed class RevertPlan : IDisposable
     /// <summary>Returns the number of keys in the plan that have the specified action.</summary>
     public long CountOf(RevertAction action) => _counts[(int)action];
 
-    /// <summary>Enumerates, in key order, every key that the plan would change and every key that it skips because of a lease.</summary>
+    /// <summary>
+    /// Enumerates, in key order, every key that the plan would change and every key that it skips because the key has a lease, or had one at the target
+    /// revision.
+    /// </summary>
     /// <exception cref="IOException">The temporary file cannot be read.</exception>
     public IEnumerable<RevertChange> ReadChanges() => _spool.Read();
 
@@ -82,8 +88,8 @@ public sealed class RevertPlan : IDisposable
     }
 
     /// <summary>
-    /// Reads the range again, and returns the reverted keys that another writer has changed since, in key order. Call it a few seconds after
-    /// <see cref="ApplyAsync"/>, so that applications that watch the keys have had time to react.
+    /// Reads the range again, and returns the reverted keys that another writer has changed since, in key order. An application that watches the keys may
+    /// overwrite the revert, so call this method a few seconds after <see cref="ApplyAsync"/>.
     /// </summary>
     /// <exception cref="DEngineException">The keys could not be read. It is always safe to retry.</exception>
     public IAsyncEnumerable<RevertChange> ReadUndoneAsync(CancellationToken cancellationToken = default) =>

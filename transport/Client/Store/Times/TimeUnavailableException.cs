@@ -4,8 +4,8 @@ using DEngine.Store;
 namespace DEngine;
 
 /// <summary>
-/// The exception that is thrown when the cluster cannot determine its exact revision at a point in time. The message gives the reason. Retry with
-/// <see cref="Earlier"/> or <see cref="Later"/>.
+/// The exception that is thrown when the cluster cannot determine exactly which revision the store had at a point in time. The message gives the reason. Retry
+/// with the time in <see cref="Earlier"/> or <see cref="Later"/>.
 /// </summary>
 public sealed class TimeUnavailableException(string message, DateTimeOffset? earlier = null, DateTimeOffset? later = null)
     : DEngineException(ErrorCodes.TimeUnavailable, message)

@@ -51,9 +51,9 @@ public static class DEngineHostServiceExtensions
     }
 
     /// <summary>
-    /// Adds a hosted service that runs on only one instance of the application: the instance whose embedded node is the leader or, without an embedded node,
-    /// the winner of a leader election. Its stopping token is canceled before another instance starts the service, unless the process is paused (see
-    /// <see cref="Leadership"/>).
+    /// Adds a hosted service that runs on only one instance of the application. With embedded nodes, that is the instance whose node is the Raft leader.
+    /// Otherwise, it is the winner of a leader election. The service's stopping token is canceled before another instance starts the service, unless the
+    /// process is paused (see <see cref="Leadership"/>).
     /// </summary>
     /// <remarks>
     /// Each run uses a new service object and its own dependency injection scope. If the service throws, the exception is logged and the service is restarted.

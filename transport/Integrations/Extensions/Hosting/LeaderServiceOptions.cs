@@ -6,8 +6,8 @@ namespace DEngine;
 public sealed class LeaderServiceOptions
 {
     /// <summary>
-    /// Gets or sets how long a service may take to stop after its token is canceled. A graceful handover waits this long, after which the service is considered
-    /// hung. The default is 5 seconds.
+    /// Gets or sets how long a leader-only hosted service may take to stop after its stopping token is canceled. A graceful handover of leadership waits up to
+    /// this long, after which the service is considered hung. The default is 5 seconds.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is zero or negative, or is more than one day.</exception>
     public TimeSpan StopTimeout
@@ -22,14 +22,15 @@ public sealed class LeaderServiceOptions
     } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Gets or sets the key prefix for leader elections, which applies only without an embedded node. Each service has an election under this prefix, named
-    /// after its class, and instances with the same prefix compete in it. If null, the prefix is <c>leaders/</c> followed by the host's application name.
+    /// Gets or sets the key prefix for leader elections. It is used only if the application has no embedded node. Each hosted service has an election under
+    /// this prefix, named after the service's class, and application instances with the same prefix compete in it. If null, the prefix is <c>leaders/</c>
+    /// followed by the host's application name.
     /// </summary>
     public string? ElectionPrefix { get; set; }
 
     /// <summary>
-    /// Gets or sets the TTL of the election lease, which is how long a crashed instance prevents a service from starting on another instance. It applies only
-    /// without an embedded node. The minimum is 100 ms, and the default is 10 seconds.
+    /// Gets or sets the TTL of the election lease, which is how long a crashed instance prevents a service from starting on another instance. It is used only
+    /// if the application has no embedded node. The minimum is 100 ms, and the default is 10 seconds.
     /// </summary>
     public TimeSpan TimeToLive
     {

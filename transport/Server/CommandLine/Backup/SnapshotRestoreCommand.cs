@@ -87,7 +87,10 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             }
 
             if (cluster is not null && cluster.InitialCluster.Any(member => member.Witness && member.Id == cluster.NodeId))
-                return terminal.Fail(ExitCode.WrongUse, $"node {cluster.NodeId} is a witness, so nothing was restored: start it with an empty data directory");
+            {
+                return terminal.Fail(ExitCode.WrongUse,
+                    $"node {cluster.NodeId} is a witness, which stores no keys or values, so nothing was restored: start it with an empty data directory");
+            }
 
             using ArchiveTask? task = file is null ? new ArchiveTask(terminal) : null;
             using OfflineDirectory target = new(directory ?? DataDirectory.Of(config!, terminal));

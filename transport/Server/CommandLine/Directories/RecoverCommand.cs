@@ -44,14 +44,14 @@ internal sealed class RecoverCommand(Terminal terminal)
             ClusterOptions cluster = DataDirectory.ClusterOf(config, terminal);
             if (cluster.InitialCluster.Count > 1)
             {
-                return terminal.Fail(ExitCode.WrongUse, $"the new cluster must start with only node {cluster.NodeId}: "
+                return terminal.Fail(ExitCode.WrongUse, $"`dengine recover` creates a new cluster, which must start with only node {cluster.NodeId}: "
                     + $"list only that node in initial_cluster of {config}, as a voter. Nothing was done");
             }
 
             if (!isMeant)
             {
-                return terminal.Fail(ExitCode.WrongUse, "recover discards every write that this node does not have. "
-                    + "Stop all nodes, choose the one with the longest log, and run recover with --yes on that node only");
+                return terminal.Fail(ExitCode.WrongUse, "`dengine recover` discards every write that this node does not have. "
+                    + "Stop all nodes, choose the one with the longest log, and run `dengine recover` with --yes on that node only");
             }
 
             string directory = Path.GetFullPath(DataDirectory.Of(cluster));

@@ -50,7 +50,8 @@ internal sealed class RolloutCommand(Terminal terminal)
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         using KubernetesApi? api = KubernetesApi.OfThisPod(terminal.Variable);
-        if (api is null) return terminal.Fail(ExitCode.WrongUse, "rollout must run in a pod that has a service account token; `helm upgrade` starts it there");
+        if (api is null)
+            return terminal.Fail(ExitCode.WrongUse, "`dengine rollout` must run in a pod that has a service account token; `helm upgrade` starts it there");
         using HttpClient nodes = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = NodePatience, MaxResponseContentBufferSize = MetricsBytesMax };
         PodHistory history = new(TimeSpan.FromSeconds(parsed.GetValue(_settle)));
         for (string? said = null; !cancellationToken.IsCancellationRequested;)
