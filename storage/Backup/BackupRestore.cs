@@ -117,7 +117,7 @@ internal static class BackupRestore
         SnapshotCheck check;
         do check = files.FinishReceive(restore);
         while (check == SnapshotCheck.GoesOn);
-        if (restore.HasLackedSpace) throw new DiskFullException("There is not enough disk space for the page files of the backup.");
+        if (restore.HasLackedSpace) throw new DiskFullException("There is not enough disk space to unpack the backup's keys and values into page files.");
         return restore.LacksData ? OfWitness : check == SnapshotCheck.Wrong ? restore.Problem ?? Changed : restore.Membership is null ? null : OfNode;
     }
 

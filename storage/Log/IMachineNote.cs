@@ -6,12 +6,20 @@ namespace DEngine.Storage.Wal;
 /// </summary>
 public interface IMachineNote
 {
-    /// <summary>Gets a value that indicates whether the marker has been set since the machine booted, and has not been removed.</summary>
+    /// <summary>
+    /// Gets a value that indicates whether the marker, which means that acknowledged log entries may be lost, has been set since the machine booted, and has
+    /// not been removed.
+    /// </summary>
     bool IsThere { get; }
 
-    /// <summary>Sets the marker. This method must not throw, because the process is about to exit.</summary>
+    /// <summary>
+    /// Sets the marker that tells the next startup that acknowledged log entries may be lost. This method must not throw, because the process is about to exit.
+    /// </summary>
     void Write();
 
-    /// <summary>Removes the marker. This method must not throw. If the marker remains, the next startup performs recovery again.</summary>
+    /// <summary>
+    /// Removes the marker that says that acknowledged log entries may be lost. This method must not throw. If the marker remains, the next startup again
+    /// assumes that entries may be lost.
+    /// </summary>
     void Remove();
 }

@@ -34,7 +34,8 @@ public sealed record WriteAheadLogOptions
 
     /// <summary>
     /// Gets a value that indicates whether entries are acknowledged before they are flushed to disk (memory-first mode), which requires a <see cref="BootId"/>.
-    /// If the machine goes down before the flush, the log reports this in <see cref="LogRecovery.Recovery"/> when it is next opened. The default is false.
+    /// If the machine goes down before the flush, the log reports the possible loss of entries in <see cref="LogRecovery.Recovery"/> when it is next opened.
+    /// The default is false.
     /// </summary>
     public bool AcknowledgesUnsynced { get; init; }
 
@@ -45,8 +46,8 @@ public sealed record WriteAheadLogOptions
     public long BootId { get; init; }
 
     /// <summary>
-    /// Gets the marker that records a possible loss of acknowledged entries without a reboot, in case the failed disk cannot record it. The default is null,
-    /// which means that no marker is used.
+    /// Gets a marker that is stored outside the disk. The log sets it if the disk fails before acknowledged entries are flushed, so that the next startup knows
+    /// of the possible loss even without a reboot. The default is null, which means that no marker is used.
     /// </summary>
     public IMachineNote? MachineNote { get; init; }
 
@@ -63,8 +64,8 @@ public sealed record WriteAheadLogOptions
     public uint Life { get; init; }
 
     /// <summary>
-    /// Gets the number of the latest incarnation of the data directory that the log must have recorded, or 0 (the default) if it is unknown. A log that has
-    /// recorded only earlier ones is an outdated copy that lacks the latest votes and entries, and opening it reports <see cref="RecoveryReason.Superseded"/>.
+    /// Gets the lowest startup count of the data directory (<see cref="Life"/>) that the log must have recorded, or 0 (the default) if it is unknown. A log
+    /// with a lower count is an outdated copy that lacks the latest votes and entries, and opening it reports <see cref="RecoveryReason.Superseded"/>.
     /// </summary>
     /// <remarks>If the value is not 0 and the log is missing, a <see cref="WriteAheadLog"/> fails to open instead of creating a new log.</remarks>
     public uint LifeKnown { get; init; }
@@ -77,8 +78,8 @@ public sealed record WriteAheadLogOptions
     public int MendBytesMax { get; init; } = MendBytesMaxDefault;
 
     /// <summary>
-    /// Gets a value that indicates whether the log is opened only to read its entries, and not to run a node. If true, the log opens even if its last vote is
-    /// unknown. The default is false.
+    /// Gets a value that indicates whether the log is opened only to read its entries, and not to run a node. If true, the log opens even if the node's last
+    /// vote is unknown because its record is missing or corrupted. The default is false.
     /// </summary>
     public bool IsForReading { get; init; }
 

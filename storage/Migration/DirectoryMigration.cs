@@ -45,7 +45,8 @@ internal static class DirectoryMigration
     {
         using var staged = new StagedFiles(disk);
         if (staged.ReadCommitted() is null) Stage(disk, staged, owner, log);
-        staged.Install(staged.ReadCommitted() ?? throw new IOException("The list of migrated files differs from what was written."), IsOfOldRelease);
+        staged.Install(staged.ReadCommitted()
+            ?? throw new IOException("The data directory's migration failed: its list of new files could not be read back as written."), IsOfOldRelease);
     }
 
     private static void Stage(IDisk disk, StagedFiles staged, DirectoryOwner owner, IOldLog? log)
@@ -62,8 +63,8 @@ internal static class DirectoryMigration
             staged.Clear();
             throw new StorageDamagedException(
                 $"This data directory from release 0.1.0-preview cannot be migrated: {damage.Message}. Its files are unchanged. Run the cluster with that "
-                + "release, which repairs corruption, until this node has saved a new snapshot, and then upgrade again. Alternatively, do the following. "
-                + $"{ResetAdvice.Text}");
+                + "release, which repairs corruption, until this node has saved a new snapshot, and then start this release again. "
+                + $"Alternatively, do the following. {ResetAdvice.Text}");
         }
         catch (IOException full) when (full is DiskFullException || full.InnerException is DiskFullException)
         {

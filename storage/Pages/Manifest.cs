@@ -34,7 +34,8 @@ internal sealed class Manifest
         var fields = new FieldReader(piece.ToArray());
         if (_hasBegun) Pages.Add(ReadPage(fields));
         else (FirstRevision, _hasBegun) = (fields.Number(min: 1), true);
-        if (!fields.IsComplete) throw new InvalidDataException("The page list of a checkpoint cannot be read: it was written by another version of DEngine.");
+        if (!fields.IsComplete) throw new InvalidDataException(
+            "A snapshot's list of the store's page files cannot be read: it was written by another version of DEngine.");
     }
 
     private static ListedPage ReadPage(FieldReader fields)

@@ -61,7 +61,7 @@ internal static class PageReader
         }
 
         if (slot < slots || start < summary.Length) throw new InvalidDataException(
-            $"The summary of {PageName.Of(page)} cannot be read: it was written by another version of DEngine.");
+            $"The summary (key index) of the page file {PageName.Of(page)} cannot be read: it was written by another version of DEngine.");
     }
 
     private static bool TryRead(IPageReads reads, long page, long offset, Span<byte> bytes)

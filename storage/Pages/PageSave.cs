@@ -56,11 +56,11 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
 
             // The tombstones of a large deletion may not fit. Writing some would leave the log no room for the compaction that drops them all.
             if (isRoomShort && volume.UnwrittenBytes > 0 && !HasRoomFor(volume.UnwrittenBytes, files.Options.Floors.LastSaves))
-                throw new DiskFullException($"Not enough disk space for {volume.UnwrittenBytes} bytes of pages.");
+                throw new DiskFullException($"Not enough disk space to write {volume.UnwrittenBytes} bytes to the store's page files.");
         }
 
         if (volume.UnwrittenBytes > 0 && !isRoomShort && !HasRoomFor(Math.Min(volume.UnwrittenBytes, volume.PageBytes), files.Options.Floors.Saves))
-            throw new DiskFullException("Not enough disk space for a page: the remaining space is reserved for the log.");
+            throw new DiskFullException("Not enough disk space to write one of the store's page files: the remaining space is reserved for the log.");
         if (volume.TryWriteNext() || TryClean(isRoomShort)) return true;
 
         // Before the checkpoint names them (K7); also those of a restore, or of a save that failed.

@@ -209,7 +209,7 @@ internal sealed class PagedIntake : IDisposable
                 _isStorePiece = false;
                 _restore.Read(section, piece);
                 if (_isStorePiece && !piece.StartsWith(StoreCapture.Mark)) throw new InvalidDataException(
-                    "The store in a snapshot has an older feature level than the snapshot itself.");
+                    "The key-value store in a snapshot has an older format (feature level) than the snapshot itself.");
                 if (_isStorePiece)
                 {
                     _othersBeforeStore = _otherCount;

@@ -79,7 +79,7 @@ internal sealed class PagedRestore(PageFiles files, PageVolume volume, PagedStor
                 // Known damage stays known, or a lone node would take a write that it has refused before its restart.
                 if (listed.HasLost && record.HasLongValue) _ = volume.TryVerify(volume.Pages[^1], record, files.Reads);
                 if (!Engine.Keys.TryAdopt(record, isChange: record.ModifyRevision >= manifest.FirstRevision))
-                    throw new InvalidDataException("The versions of a key in a checkpoint are out of order: it was written by another version of DEngine.");
+                    throw new InvalidDataException("The versions of a key in a snapshot are out of order: it was written by another version of DEngine.");
             }
         }
 

@@ -193,7 +193,7 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         bool mayTake = PagedIntake.MayTake(snapshots.Part);
         long needed = mayTake ? Math.Max(PagedIntake.FreeBytesMin(bytes, files.Options), _lacked.Snapshot == _receiving ? _lacked.FreeBytes : 0) : bytes;
         if (free < needed) throw new DiskFullException(
-            $"Not enough disk space for the pages of a snapshot of {bytes} bytes: they need {needed} more bytes, and {free} are free.");
+            $"Not enough disk space to unpack a snapshot of {bytes} bytes into page files: they need {needed} more bytes, and {free} are free.");
         return mayTake ? new PagedIntake(files, paged, snapshots, _receiving, restore) : null;
     }
 

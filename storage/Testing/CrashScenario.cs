@@ -4,14 +4,15 @@ using DEngine.Testing.Disk;
 namespace DEngine.Testing;
 
 /// <summary>
-/// Defines a workload on an <see cref="IDisk"/>, and its recovery, for <see cref="CrashAtEveryOperation"/>. Each instance runs until one crash, and records
-/// what must survive that crash. A scenario must be deterministic: every instance must perform the same disk operations in the same order.
+/// Defines the operations to test on an <see cref="IDisk"/>, and how to recover from a crash during them, for <see cref="CrashAtEveryOperation"/>. Each
+/// instance runs until one crash, and records what must survive that crash. A scenario must be deterministic: every instance must perform the same disk
+/// operations in the same order.
 /// </summary>
 public abstract class CrashScenario
 {
     /// <summary>
-    /// Runs the workload on an empty disk, and records in this instance which writes were attempted and which became durable. A
-    /// <see cref="SimulatedCrashException"/> ends the workload at the operation where the process crashes, and must not be caught.
+    /// Runs the code under test on an empty disk, and records in this instance which writes were attempted and which became durable. A
+    /// <see cref="SimulatedCrashException"/> ends the run at the operation where the process crashes, and must not be caught.
     /// </summary>
     public abstract void Play(IDisk disk);
 

@@ -15,11 +15,11 @@ public abstract class LogStorageFixture : IDisposable
     public abstract ILogStorage Create();
 
     /// <summary>
-    /// Creates a storage instance, without opening it, that is given the identity and incarnation of its data directory. The default implementation returns
-    /// null, which skips the checks that need this. With a storage that ignores the identity, a node cannot detect an outdated log or a log from another
+    /// Creates a storage instance without opening it, and gives it its data directory's identity and startup count. The default implementation returns null,
+    /// which skips the checks that need these values. With a storage that ignores the identity, a node cannot detect an outdated log or a log from another
     /// directory.
     /// </summary>
-    /// <param name="life">The identity and incarnation that a node passes to its log at startup.</param>
+    /// <param name="life">The data directory's identity and startup count, which a node passes to its log at startup.</param>
     public virtual ILogStorage? CreateIn(DirectoryLife life) => null;
 
     /// <summary>

@@ -19,7 +19,7 @@ internal static class ArchiveMerge
         catch (InvalidDataException gone) when (gone.InnerException is FileNotFoundException)
         {
             job.IsFileMissing = true;
-            throw new IOException("An archived log file is missing. Another leader may have merged it.", gone);
+            throw new IOException("An archived log file is missing. Another node may have merged it into a larger file while it was the leader.", gone);
         }
         catch (InvalidDataException damage)
         {

@@ -35,7 +35,8 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
 
         ArchiveSpan[] spans = [.. catalog.Spans.Where(span => history is null || IsNamed(span.History, history))];
         return spans.Length > 0 ? spans : throw new RestorePointException(
-            $"The archive has no such lineage. It has {string.Join(", ", catalog.Spans.Select(static span => span.History.Id).Distinct())}.");
+            "The archive has no such lineage (the history of one cluster). "
+            + $"It has these lineages: {string.Join(", ", catalog.Spans.Select(static span => span.History.Id).Distinct())}.");
     }
 
     /// <exception cref="RestorePointException">The archive does not have the point, or has it more than once.</exception>
@@ -63,8 +64,9 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
             .OrderByDescending(static history => history.Item2).Take(ChoicesShownMax)
             .Select(static history => $"--lineage {history.Id} (last written at {Show(DateTimeOffset.FromUnixTimeMilliseconds(history.Item2))})");
         throw new RestorePointException(
-            $"The archive contains several clusters, because of a restore or because they share the location. Choose one: {string.Join(", or ", choices)}. "
-            + "'dengine backup list' shows all lineages.");
+            "The archive contains several clusters, because a restore created a new cluster or because clusters share the location. "
+            + $"Choose one: {string.Join(", or ", choices)}. "
+            + "'dengine backup list' shows all lineages (cluster histories).");
     }
 
     private void RefuseOverlap(FoundPoint found)
@@ -76,7 +78,8 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
         IEnumerable<string> choices = overlap.Histories.Take(ChoicesShownMax)
             .Select(static history => $"--lineage {history.History.Id} (last written at {Show(DateTimeOffset.FromUnixTimeMilliseconds(history.LastMs))})");
         throw new RestorePointException(
-            $"Two lineages of the cluster were written concurrently, starting at {Show(DateTimeOffset.FromUnixTimeMilliseconds(overlap.SinceMs))}. This can "
+            "Two lineages (separate histories) of the cluster were written to the archive concurrently, "
+            + $"starting at {Show(DateTimeOffset.FromUnixTimeMilliseconds(overlap.SinceMs))}. This can "
             + $"happen when a copy of a data directory runs with the same backup.to. Choose one: {string.Join(", or ", choices)}. "
             + "'dengine backup log --lineage ID' shows the changes in each.");
     }

@@ -62,7 +62,7 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
             else if (kind is StoreItem.Lease or StoreItem.OwnedLease) ReadLease(fields, kind);
             else if (kind == StoreItem.LeaseKey && _keys is not null) ReadLeaseKey(_keys, fields.Bytes().ToArray());
             else if (kind == StoreItem.Quota) Give(kind, Quota.Read(fields).Write);
-            else throw new InvalidDataException($"A checkpoint contains an unsupported item of kind {kind}: it was written by a different release.");
+            else throw new InvalidDataException($"A snapshot file contains an unsupported item of kind {kind}: it was written by a different release.");
         }
     }
 

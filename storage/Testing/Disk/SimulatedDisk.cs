@@ -35,7 +35,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     /// <summary>Gets the number of operations that have been requested since the disk was created, across all crashes.</summary>
     public long OperationCount { get; private set; }
 
-    /// <summary>Gets the number of simulated processes that have ended on this disk.</summary>
+    /// <summary>Gets the number of simulated processes that have ended on this disk, for example in a crash or a power loss.</summary>
     public long Life { get; private set; }
 
     /// <summary>Handles of this life that have not been closed.</summary>

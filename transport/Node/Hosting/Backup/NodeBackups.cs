@@ -68,7 +68,7 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
         // Once bytes have left, a failure has no status of its own over HTTP.
         if (service.Loop.Counters[NodeNumber.PagesDamaged] != 0)
             throw new NotReadyException(
-                "This node cannot create a backup, because a value in its page files is corrupted. See the node's log for details, and use another node.");
+                "This node cannot create a backup, because a stored value on its disk is corrupted. See the node's log for details, and use another node.");
 
         // Not cancelled: a capture that no caller takes would keep old values for good. The caller's thread does not write it out, for that may block.
         using SnapshotCapture capture =
@@ -110,7 +110,7 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
         {
             // A state that is not what its own digest says is nothing to go on with.
             fatal.Report(wrong);
-            throw new NotReadyException("This node must stop, because its state does not match its digest.");
+            throw new NotReadyException("This node must stop, because its data does not match the digest (hash) that it recorded for that data.");
         }
         catch (StorageDamagedException damaged) when (storage.Reader is PagedStore)
         {

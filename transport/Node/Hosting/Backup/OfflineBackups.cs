@@ -121,15 +121,16 @@ internal static partial class OfflineBackups
         catch (StorageDamagedException unreadable) when (unreadable.IsReadFailure)
         {
             throw new IOException(
-                $"{unreadable.Message} If the error persists, recover another node, or salvage this one: see docs/operating/recovery.md.", unreadable);
+                $"{unreadable.Message} If the error persists, recover another node, or salvage this one: run 'dengine recover' on the other node's data, "
+                + "or back up what is still readable here with 'dengine snapshot save --salvage'. See docs/operating/recovery.md.", unreadable);
         }
         catch (IOException full) when (damage is not null && (full is DiskFullException || RealDisk.IsFull(full)))
         {
             // More room may not help, and the advice for a full volume would have the operator empty what may be the last copy.
             throw new InvalidDataException(
-                $"{damage.Message}. The volume does not have enough free space to search older files for that value. Nothing was changed: keep the data "
-                + $"directory. Recover another node, or run 'dengine snapshot save FILE --data-dir {target.FullPath}' with FILE on another volume. "
-                + "That command reports the key if the value is lost.");
+                $"{damage.Message}. The volume does not have enough free space to search older files for an intact copy. Nothing was changed: keep the data "
+                + $"directory. Run 'dengine recover' on another node, or run 'dengine snapshot save FILE --data-dir {target.FullPath}' "
+                + "with FILE on another volume. The save command reports the key if the value is lost.");
         }
     }
 

@@ -100,7 +100,7 @@ internal sealed class OfflineDirectory : IDisposable
             if (Directory.Exists(KeptPath) && Directory.EnumerateFileSystemEntries(KeptPath).Any())
             {
                 throw new IOException(
-                    $"This data directory has already been recovered, and its old files are in {KeptPath}. "
+                    $"This data directory has already been recovered with 'dengine recover', and its old files are in {KeptPath}. "
                     + "Start the node, or move that folder elsewhere to run the recovery again. Nothing was changed.");
             }
 

@@ -28,6 +28,6 @@ internal static partial class OldDirectory
     private static partial void Migrating(ILogger logger, uint node, string directory, string cluster);
 
     [LoggerMessage(111, LogLevel.Warning, "[Node {Node}] Migrated {Directory}. "
-        + "Release 0.1.0-preview cannot use it anymore, and cannot communicate with this node: update all nodes now")]
+        + "Release 0.1.0-preview cannot use it anymore, and cannot communicate with this node: install this release on all nodes now")]
     private static partial void Migrated(ILogger logger, uint node, string directory);
 }

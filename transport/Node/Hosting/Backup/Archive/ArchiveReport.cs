@@ -6,7 +6,9 @@ public sealed record ArchiveReport
     /// <summary>Gets a value indicating whether the archive passed verification, which means that no finding is a failure.</summary>
     public bool IsSound => !Findings.Any(static finding => finding.IsFailure);
 
-    /// <summary>Gets the problems that were found, ordered by lineage and then by revision.</summary>
+    /// <summary>
+    /// Gets the problems that were found, ordered by lineage (a cluster's history since its creation, a restore or an accepted data loss) and then by revision.
+    /// </summary>
     public required IReadOnlyList<ArchiveFinding> Findings { get; init; }
 
     /// <summary>Gets the number of full backups that were read completely and are intact.</summary>
@@ -19,8 +21,8 @@ public sealed record ArchiveReport
     public required int DeletedFiles { get; init; }
 
     /// <summary>
-    /// Gets the names of the application's state machines in the archive. Verification checks their files, but not whether the current code reproduces the
-    /// cluster's state from them. Use <see cref="MachineReplay"/> to check that.
+    /// Gets the names of the application's state machines in the archive. Verification checks their files, but not whether your current code reaches the same
+    /// state as the cluster when it replays their commands. Use <see cref="MachineReplay"/> to check that.
     /// </summary>
     public IReadOnlyList<string> UncheckedStateMachines { get; init; } = [];
 }
@@ -46,7 +48,7 @@ public enum ArchiveFindingKind
 
 /// <summary>Describes a range of revisions that an archive cannot restore, or a file that cannot be used.</summary>
 /// <param name="Kind">The kind of problem.</param>
-/// <param name="History">The ID of the affected lineage.</param>
+/// <param name="History">The ID of the affected lineage (a cluster's history since its creation, a restore or an accepted data loss).</param>
 /// <param name="FirstRevision">The first revision of the affected range or file.</param>
 /// <param name="LastRevision">The last revision of the affected range or file.</param>
 /// <param name="Message">A human-readable description of the problem, which names the affected file, if any.</param>
@@ -54,7 +56,7 @@ public sealed record ArchiveFinding(ArchiveFindingKind Kind, string History, lon
 {
     /// <summary>
     /// Gets a value indicating whether this finding fails verification: a file is missing, corrupted or encrypted with a key that was not provided, or the
-    /// newest entries have no full backup. A gap that the cluster recorded is not a failure.
+    /// newest entries have no full backup. A gap (revisions that the cluster reported it could not archive) is not a failure.
     /// </summary>
     public bool IsFailure { get; init; } = Kind is ArchiveFindingKind.Missing or ArchiveFindingKind.Damaged or ArchiveFindingKind.MissingKey;
 }

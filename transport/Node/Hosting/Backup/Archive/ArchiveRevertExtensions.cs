@@ -61,7 +61,7 @@ public static class ArchiveRevertExtensions
         var own = ArchiveCatalog.Read(archive.Files, ArchiveHistory.PrefixOf(cluster));
         if (own.Files.Count > 0) return new PointFinder(archive.Files, own).Find(point);
         throw new RestorePointException(
-            $"{archive.Files.Location} has no backups of this cluster, only of another cluster or of this one before a restore. "
+            $"{archive.Files.Location} has no backups of this cluster, only of another cluster, or from before this cluster was restored. "
             + $"To use those anyway, specify: {archive.Find(point)}");
     }
 

@@ -23,7 +23,9 @@ public enum ArchivedChangeKind
     /// <summary>A command was sent to one of the application's state machines. The archive does not record its result.</summary>
     Command,
 
-    /// <summary>The changes starting at this revision are unknown, because the cluster recorded a gap or because no full backup precedes them.</summary>
+    /// <summary>
+    /// The changes starting at this revision are unknown, because the cluster could not archive them or because no full backup precedes them.
+    /// </summary>
     Gap,
 
     /// <summary>The changes starting at this revision are unknown, because archive files are missing.</summary>
@@ -34,7 +36,10 @@ public enum ArchivedChangeKind
 /// Represents a change to one key, or another record that <see cref="BackupArchive.ReadChangesAsync"/> returns. It contains no values or passwords.
 /// </summary>
 /// <param name="Kind">The kind of change.</param>
-/// <param name="History">The ID of the lineage that contains the change. See <see cref="RestorableSpan.History"/>.</param>
+/// <param name="History">
+/// The ID of the lineage (a cluster's history since its creation, a restore or an accepted data loss) that contains the change. See
+/// <see cref="RestorableSpan.History"/>.
+/// </param>
 /// <param name="Revision">The revision of the change. The preceding revision has the state before the change.</param>
 /// <param name="Time">The time of the revision, according to the cluster's clock.</param>
 public sealed record ArchivedChange(ArchivedChangeKind Kind, string History, long Revision, DateTimeOffset Time)
@@ -80,6 +85,9 @@ public sealed record ArchivedChangeFilter
     /// <summary>Gets the last revision to include, or null for no upper bound.</summary>
     public long? ToRevision { get; init; }
 
-    /// <summary>Gets the ID of the lineage to read, or null to read all lineages, one after another.</summary>
+    /// <summary>
+    /// Gets the ID of the lineage (a cluster's history since its creation, a restore or an accepted data loss) to read, or null to read all lineages, one after
+    /// another.
+    /// </summary>
     public string? History { get; init; }
 }

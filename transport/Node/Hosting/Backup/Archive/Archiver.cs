@@ -102,7 +102,7 @@ internal sealed class Archiver : IArchivePort, IDisposable
         {
             lock (_captureGate)
                 return _full == job ? writer.Next() : throw new IOException(
-                    "The backup was aborted, because it retained old values on this node's disk, which is low on space.");
+                    "The backup was aborted, because this node's disk is low on space, and old values cannot be deleted while a backup reads them.");
         }
     }
 

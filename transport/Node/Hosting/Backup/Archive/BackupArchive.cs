@@ -101,7 +101,9 @@ public sealed class BackupArchive : IDisposable
     /// Verifies the archive: reads every file, replays the entries after each full backup, and compares the state with the digests that the cluster recorded.
     /// After a corrupted file or a missing key, verification continues from the next full backup. A running cluster can write and delete files in the meantime.
     /// </summary>
-    /// <param name="history">The ID of the lineage to verify, or null to verify all lineages.</param>
+    /// <param name="history">
+    /// The ID of the lineage (a cluster's history since its creation, a restore or an accepted data loss) to verify, or null to verify all lineages.
+    /// </param>
     /// <param name="progress">Receives the fraction of the work that is complete, from 0 to 1.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
     /// <exception cref="RestorePointException">The location contains no archive, or the archive does not contain that lineage.</exception>
@@ -220,11 +222,15 @@ public sealed class BackupArchive : IDisposable
     }
 }
 
-/// <summary>Represents a range of consecutive revisions in one lineage, each of which can be restored from an archive.</summary>
+/// <summary>
+/// Represents a range of consecutive revisions, each of which can be restored from an archive. They all belong to one lineage (a cluster's history since its
+/// creation, a restore or an accepted data loss).
+/// </summary>
 public sealed record RestorableSpan
 {
     /// <summary>
-    /// Gets the ID of the lineage, for use as <see cref="RestorePoint.History"/>. Restoring a cluster or accepting data loss starts a new lineage.
+    /// Gets the ID of the lineage (one unbroken history of a cluster), for use as <see cref="RestorePoint.History"/>. A new lineage starts when a cluster is
+    /// restored, or continues without lost log entries (<c>dengine accept-loss</c>).
     /// </summary>
     public required string History { get; init; }
 

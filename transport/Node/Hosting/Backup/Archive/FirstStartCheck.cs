@@ -35,8 +35,8 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new FirstStartRefusedException(
-                $"The new cluster will not start until it can list its archive, which may contain a newer state. {failure.Message.TrimEnd('.')}. "
-                + "Check archive.to and its credentials.", failure);
+                "The new cluster will not start until it can list its archive (continuous backup), which may contain newer data than the cluster would "
+                + $"start with. {failure.Message.TrimEnd('.')}. Check archive.to and its credentials.", failure);
         }
 
         if (later is null) return;
@@ -104,7 +104,8 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
     private static partial void ServesLess(ILogger logger, uint node, string beginning, string later, string lineage);
 
     [LoggerMessage(892, LogLevel.Error, "[Node {Node}] Cannot determine yet whether the archive contains a newer state than this new cluster: {Failure}. "
-        + "This node retries until it is stopped. If you restart it before the check succeeds, check 'dengine backup list' yourself")]
+        + "This node retries until it is stopped. It does not repeat the check after a restart: "
+        + "if you restart it before the check succeeds, look for newer data with 'dengine backup list'")]
     private static partial void CannotList(ILogger logger, uint node, string failure);
 
     [LoggerMessage(893, LogLevel.Information, "[Node {Node}] Compared this node's initial state with the archive, and found no problems")]

@@ -229,7 +229,7 @@ internal sealed partial class NodeArchive : IDisposable
     private static partial void MergesNothing(ILogger logger, uint node, string location);
 
     [LoggerMessage(862, LogLevel.Warning, "[Node {Node}] This node is stopping at revision {Revision} with no other leader to take over, and the archive "
-        + "{Location} is only known to reach revision {Archived}. "
+        + "{Location} is only known to reach revision {Archived}, so it may lack the latest writes. "
         + "Before you discard the data directories, start the cluster and run 'dengine backup now', or check 'dengine backup list'")]
     private static partial void LeavesWritesOut(ILogger logger, uint node, long revision, string location, long archived);
 
@@ -238,6 +238,6 @@ internal sealed partial class NodeArchive : IDisposable
     private static partial void LacksFiles(ILogger logger, uint node, string location, long revision);
 
     [LoggerMessage(805, LogLevel.Warning, "[Node {Node}] Nothing is written to the archive {Location} until the cluster is at feature level {Level}. "
-        + "Update every node, then run 'dengine upgrade'")]
+        + "Install this release on every node, then run 'dengine upgrade' to enable that level's formats and commands")]
     private static partial void WaitsForUpgrade(ILogger logger, uint node, string location, FeatureLevel level);
 }

@@ -30,7 +30,7 @@ internal static class RequestedBackup
             since = isBusy ? now : since ?? now;
             if (now - since > Patience)
                 throw new NotReadyException(
-                    "This node cannot write a backup, because it has not received the archive's current position from the leader. "
+                    "This node cannot write a backup, because the leader has not told it how much of the log is already archived. "
                     + "Send the request to the leader, and check that the leader has backup.to set.");
         }
     }

@@ -112,10 +112,11 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
 
     [LoggerMessage(865, LogLevel.Error, "[Node {Node}] The newest restore points in the archive {Location} need the key {KeyIds}, which this node does not "
         + "have. A full backup will be written, so that later points can be restored with this node's key. "
-        + "Unless the missing key is lost, give every node a file that contains all keys, in {Setting}")]
+        + "If you still have the missing encryption key, set {Setting} on every node to a file that contains all keys")]
     private static partial void NeedsOtherKey(ILogger logger, uint node, string location, string keyIds, string setting);
 
-    [LoggerMessage(866, LogLevel.Warning, "[Node {Node}] Cannot determine which keys the archive {Location} needs: {Failure}. "
-        + "This node continues to write {Manner}. Grant the nodes read access to the archive, or run 'dengine backup verify' after each key change")]
+    [LoggerMessage(866, LogLevel.Warning, "[Node {Node}] Cannot determine which encryption keys the archive {Location} needs: {Failure}. "
+        + "This node continues to write to the archive {Manner}. "
+        + "Grant the nodes read access to the archive, or run 'dengine backup verify' after each key change")]
     private static partial void CannotTell(ILogger logger, uint node, string location, string failure, string manner);
 }

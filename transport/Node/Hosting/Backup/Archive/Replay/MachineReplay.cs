@@ -6,17 +6,18 @@ using DEngine.Storage.Archive;
 namespace DEngine;
 
 /// <summary>
-/// Replays the commands that a cluster archived for one state machine through the current code, and finds the first entry at which the code behaves
-/// differently. Use it in your application's tests. See docs/guides/releases.md.
+/// Replays one state machine's commands from a cluster's archive (continuous backup) through your current code. It finds the first log entry at which that code
+/// differs from its previous release or from what the cluster recorded. Use it in your application's tests. See docs/guides/releases.md.
 /// </summary>
 /// <param name="archive">The archive to replay. The caller remains responsible for disposing of it. The state machines in its services are not used.</param>
 /// <param name="name">The name under which the state machine is registered in the cluster.</param>
-/// <param name="create">A factory that creates an empty instance of the current code. It can be called several times.</param>
+/// <param name="create">A factory that creates an empty instance of the state machine under test. It can be called several times.</param>
 public sealed class MachineReplay(BackupArchive archive, string name, Func<IStateMachine> create)
 {
     /// <summary>
-    /// Gets a factory that creates an empty instance of the previous release, which then also receives every command. If null, the current code is compared
-    /// only with the checks that the cluster recorded in its log, which narrow the first difference down to a range of revisions.
+    /// Gets a factory that creates an empty instance of the state machine's previous release, which also receives every command, for comparison. If null, the
+    /// state machine under test is compared only with the digests (hashes) that the cluster recorded in its log, which narrow the first difference down to a
+    /// range of revisions.
     /// </summary>
     public Func<IStateMachine>? UpdatedFrom { get; init; }
 
@@ -29,7 +30,10 @@ public sealed class MachineReplay(BackupArchive archive, string name, Func<IStat
     /// <summary>Gets the point at which the replay stops, or null to replay to the latest point in the archive.</summary>
     public RestorePoint? To { get; init; }
 
-    /// <summary>Runs the replay up to the first difference. This method blocks, and all application code runs on the calling thread.</summary>
+    /// <summary>
+    /// Replays the archived commands until a result differs from that of the previous release or the cluster. This method blocks, and all application code runs
+    /// on the calling thread.
+    /// </summary>
     /// <exception cref="ArgumentException">The archive has no state machine with the specified name.</exception>
     /// <exception cref="RestorePointException">
     /// The archive cannot restore <see cref="To"/>, or no full backup covers the range from <see cref="FromRevision"/> to that point.

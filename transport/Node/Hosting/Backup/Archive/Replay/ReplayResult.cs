@@ -12,32 +12,36 @@ public sealed record ReplayResult
     /// <summary>Gets the first difference, or null if none was found.</summary>
     public required ReplayDifference? Difference { get; init; }
 
-    /// <summary>Gets the instance of the current code, with its state at <see cref="LastRevision"/>.</summary>
+    /// <summary>Gets the state machine under test, with its state at <see cref="LastRevision"/>.</summary>
     public required IStateMachine Machine { get; init; }
 
-    /// <summary>Gets the revision of the saved state from which the replay started.</summary>
+    /// <summary>Gets the revision of the full backup from which the replay started.</summary>
     public required long FirstRevision { get; init; }
 
     /// <summary>Gets the revision at which the replay ended.</summary>
     public required long LastRevision { get; init; }
 
-    /// <summary>Gets the number of commands and timers that the current code applied. If it is 0, the replay proves only that the state can be read.</summary>
+    /// <summary>
+    /// Gets the number of archived commands and timers that the state machine under test applied. If it is 0, the replay proves only that it can read its state
+    /// from the full backup.
+    /// </summary>
     public required long Commands { get; init; }
 
     /// <summary>
-    /// Gets the revision up to which the current code matches the previous release, or 0 if they were not compared. The comparison ends where the cluster's
-    /// version of the state machine becomes newer than that release.
+    /// Gets the revision up to which the state machine under test matches its previous release (<see cref="MachineReplay.UpdatedFrom"/>), or 0 if they were not
+    /// compared. The comparison ends where the cluster switched to a state machine version that the previous release does not support.
     /// </summary>
     public required long ComparedRevision { get; init; }
 
     /// <summary>
-    /// Gets the revision up to which the replies, timers and events match what the cluster recorded, or 0 if the replay reached no recorded check.
+    /// Gets the revision up to which the replayed replies, timers and events match the digests (hashes) that the cluster recorded in its log, or 0 if the
+    /// replay reached no such digest.
     /// </summary>
     public required long RepliesCheckedRevision { get; init; }
 
     /// <summary>
-    /// Gets the revision of the last check at which the state matched what the cluster recorded, or 0 if there was none. The state cannot be checked if the
-    /// members of its type differ from those in the cluster.
+    /// Gets the last revision at which the replayed state matched a digest (hash) that the cluster recorded in its log, or 0 if there was none. The state
+    /// cannot be checked if its .NET type has different members than in the release that the cluster ran.
     /// </summary>
     public required long StateCheckedRevision { get; init; }
 
@@ -52,56 +56,76 @@ public sealed record ReplayResult
     private static string Extent(string what, long revision) => revision > 0 ? $"{what} up to revision {revision}" : $"no part of {what}";
 }
 
-/// <summary>Specifies how the current code behaves differently in a replay.</summary>
+/// <summary>
+/// Specifies how the state machine under test in a <see cref="MachineReplay"/> differs from its previous release or from what the cluster recorded.
+/// </summary>
 public enum ReplayDifferenceKind
 {
-    /// <summary>The current code returns a different reply, or a handler throws an exception in only one of the two releases.</summary>
+    /// <summary>
+    /// The state machine under test returns a different reply than its previous release, or a handler throws an exception in only one of the two releases.
+    /// </summary>
     Reply,
 
-    /// <summary>The current code produces a different state.</summary>
+    /// <summary>The state machine under test reaches a different state than its previous release.</summary>
     State,
 
-    /// <summary>The current code sets or cancels different timers, or makes different external calls.</summary>
+    /// <summary>
+    /// The state machine under test sets or cancels different timers (scheduled commands) than its previous release, or makes different calls to external
+    /// systems.
+    /// </summary>
     Timers,
 
-    /// <summary>The current code emits different stored events. Untyped events are not compared, because a release may change them.</summary>
+    /// <summary>
+    /// The state machine under test emits different stored events (<c>IEvent</c>) than its previous release. Untyped events (strings and bytes) are not
+    /// compared, because a release may change them.
+    /// </summary>
     Events,
 
-    /// <summary>One of the releases would halt, for example because it cannot read the saved state or a command.</summary>
+    /// <summary>
+    /// The state machine under test or its previous release would halt (stop applying commands), for example because it cannot read the saved state or a
+    /// command.
+    /// </summary>
     Halt,
 
     /// <summary>
-    /// The replies or the state of the current code do not match the digest that the cluster recorded. This identifies a range of revisions, not a single
-    /// command.
+    /// The replies or the state of the state machine under test do not match a digest (hash) that the cluster recorded in its log. This identifies a range of
+    /// revisions, not a single command.
     /// </summary>
     RecordedCheck,
 }
 
-/// <summary>Describes the first entry at which the current code behaves differently in a replay.</summary>
+/// <summary>
+/// Describes the first log entry at which the state machine under test in a <see cref="MachineReplay"/> differs from its previous release or from what the
+/// cluster recorded.
+/// </summary>
 public sealed record ReplayDifference
 {
     /// <summary>Gets the kind of difference. If several things differ, the first one in this order is reported: reply, events, timers, state.</summary>
     public required ReplayDifferenceKind Kind { get; init; }
 
     /// <summary>
-    /// Gets the revision of the entry that differs. If <see cref="FirstRevision"/> is lower, the exact entry is unknown, and this is the last possible
-    /// revision.
+    /// Gets the revision of the log entry at which the replay found the difference. If <see cref="FirstRevision"/> is lower, the exact entry is unknown, and
+    /// lies between that revision and this one.
     /// </summary>
     public required long Revision { get; init; }
 
     /// <summary>Gets the first revision at which the difference may have occurred. It equals <see cref="Revision"/> if the exact entry is known.</summary>
     public required long FirstRevision { get; init; }
 
-    /// <summary>Gets the time, caller and text of the command, or null if the entry is unknown or is not a command.</summary>
+    /// <summary>Gets the time, caller and text of the command whose result differs, or null if the exact log entry is unknown or is not a command.</summary>
     public StateMachineCommand? Command { get; init; }
 
-    /// <summary>Gets the result of the current code. A long result is shortened to the part around the first difference.</summary>
+    /// <summary>
+    /// Gets the result that the state machine under test produced, as text. A long result is shortened to the part around the first difference.
+    /// </summary>
     public required string Today { get; init; }
 
-    /// <summary>Gets the result of the previous release, or what is known about the cluster's result.</summary>
+    /// <summary>Gets the expected result, as text: that of the state machine's previous release, or what is known about the result in the cluster.</summary>
     public required string Before { get; init; }
 
-    /// <summary>Gets the exception that the current code threw at the entry, with its stack trace, or null if it threw none.</summary>
+    /// <summary>
+    /// Gets the exception that the state machine under test threw at the log entry whose result differs, with its stack trace, or null if it threw none.
+    /// </summary>
     public Exception? Exception { get; init; }
 
     /// <inheritdoc/>
