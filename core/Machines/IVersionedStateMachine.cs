@@ -1,29 +1,31 @@
 namespace DEngine.Core.StateMachine;
 
 /// <summary>
-/// A state machine whose behavior changes from one release of the application to the next. The cluster's version is recorded in the log, and is available as
-/// <see cref="ApplyContext.Version"/>. It is upgraded only on request, after every member runs the newer code.
+/// A state machine whose behavior changes from one release of the application to the next. The log records which version of the behavior is in effect
+/// (<see cref="ApplyContext.Version"/>). Deploying newer code does not change that version: it is raised only on request, after every member runs the newer
+/// code.
 /// </summary>
 /// <remarks>See docs/guides/releases.md.</remarks>
 public interface IVersionedStateMachine : IStateMachine
 {
     /// <summary>
-    /// Gets the version of this code, starting at 1, or 0 if no version is declared. The code must be able to apply the log entries of every version up to and
-    /// including this one.
+    /// Gets the version that this state machine's code declares, starting at 1, or 0 if no version is declared. The code must be able to apply the log entries
+    /// of every version up to and including this one.
     /// </summary>
     int Version { get; }
 
     /// <summary>
-    /// Returns the first version that can apply a command. The leader rejects the command until the cluster has been upgraded to that version.
+    /// Returns the first version of this state machine that can apply a command. The leader rejects the command until the cluster has switched to that version.
     /// </summary>
     /// <param name="command">The encoded command.</param>
     /// <returns>The minimum version. The default implementation returns 0, which allows the command in every version.</returns>
     int VersionOf(ReadOnlySpan<byte> command) => 0;
 
     /// <summary>
-    /// Migrates the state when the cluster's version is upgraded. It is called once for each version upgrade, under the same rules as <c>Apply</c>.
+    /// Migrates the state when the cluster switches to a newer version of this state machine (a version upgrade). It is called once for each such switch, under
+    /// the same rules as <c>Apply</c>.
     /// </summary>
-    /// <param name="previousVersion">The cluster's version before the upgrade.</param>
+    /// <param name="previousVersion">The state machine's version before the upgrade.</param>
     /// <param name="context">The context of the log entry, which contains the new version.</param>
     void OnVersionRaised(int previousVersion, in ApplyContext context)
     {

@@ -3,8 +3,8 @@ using System.Text;
 namespace DEngine.Core.StateMachine;
 
 /// <summary>
-/// An event that a command emitted with <see cref="ApplyContext.Emit(ReadOnlySpan{byte})"/>. It is delivered to the watchers on the local node, and is not
-/// stored.
+/// An event that a command emitted with <see cref="ApplyContext.Emit(ReadOnlySpan{byte})"/>. It is delivered to the callers of <c>WatchAsync</c> on the local
+/// node, and is not stored.
 /// </summary>
 /// <param name="Index">The log index of the command that emitted the event.</param>
 /// <param name="Data">The payload of the event. The bytes are never modified.</param>

@@ -5,5 +5,6 @@ internal sealed class CheckedValues : IValueStore
 {
     public static CheckedValues Instance { get; } = new();
 
-    public ReadOnlyMemory<byte> Load(in Row row) => throw new NotSupportedException("A store that only judges a snapshot has no values.");
+    public ReadOnlyMemory<byte> Load(in Row row) =>
+        throw new NotSupportedException("The value cannot be loaded: this store only verifies a snapshot, and does not keep large values.");
 }

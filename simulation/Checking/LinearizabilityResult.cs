@@ -18,10 +18,15 @@ public enum LinearizabilityModel
 /// <summary>Specifies the outcome of a linearizability check.</summary>
 public enum Verdict
 {
-    /// <summary>The history is linearizable: its operations can be ordered consistently with real time and the model.</summary>
+    /// <summary>
+    /// The history is linearizable: its operations can be ordered consistently with real time and with the behavior of a single register or key-value store.
+    /// </summary>
     Linearizable,
 
-    /// <summary>The history is proven not to be linearizable: no order of its operations is consistent with real time and the model.</summary>
+    /// <summary>
+    /// The history is proven not to be linearizable: no order of its operations is consistent with real time and with the behavior of a single register or
+    /// key-value store.
+    /// </summary>
     NotLinearizable,
 
     /// <summary>The search reached its limit, so it is unknown whether the history is linearizable. Never treat this as a pass.</summary>
@@ -85,9 +90,12 @@ public sealed record LinearizabilityResult(
 /// linearizability.
 /// </param>
 /// <param name="Placed">
-/// One valid order of the operations that completed earlier. Open operations are included only where they are needed to explain a result.
+/// One valid order of the operations that completed before the violating one (<paramref name="Unplaceable"/>). Operations that had not completed are included
+/// only where they are needed to explain a result.
 /// </param>
-/// <param name="Concurrent">The operations that overlap the unplaceable operation in time, in order of invocation. Failed operations are omitted.</param>
+/// <param name="Concurrent">
+/// The operations that overlap in time with the violating one (<paramref name="Unplaceable"/>), in order of invocation. Failed operations are omitted.
+/// </param>
 /// <param name="Explanation">A human-readable explanation of at most 30 lines.</param>
 public sealed record Violation(
     string Key,

@@ -15,10 +15,10 @@ namespace DEngine.Simulation.Machines;
 /// <param name="State">The state that readers see after the command.</param>
 public sealed record Applied<TState, TCommand, TReply>(ApplyContext Context, TCommand Command, TReply Reply, TState State)
 {
-    /// <summary>Gets the untyped events that the command emitted, in order.</summary>
+    /// <summary>Gets the events that the command emitted as bytes or text, in order. Such events are not stored.</summary>
     public IReadOnlyList<StateMachineEvent> Events { get; init; } = [];
 
-    /// <summary>Gets the typed events that the command emitted, in order.</summary>
+    /// <summary>Gets the <see cref="IEvent"/> objects that the command emitted, in order. Such events are stored with the state.</summary>
     public IReadOnlyList<IEvent> StoredEvents { get; init; } = [];
 
     /// <summary>Gets the timers that are pending after the command, in the order in which they will fire.</summary>

@@ -1,7 +1,8 @@
 namespace DEngine.Simulation.Machines;
 
 /// <summary>
-/// Provides what a workload can see when it generates the next command of one simulated client. It is valid only during that call to the workload.
+/// Provides the state and one simulated client's earlier replies to the workload, the function that generates that client's next command. It is valid only
+/// during that call to the workload.
 /// </summary>
 public sealed class ClientView<TState, TCommand, TReply>
 {

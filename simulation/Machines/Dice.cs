@@ -3,7 +3,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>
-/// Generates deterministic random numbers for a simulation. A workload must use no other source of randomness, so that a run can be reproduced.
+/// Generates deterministic random numbers for a simulation. A workload (the function that generates commands) must use no other source of randomness, so that a
+/// run can be reproduced.
 /// </summary>
 /// <param name="seed">The seed. The same seed always produces the same numbers.</param>
 public sealed class Dice(ulong seed)

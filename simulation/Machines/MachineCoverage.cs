@@ -6,8 +6,8 @@ using DEngine.Core.StateMachine;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>
-/// Counts how often each kind of command, query, reply, event, timer and external call occurred in a sweep. Each committed command is counted once, and a kind
-/// that never occurred is absent. <see cref="MachineSimulation.KindOf"/> defines the kinds.
+/// Counts how often each kind of command, query, reply, event, timer and external call occurred in the runs of one <see cref="MachineSimulation.Sweep"/>. Each
+/// committed command is counted once, and a kind that never occurred is absent. <see cref="MachineSimulation.KindOf"/> defines the kinds.
 /// </summary>
 public sealed class MachineCoverage
 {
@@ -31,11 +31,11 @@ public sealed class MachineCoverage
     public IReadOnlyDictionary<string, int> Commands => _commands;
 
     /// <summary>
-    /// Gets the number of replies for each kind of command and reply, such as <c>Confirm: Sold</c> or <c>Confirm: threw KeyNotFoundException</c>.
+    /// Gets the number of replies for each pair of command kind and reply kind, such as <c>Confirm: Sold</c> or <c>Confirm: threw KeyNotFoundException</c>.
     /// </summary>
     public IReadOnlyDictionary<string, int> Replies => _replies;
 
-    /// <summary>Gets the number of events of each kind, such as <c>Sold</c> or <c>seat # is sold</c>.</summary>
+    /// <summary>Gets the number of events of each kind, such as <c>Sold</c> (a type name) or <c>seat # is sold</c> (a text, with # for each number).</summary>
     public IReadOnlyDictionary<string, int> Events => _events;
 
     /// <summary>Gets the number of fired timers for each kind of command, such as <c>Expire</c>. They are not counted in <see cref="Commands"/>.</summary>

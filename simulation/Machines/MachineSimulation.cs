@@ -57,7 +57,8 @@ public sealed class MachineSimulation
         (_own, _decode) = (own with { NeedsNewCluster = true }, decode);
 
     /// <summary>
-    /// Gets or sets the approximate number of runs to try when shrinking a failure to a short scenario. It must be 0 or more. The default is 2,000.
+    /// Gets or sets approximately how many runs the simulator tries when it searches for a shorter run that reproduces a failure. It must be 0 or more. The
+    /// default is 2,000.
     /// </summary>
     public int ShrinkEffort { get; set; } = 2_000;
 
@@ -78,9 +79,8 @@ public sealed class MachineSimulation
     } = TimeSpan.FromDays(1);
 
     /// <summary>
-    /// Gets or sets a function that names the kind of a command, reply or event for <see cref="Coverage"/>. If it is null or returns null, the kind of a
-    /// Boolean or an enum is its value, the kind of a string is its first 60 characters with each number replaced by #, and the kind of anything else is its
-    /// type name.
+    /// Gets or sets a function that returns the label (kind) under which <see cref="Coverage"/> counts a command, reply or event. If it is null or returns
+    /// null, the label is the value of a Boolean or an enum, the first 60 characters of a string (with # for each number), or the type name of anything else.
     /// </summary>
     public Func<object, string?>? KindOf { get; set; }
 
@@ -180,8 +180,8 @@ public sealed class MachineSimulation
     }
 
     /// <summary>
-    /// Creates a simulation of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>, with a workload that can see the state and the replies that its
-    /// client has received.
+    /// Creates a simulation of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>. The workload (the function that generates commands) can see the
+    /// state, and the replies that the simulated client has received.
     /// </summary>
     /// <param name="create">Creates a state machine in its initial state.</param>
     /// <param name="workload">Generates a client's next command. It must depend only on its arguments, so that a run can be reproduced.</param>
@@ -238,8 +238,9 @@ public sealed class MachineSimulation
     }
 
     /// <summary>
-    /// Creates a simulation of any <see cref="IStateMachine"/> that keeps its state in memory, with a workload that can see the state machine and the replies
-    /// that its client has received. The workload must not modify either. The simulator does not dispose of the instances that it creates.
+    /// Creates a simulation of any <see cref="IStateMachine"/> that keeps its state in memory. The workload (the function that generates commands) can see the
+    /// state machine and the replies that the simulated client has received, and must not modify either. The simulator does not dispose of the instances that
+    /// it creates.
     /// </summary>
     /// <param name="create">Creates a state machine in its initial state.</param>
     /// <param name="workload">Generates a client's next command. It must depend only on its arguments, so that a run can be reproduced.</param>
@@ -333,7 +334,7 @@ public sealed class MachineSimulation
         }
     }
 
-    /// <summary>Replays the scenario of an earlier failure, as a regression test.</summary>
+    /// <summary>Replays a failed run from its text form (<see cref="SimulationFailedException.Scenario"/>), as a regression test.</summary>
     /// <param name="scenario">The text of the scenario, from <see cref="SimulationFailedException.Scenario"/>.</param>
     /// <exception cref="FormatException">The text is not a valid scenario.</exception>
     /// <exception cref="SimulationFailedException">The scenario still fails.</exception>

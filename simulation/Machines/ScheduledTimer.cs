@@ -2,11 +2,11 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Simulation.Machines;
 
-/// <summary>Describes a pending timer to the model of a simulation.</summary>
+/// <summary>Describes a pending timer to a model, which is the code that checks a simulated run.</summary>
 /// <param name="Key">The key with which the timer was scheduled.</param>
 /// <param name="Due">
-/// The time at which the timer is due. It fires with an <see cref="ApplyContext.Time"/> that is later than this. For a timer that has a <see cref="Date"/>,
-/// this is an estimate.
+/// The elapsed cluster time at which the timer is due. Its command sees a later <see cref="ApplyContext.Time"/>. For a timer that was set for a
+/// <see cref="Date"/>, this value is an estimate.
 /// </param>
 /// <param name="Command">The command that the timer applies when it fires.</param>
 public sealed record ScheduledTimer(string Key, TimeSpan Due, object Command)

@@ -34,8 +34,9 @@ public sealed record ServiceStep<TState>(ApplyContext Context, object Command, o
     public IReadOnlyList<string> PendingCalls { get; init; } = [];
 
     /// <summary>
-    /// Gets the actions that the external system has performed so far, one for each call key, oldest first. For example, two effects for one purchase are a
-    /// double charge. In a restored cluster, the list includes effects that happened after the backup, which the state does not reflect.
+    /// Gets the actions (effects) that the simulated external system has performed so far, one for each external call key, oldest first. For example, two
+    /// effects for one purchase are a double charge. In a restored cluster, the list includes effects that happened after the backup, which the service's state
+    /// does not reflect.
     /// </summary>
     public IReadOnlyList<CallEffect> Effects { get; init; } = [];
 }

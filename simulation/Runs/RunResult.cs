@@ -32,7 +32,7 @@ public enum RunVerdict
 /// <param name="SimulatedTime">The time that passed in the simulation, unaffected by faults of the nodes' clocks.</param>
 /// <param name="Events">The number of simulation events that were processed.</param>
 /// <param name="Operations">The number of client operations that ended, with any outcome.</param>
-/// <param name="Faults">The number of injected faults, such as crashes, losses, partitions, pauses, and dropped or duplicated messages.</param>
+/// <param name="Faults">The number of injected faults, such as crashes, data losses, partitions, pauses, and dropped or duplicated messages.</param>
 /// <param name="History">The history of client operations.</param>
 public sealed record RunResult(
     ulong Seed,
@@ -46,8 +46,8 @@ public sealed record RunResult(
     HistoryRecorder History)
 {
     /// <summary>
-    /// Gets a value indicating whether the cluster continued only because the simulated operator accepted a possible data loss. That is necessary when a
-    /// majority of the voters have lost data that they had acknowledged.
+    /// Gets a value indicating whether the cluster continued only because the simulated operator allowed it to give up log entries that may have been
+    /// committed. That is necessary when a majority of the voters have lost data that they had acknowledged.
     /// </summary>
     public bool NeededOperator { get; init; }
 
@@ -65,7 +65,8 @@ public sealed record RunResult(
     public bool IsFailure => Verdict is RunVerdict.Violation or RunVerdict.Stuck;
 
     /// <summary>
-    /// Gets the tag of the check that failed, such as <c>MODEL</c> or <c>LIN</c>. It is the first word of <see cref="Reason"/>, and is empty if the run passed.
+    /// Gets the tag of the check that failed, such as <c>MODEL</c> (the code that checks results) or <c>LIN</c> (linearizability). It is the first word of
+    /// <see cref="Reason"/>, and is empty if the run passed.
     /// </summary>
     public string Tag => Reason.Split(' ')[0];
 

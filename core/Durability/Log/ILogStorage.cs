@@ -81,33 +81,37 @@ public interface ILogStorage : IDisposable
 /// <param name="IsNew">Whether the storage has never been written to.</param>
 /// <param name="TornBytes">The number of bytes discarded from an incomplete (torn) write at the end of the log; 0 after a clean shutdown.</param>
 /// <param name="Recovery">
-/// The reason why the log may be missing entries that this node acknowledged. The storage must keep reporting it until <see cref="PersistBatch.Recovery"/> ends
-/// the recovery.
+/// The reason why the log may be missing entries that this node acknowledged. The storage must keep reporting it until a batch sets
+/// <see cref="PersistBatch.Recovery"/> to <see cref="RecoveryReason.None"/>.
 /// </param>
 /// <param name="Repairs">The number of errors, such as flipped bits, that were repaired from the log's own data.</param>
 /// <param name="Damage">A human-readable description of the parts of the log that can no longer be read, or an empty string if there are none.</param>
 /// <param name="Pieces">
-/// The remaining readable entries of a corrupted log, as contiguous runs, or null if there are none. They do not count as part of this node's log, but other
-/// nodes may request them.
+/// The entries that can still be read from a corrupted log, grouped into sequences without gaps, or null if there are none. They do not count as part of this
+/// node's log, but other nodes may request them.
 /// </param>
 /// <param name="MayBeFilled">
-/// Whether only the corrupted entries are missing, and the last of the <paramref name="Pieces"/> is the original end of the log. If so, writing the missing
-/// entries (<see cref="PersistBatch.Fills"/>) fully restores the log.
+/// Whether a corrupted log can be fully restored by writing its missing entries (<see cref="PersistBatch.Fills"/>). That is so if only the corrupted entries
+/// are missing, and the readable entries (<paramref name="Pieces"/>) reach the original end of the log.
 /// </param>
 /// <param name="DroppedBefore">
 /// The index before which entries were removed because a durable snapshot covered them; 0 or 1 if none were removed. If that snapshot is missing, part of the
-/// data directory is lost, and the node must not count toward a quorum. For a log that was emptied for a snapshot, this is the only evidence of that.
+/// data directory is lost, and the node must not count toward a quorum. If the snapshot replaced the whole log, only this value shows that the snapshot
+/// existed.
 /// </param>
 /// <param name="Committed">
-/// The index up to which all entries were known to be committed (<see cref="PersistBatch.Committed"/>), and are in the log or covered by a snapshot; 0 if
-/// unknown. It may be lower than the commit index that the node knew.
+/// The commit index that the storage recorded (from <see cref="PersistBatch.Committed"/>), or 0 if unknown. All entries up to it are in the log or covered by a
+/// snapshot. It may be lower than the commit index that the node had before it stopped.
 /// </param>
 public readonly record struct LogRecovery(
     HardState HardState, LogPosition LastPosition, bool IsNew, long TornBytes, RecoveryReason Recovery = RecoveryReason.None,
     int Repairs = 0, string Damage = "", IReadOnlyList<IReadOnlyList<Entry>>? Pieces = null, bool MayBeFilled = false, long DroppedBefore = 0,
     long Committed = 0)
 {
-    /// <summary>Gets the entries after the last gap in a corrupted log, if peers may supply the missing entries before them; otherwise, null.</summary>
+    /// <summary>
+    /// Gets the readable entries after the last gap in a corrupted log, or null if the log cannot be restored by fetching the missing entries from peers
+    /// (<see cref="MayBeFilled"/> is false).
+    /// </summary>
     public IReadOnlyList<Entry>? Behind => MayBeFilled ? Pieces![^1] : null;
 
     /// <summary>

@@ -15,8 +15,8 @@ public sealed class PersistBatch
     private Entry[] _entries = new Entry[64];
 
     /// <summary>
-    /// Gets or sets the sequence number of this write, which starts at 1 and increases by one. When ticket N is returned to the node, all writes up to N are
-    /// durable.
+    /// Gets or sets the sequence number of this write, which starts at 1 and increases by one. When the node is told that write N has completed, all writes up
+    /// to N are durable.
     /// </summary>
     public long Ticket { get; set; }
 
@@ -29,7 +29,8 @@ public sealed class PersistBatch
     public long? TruncateFrom { get; set; }
 
     /// <summary>
-    /// Gets or sets the last index that a snapshot covers, if this batch discards the whole log so that the log restarts after that snapshot; otherwise, 0.
+    /// Gets or sets the last index of the snapshot that replaces the whole log in this batch, or 0 if there is no such snapshot. The log restarts after that
+    /// index.
     /// </summary>
     public long RestartsBehind { get; set; }
 
@@ -39,20 +40,20 @@ public sealed class PersistBatch
     public long? DropBefore { get; set; }
 
     /// <summary>
-    /// Gets or sets the reason for a recovery that begins with this batch, or null if the recovery state is unchanged. <see cref="RecoveryReason.None"/> ends a
-    /// recovery: the node has regained the entries that it lost, and its log can be trusted again.
+    /// Gets or sets why the node starts recovering (may be missing entries that it acknowledged) with this batch, or null if its recovery state is unchanged.
+    /// <see cref="RecoveryReason.None"/> ends a recovery: the node has regained the entries that it lost, and its log can be trusted again.
     /// </summary>
     public RecoveryReason? Recovery { get; set; }
 
     /// <summary>
-    /// Gets the entries, in index order, that replace corrupted ones; usually empty. Restore them before applying any other part of this batch, directly before
-    /// the surviving entries (<see cref="LogRecovery.Behind"/>). A batch that has such entries ends a recovery.
+    /// Gets the entries that replace corrupted ones, in index order; usually there are none. Write them before any other part of this batch. In the log, they
+    /// directly precede the surviving entries (<see cref="LogRecovery.Behind"/>). A batch that has such entries ends the node's recovery of lost entries.
     /// </summary>
     public List<Entry> Fills { get; } = [];
 
     /// <summary>
-    /// Gets or sets the index at which the log ends once <see cref="Fills"/> are restored, before the rest of this batch is applied. Used only if the batch has
-    /// <see cref="Fills"/>.
+    /// Gets or sets the index at which the log ends once the replacements for corrupted entries (<see cref="Fills"/>) are written, before the rest of this
+    /// batch is applied. Used only if the batch has <see cref="Fills"/>.
     /// </summary>
     public long FilledThrough { get; set; }
 
@@ -73,7 +74,9 @@ public sealed class PersistBatch
     /// <summary>Its commands add no data, by the word of the application's state machines, which the log cannot ask. They pass as deletions do.</summary>
     internal bool AddsNoData { get; set; }
 
-    /// <summary>Gets or sets whether a snapshot is being written concurrently, and is using some of the reserved free space.</summary>
+    /// <summary>
+    /// Gets or sets whether a snapshot is being written concurrently, and is using some of the disk space that is reserved for it (<see cref="LeavesFree"/>).
+    /// </summary>
     public bool IsBesideSnapshot { get; set; }
 
     /// <summary>
@@ -97,7 +100,10 @@ public sealed class PersistBatch
     /// <summary>Gets the entries to append, in index order and without gaps.</summary>
     public ReadOnlySpan<Entry> Entries => _entries.AsSpan(0, EntryCount);
 
-    /// <summary>Gets whether the batch has no hard state, truncation, prefix removal, recovery change, entries or fills to write.</summary>
+    /// <summary>
+    /// Gets whether the batch has no hard state, truncation, prefix removal, change of <see cref="Recovery"/>, new entries or replacements for corrupted
+    /// entries to write.
+    /// </summary>
     public bool IsEmpty => HardState is null && TruncateFrom is null && DropBefore is null && Recovery is null && EntryCount == 0 && Fills.Count == 0;
 
     /// <summary>Adds an entry to the batch. Its index must directly follow that of the previous entry in the batch.</summary>

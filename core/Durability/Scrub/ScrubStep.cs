@@ -23,6 +23,6 @@ public readonly record struct ScrubStep(
     /// <summary>A read that the system has refused, with file and error; null: none. The rest of that file is left for the next pass.</summary>
     internal string? ReadFailure { get; init; }
 
-    /// <summary>Gets a step that completes a pass without reading anything, for a storage that has nothing to verify.</summary>
+    /// <summary>Gets the result for a storage that has nothing to verify: no bytes were read, and the verification pass is complete.</summary>
     public static ScrubStep Nothing => new(0, EndsPass: true);
 }

@@ -19,5 +19,6 @@ internal static class SnapshotOrigin
     /// <exception cref="InvalidDataException">Another version wrote it.</exception>
     public static HistoryId Read(ReadOnlySpan<byte> piece) => piece.Length == sizeof(ulong)
         ? new HistoryId(BinaryPrimitives.ReadUInt64LittleEndian(piece), 0, 0)
-        : throw new InvalidDataException("The snapshot's origin section is not 8 bytes long: a different version of DEngine wrote it.");
+        : throw new InvalidDataException(
+            "The snapshot's origin section, which identifies the backup that it came from, is not 8 bytes long: a different version of DEngine wrote it.");
 }

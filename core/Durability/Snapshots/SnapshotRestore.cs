@@ -112,7 +112,7 @@ public sealed class SnapshotRestore : IDisposable
                 break;
             case SnapshotSection.Pages or SnapshotSection.Ages when Pages is null:
                 throw new InvalidDataException(
-                    "This file is a checkpoint, not a full snapshot: it only references the page files in its data directory. "
+                    "This file is a checkpoint, not a full snapshot: the store's data is in separate page files in the node's data directory. "
                     + "Create a backup from the node's whole data directory: 'dengine snapshot save FILE --data-dir DIRECTORY'.");
             case SnapshotSection.Pages:
                 Pages!.Add(piece);

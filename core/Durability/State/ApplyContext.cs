@@ -24,12 +24,12 @@ namespace DEngine.Core.StateMachine;
 /// </param>
 public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan Time = default)
 {
-    /// <summary>Gets the cluster's feature level at the time the entry was written.</summary>
+    /// <summary>Gets the cluster's feature level (the set of formats and commands that it writes) at the time the entry was written.</summary>
     public FeatureLevel Level { get; init; }
 
     /// <summary>
-    /// Gets the version of this state machine under which the entry was written, or 0 if no version had been declared. Code that changes a command's behavior
-    /// must keep the old behavior for older versions. See docs/guides/releases.md.
+    /// Gets the version of this state machine's code that was in effect in the cluster when the entry was written, or 0 if no version had been declared. Code
+    /// that changes a command's behavior must keep the old behavior for older versions. See docs/guides/releases.md.
     /// </summary>
     public int Version { get; init; }
 
@@ -74,13 +74,15 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     internal CommandScope? Scope { get; init; }
 
     /// <summary>
-    /// Emits an event as bytes to the watchers on this node, who receive it once the command's effect is readable. Unlike a typed event, it is not stored.
+    /// Emits an event as bytes to the callers of <c>WatchAsync</c> on this node, who receive it once the command's effect is readable. Unlike an
+    /// <see cref="IEvent"/>, it is not stored.
     /// </summary>
     /// <param name="data">The event's bytes, which are copied.</param>
     public void Emit(ReadOnlySpan<byte> data) => Events?.Add(new StateMachineEvent(Index, data.ToArray()));
 
     /// <summary>
-    /// Emits an event as UTF-8 text to the watchers on this node, who receive it once the command's effect is readable. Unlike a typed event, it is not stored.
+    /// Emits an event as UTF-8 text to the callers of <c>WatchAsync</c> on this node, who receive it once the command's effect is readable. Unlike an
+    /// <see cref="IEvent"/>, it is not stored.
     /// </summary>
     public void Emit(string text) => Events?.Add(new StateMachineEvent(Index, Encoding.UTF8.GetBytes(text)));
 
@@ -151,7 +153,7 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
         return ScopeFor(nameof(IsCallPending)).Data.HasCall(key);
     }
 
-    /// <summary>Cancels the timer with the specified key, including one that has failed and is kept for a retry.</summary>
+    /// <summary>Cancels the timer with the specified key, including one whose command threw an exception, and that is kept for an operator to retry.</summary>
     /// <returns>True if a timer with this key was pending; otherwise, false.</returns>
     public bool CancelTimer(string key)
     {

@@ -14,7 +14,7 @@ public interface IStateMachine
 {
     /// <summary>
     /// Applies one committed command, and writes the reply for the client to <paramref name="reply"/>. Report an invalid command in the reply, never by
-    /// throwing: an exception halts this state machine on every node.
+    /// throwing: an exception halts this state machine (it stops applying commands) on every node.
     /// </summary>
     /// <param name="context">The index, term and time of the log entry, and the means to emit events.</param>
     /// <param name="command">The command's bytes, which are valid only during the call.</param>
@@ -40,8 +40,8 @@ public interface IStateMachine
     void Publish(long appliedIndex);
 
     /// <summary>
-    /// Captures the last published state for a snapshot. Commands that are applied later must not affect the capture. This method blocks the event loop, so it
-    /// should be very cheap: for example, return the root of an immutable structure, or a copy-on-write view.
+    /// Captures the state as of the last <see cref="Publish"/>, for a snapshot. Commands that are applied later must not affect the capture. This method blocks
+    /// the event loop, so it should be very cheap: for example, return the root of an immutable structure, or a copy-on-write view.
     /// </summary>
     IStateCapture Capture();
 
@@ -52,7 +52,8 @@ public interface IStateMachine
     IStateRestore BeginRestore();
 
     /// <summary>
-    /// Replaces the current state with one that was built through <see cref="BeginRestore"/>, and publishes it. This method blocks the event loop.
+    /// Replaces the current state with one that was built through <see cref="BeginRestore"/>, and makes it visible to readers. This method blocks the event
+    /// loop.
     /// </summary>
     /// <param name="restore">The completely read state. The state machine takes ownership of it.</param>
     /// <param name="appliedIndex">The index of the last entry that the restored state includes.</param>
@@ -69,8 +70,8 @@ public interface IStateMachine
     ulong StateDigest => 0;
 
     /// <summary>
-    /// Computes a digest of the whole applied state, published or not, with which tests, the simulator and tools compare states. Equal states must have equal
-    /// digests on every machine. The default implementation returns 0, which means that there is no digest.
+    /// Computes a digest (hash) of the whole applied state, including changes that are not yet visible to readers. Tests, the simulator and tools use it to
+    /// compare states. Equal states must have equal digests on every machine. The default implementation returns 0, which means that there is no digest.
     /// </summary>
     /// <remarks>This method may scan the whole state. It is called only on the event loop thread.</remarks>
     ulong ComputeDigest() => 0;

@@ -13,7 +13,8 @@ public interface IStateRestore : IDisposable
     void Read(ReadOnlySpan<byte> piece);
 
     /// <summary>
-    /// Gets the digest of the state that has been read, computed from the pieces. It must equal <see cref="IStateMachine.StateDigest"/> for the same state.
+    /// Gets the digest (hash) of the restored state, computed from the snapshot pieces that were passed to <see cref="Read"/>. It must equal
+    /// <see cref="IStateMachine.StateDigest"/> for the same state.
     /// </summary>
     ulong StateDigest => 0;
 }

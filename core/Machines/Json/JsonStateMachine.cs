@@ -89,7 +89,9 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
                 _service.Run(context, _commandJson.Read(command, "The command of a timer", context.Level), _handler));
     }
 
-    /// <summary>Gets the most recently published state on this node, which can lag behind the cluster's state. This property is thread-safe.</summary>
+    /// <summary>
+    /// Gets the latest state that is visible to readers on this node, which can lag behind the cluster's state. This property is thread-safe.
+    /// </summary>
     public TState State => _service.State;
 
     /// <summary>0: none is declared.</summary>
@@ -211,11 +213,11 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     protected abstract (TState State, TReply Reply) Apply(TState state, TCommand command, ApplyContext context);
 
     /// <summary>
-    /// Migrates the state when the cluster's version is upgraded. It runs on every node at the same log entry, and never for the version that the cluster
-    /// started with. If it throws, the state machine halts.
+    /// Migrates the state when the cluster switches to a newer version of this state machine (a version upgrade). It runs on every node at the same log entry,
+    /// and never for the version that the cluster started with. If it throws, the state machine halts (stops applying commands).
     /// </summary>
     /// <param name="state">The state as the previous version left it.</param>
-    /// <param name="previousVersion">The cluster's version before the upgrade. A single upgrade can skip several versions.</param>
+    /// <param name="previousVersion">The state machine's version before the upgrade. A single upgrade can skip several versions.</param>
     /// <param name="context">The context of the log entry, which contains the new version.</param>
     /// <returns>The migrated state. The default implementation returns the state unchanged.</returns>
     protected virtual TState OnVersionRaised(TState state, int previousVersion, ApplyContext context) => state;

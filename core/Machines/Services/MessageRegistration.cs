@@ -39,7 +39,8 @@ public sealed class CommandRegistration
     }
 
     /// <summary>
-    /// Declares that the command never grows the state. The command is then still accepted when other commands are rejected because memory is low.
+    /// Declares that the command never increases the size of the service's state. The command is then still accepted when other commands are rejected because
+    /// memory or disk space is low.
     /// </summary>
     /// <returns>This registration, so that calls can be chained.</returns>
     public CommandRegistration Shrinks()

@@ -62,7 +62,9 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
         _service = new ServiceState<TState>(initial, json, new JsonRules(new JsonWarnings(), IsStrict: true));
     }
 
-    /// <summary>Gets the most recently published state on this node, which can lag behind the cluster's state. This property is thread-safe.</summary>
+    /// <summary>
+    /// Gets the latest state that is visible to readers on this node, which can lag behind the cluster's state. This property is thread-safe.
+    /// </summary>
     public TState State => _service.State;
 
     /// <summary>Of its snapshots; the same on every node. The simulator makes it small.</summary>
@@ -122,8 +124,8 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
     }
 
     /// <summary>
-    /// Registers the handler for a command that only a timer can run, and that no caller can send. If the handler throws, the failed timer is kept so that an
-    /// operator can retry it.
+    /// Registers the handler for a command that only a timer can run, and that no caller can send. If the handler throws, the timer is kept as failed, so that
+    /// an operator can run its command again.
     /// </summary>
     /// <typeparam name="TCommand">The type of the timer's command.</typeparam>
     /// <param name="handler">Returns the next state.</param>

@@ -5,7 +5,9 @@ using DEngine.Protocol.Services;
 
 namespace DEngine;
 
-/// <summary>Specifies the operations that a permission allows on a service, to the extent that the service exposes them.</summary>
+/// <summary>
+/// Specifies the operations that a permission allows on a service. A command, query or event must also be exposed by the service, with <c>Expose</c>.
+/// </summary>
 /// <remarks>The numeric values are stored in the log, and must never change.</remarks>
 [Flags]
 public enum ServiceAccess

@@ -4,39 +4,42 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Identity;
 
 /// <summary>
-/// A data loss that an operator has accepted. A node that was unreachable at the time may still hold committed entries after the last one that was kept.
+/// An accepted data loss: an operator's decision to continue without some log entries, after a majority of the voters lost data. A node that was unreachable at
+/// the time may still have committed entries that the cluster gave up.
 /// </summary>
-/// <param name="Term">The latest term that the lost entries can belong to.</param>
+/// <param name="Term">The latest term that the log entries which the cluster gave up can belong to.</param>
 /// <param name="Kept">
-/// The position of the last entry that the next leader had. If its term is later than <paramref name="Term"/>, nothing was lost: the leader of that term was
-/// elected without the nodes that had lost data, and had every committed entry.
+/// The position of the last log entry that the first leader after the data loss had. If that entry's term is later than <paramref name="Term"/>, nothing was
+/// lost: the leader of that term was elected without the nodes that had lost data, and had every committed entry.
 /// </param>
 public readonly record struct AcceptedLoss(long Term, LogPosition Kept);
 
 // These protect the only copy of a committed entry (Y7).
 /// <summary>
-/// The data losses that a cluster has accepted, oldest first. Only the latest <see cref="Max"/> are kept. A leader sends them with every frame, so that a node
-/// that was unreachable does not overwrite what may be the only copy of a committed entry.
+/// A cluster's accepted data losses (an operator's decisions to continue without lost log entries), oldest first. Only the latest <see cref="Max"/> are kept. A
+/// leader sends them with every message, so that a node that was unreachable does not overwrite what may be the only copy of a committed entry.
 /// </summary>
 public readonly struct AcceptedLosses : IEquatable<AcceptedLosses>
 {
-    /// <summary>The maximum number of accepted losses that are kept.</summary>
+    /// <summary>The maximum number of accepted data losses (decisions to continue without lost log entries) that the list keeps.</summary>
     public const int Max = 16;
 
     private readonly AcceptedLoss[]? _losses;
 
     private AcceptedLosses(ReadOnlySpan<AcceptedLoss> losses) => _losses = losses.IsEmpty ? null : losses.ToArray();
 
-    /// <summary>Gets the accepted losses, oldest first.</summary>
+    /// <summary>Gets the accepted data losses (decisions to continue without lost log entries), oldest first.</summary>
     public ReadOnlySpan<AcceptedLoss> All => _losses;
 
-    /// <summary>Returns whether two lists contain the same losses in the same order.</summary>
+    /// <summary>Returns whether two lists contain the same <see cref="AcceptedLoss"/> records in the same order.</summary>
     public static bool operator ==(AcceptedLosses left, AcceptedLosses right) => left.Equals(right);
 
-    /// <summary>Returns whether two lists of losses differ.</summary>
+    /// <summary>Returns whether two lists of <see cref="AcceptedLoss"/> records differ.</summary>
     public static bool operator !=(AcceptedLosses left, AcceptedLosses right) => !left.Equals(right);
 
-    /// <summary>Returns a list with the specified loss appended, unless it is already present. If the list is full, the oldest loss is dropped.</summary>
+    /// <summary>
+    /// Returns a list with the specified record of a data loss appended, unless it is already present. If the list is full, the oldest record is dropped.
+    /// </summary>
     public AcceptedLosses With(AcceptedLoss loss) =>
         All.Contains(loss) ? this : new AcceptedLosses([.. All[Math.Max(0, All.Length + 1 - Max)..], loss]);
 

@@ -3,7 +3,8 @@ using System.Globalization;
 namespace DEngine.Protocol.Identity;
 
 /// <summary>
-/// Determines what the log, snapshots and messages may contain. A level is named after the first DEngine version that can read it: 0.1, 0.2 and so on.
+/// A feature level: the set of formats and commands that a cluster may use in its log, snapshots and messages. A level is named after the first DEngine version
+/// that can read it: 0.1, 0.2 and so on.
 /// </summary>
 /// <remarks>
 /// A cluster writes nothing of a newer level until an operator raises its level, which requires every member to run a version that supports it. This allows
@@ -16,10 +17,13 @@ public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable
     /// <summary>Gets the highest feature level that this version of DEngine can read. It increases only in versions that extend a format.</summary>
     public static FeatureLevel Newest => Fifth;
 
-    /// <summary>Gets feature level 0.1, the first released level, which every version supports.</summary>
+    /// <summary>Gets feature level 0.1, the first released level, which every version of DEngine supports.</summary>
     public static FeatureLevel First => new(0, 1);
 
-    /// <summary>Gets feature level 0.2, which adds history, transactions and leases to the store, and versions and halts to state machines.</summary>
+    /// <summary>
+    /// Gets feature level 0.2, which adds earlier versions of keys, transactions and leases to the store. It also lets a state machine declare a version, and
+    /// halt after a fault while its node keeps running.
+    /// </summary>
     public static FeatureLevel Second => new(0, 2);
 
     /// <summary>
@@ -28,15 +32,18 @@ public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable
     /// </summary>
     public static FeatureLevel Third => new(0, 3);
 
-    /// <summary>Gets feature level 0.4, which adds services with their timers, events and callers, and gives log entries a date.</summary>
+    /// <summary>
+    /// Gets feature level 0.4, which adds replicated services with their timers and events, and records a command's caller and a log entry's date.
+    /// </summary>
     public static FeatureLevel Fourth => new(0, 4);
 
     /// <summary>
-    /// Gets feature level 0.5, which adds external calls, timers for a date, quotas, tagged extensions in messages, and the cause of a rejected command.
+    /// Gets feature level 0.5, which adds external calls, timers that fire at a given date, quotas, tagged extension fields in messages, and reporting why a
+    /// command was rejected.
     /// </summary>
     public static FeatureLevel Fifth => new(0, 5);
 
-    /// <summary>Gets the value that means that every version can read the data, or that the level is unknown.</summary>
+    /// <summary>Gets the value for no feature level: either every version of DEngine can read the data, or the level is unknown.</summary>
     public static FeatureLevel None => default;
 
     /// <summary>Gets the serialized form of the level, with the major number in the high byte.</summary>

@@ -4,25 +4,26 @@ namespace DEngine.Protocol.Identity;
 
 // Nodes of different histories never communicate (Z6).
 /// <summary>
-/// Identifies the cluster history that a log belongs to. Nodes with different histories do not communicate, even if their cluster name and node IDs match,
-/// because one of them was restored from a backup or belongs to a newly formed cluster.
+/// Identifies the history, or lineage, that a log belongs to: the life of one cluster, from its creation or restore. Nodes with different histories do not
+/// communicate, even if their cluster name and node IDs match, because one of them was restored from a backup or belongs to a newly formed cluster.
 /// </summary>
-/// <param name="Backup">Identifies the backup that the history started from, or 0 if it started empty.</param>
+/// <param name="Backup">Identifies the backup that the cluster was restored from, or 0 if the cluster started empty.</param>
 /// <param name="Root">A random value that is chosen when the cluster is formed, or 0 if it has not been formed yet.</param>
 /// <param name="Branch">
-/// A random value that is chosen when the cluster is formed, and again at every accepted data loss. Entries of an older branch may have been discarded.
+/// A random value that is chosen when the cluster is formed, and again whenever an operator accepts the loss of log entries. Entries that were written under an
+/// earlier value may have been discarded.
 /// </param>
 public readonly record struct HistoryId(ulong Backup, ulong Root, ulong Branch)
 {
-    /// <summary>Gets the value for a data directory that does not belong to a history yet.</summary>
+    /// <summary>Gets the value for a data directory that does not belong to any cluster's history yet.</summary>
     public static HistoryId None => default;
 
-    /// <summary>Gets whether the data directory is empty, and can join any history.</summary>
+    /// <summary>Gets whether the data directory is empty, and can join any cluster.</summary>
     public bool IsNone => this == default;
 
     /// <summary>
-    /// Returns the history of a data directory that was restored from a backup, until a cluster is formed from it. The value depends on the backup's position
-    /// and contents, so it is the same for every directory that is restored from that backup.
+    /// Returns the ID that a data directory has after it is restored from a backup, and until a cluster is formed from it. The value depends on the backup's
+    /// position and contents, so it is the same for every directory that is restored from that backup.
     /// </summary>
     public static HistoryId OfBackup(SnapshotId backup)
     {
@@ -30,11 +31,12 @@ public readonly record struct HistoryId(ulong Backup, ulong Root, ulong Branch)
         return new HistoryId(System.Math.Max(name, 1), 0, 0);
     }
 
-    /// <summary>Gets whether the cluster has been formed, which means that its first leader has recorded the history in the log.</summary>
+    /// <summary>Gets whether the cluster has been formed, which means that its first leader has recorded this ID in the log.</summary>
     public bool IsFormed => Root != 0;
 
     /// <summary>
-    /// Returns whether nodes with the two histories may communicate: the histories are the same, on any branch, or one can still become the other.
+    /// Returns whether nodes with these two IDs may communicate. If both have formed a cluster, they need the same <see cref="Root"/>. Otherwise, one data
+    /// directory must be empty, or both must have been restored from the same backup.
     /// </summary>
     public bool IsRelatedTo(HistoryId other) =>
         IsNone || other.IsNone || (IsFormed && other.IsFormed ? Root == other.Root : Backup != 0 && Backup == other.Backup);

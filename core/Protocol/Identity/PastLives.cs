@@ -5,12 +5,12 @@ namespace DEngine.Protocol.Identity;
 
 // The nonces expose a stale copy of a directory (Z4).
 /// <summary>
-/// The nonces of up to <see cref="Max"/> earlier incarnations of a data directory, newest first. They expose a stale copy of the directory that has been
-/// restarted often enough for its startup count to look current.
+/// The nonces (random values chosen at startup) of up to <see cref="Max"/> earlier runs of a node on a data directory, newest first. They let peers detect a
+/// stale copy of the directory that has been restarted often enough for its startup count to look current.
 /// </summary>
 public readonly struct PastLives : IEquatable<PastLives>
 {
-    /// <summary>The maximum number of earlier incarnations that are kept.</summary>
+    /// <summary>The maximum number of a node's earlier runs that the list keeps.</summary>
     public const int Max = 32;
 
     /// <summary>The number of bytes that <see cref="Write"/> writes.</summary>
@@ -18,7 +18,7 @@ public readonly struct PastLives : IEquatable<PastLives>
 
     private readonly uint[]? _nonces;
 
-    /// <summary>Creates a list of earlier incarnations from their nonces.</summary>
+    /// <summary>Creates a list of a node's earlier runs from their nonces (random values chosen at startup).</summary>
     /// <param name="nonces">At most <see cref="Max"/> nonces, newest first.</param>
     public PastLives(params ReadOnlySpan<uint> nonces)
     {
@@ -28,16 +28,16 @@ public readonly struct PastLives : IEquatable<PastLives>
 
     private ReadOnlySpan<uint> Nonces => _nonces;
 
-    /// <summary>Returns whether two lists contain the same nonces in the same order.</summary>
+    /// <summary>Returns whether two lists contain the same startup nonces in the same order.</summary>
     public static bool operator ==(PastLives left, PastLives right) => left.Equals(right);
 
-    /// <summary>Returns whether two lists of nonces differ.</summary>
+    /// <summary>Returns whether two lists of startup nonces differ.</summary>
     public static bool operator !=(PastLives left, PastLives right) => !left.Equals(right);
 
-    /// <summary>Returns the list for the next incarnation: the nonce of <paramref name="ended"/>, followed by these nonces.</summary>
+    /// <summary>Returns the list for the node's next run: the startup nonce of the run <paramref name="ended"/>, followed by the nonces in this list.</summary>
     public PastLives After(Incarnation ended) => ended.IsNone ? this : new PastLives([ended.Nonce, .. Nonces[..Math.Min(Nonces.Length, Max - 1)]]);
 
-    /// <summary>Returns the nonce of the incarnation that began the specified number of startups ago (1 or more), or 0 if it is unknown.</summary>
+    /// <summary>Returns the random value (nonce) that the node chose the specified number of startups ago (1 or more), or 0 if it is unknown.</summary>
     public uint NonceBefore(uint starts) => starts - 1 < Nonces.Length ? Nonces[(int)starts - 1] : 0;
 
     /// <inheritdoc/>
@@ -52,7 +52,7 @@ public readonly struct PastLives : IEquatable<PastLives>
     /// <inheritdoc/>
     public override string ToString() => string.Join(' ', _nonces?.Select(nonce => nonce.ToString("x8", System.Globalization.CultureInfo.InvariantCulture)) ?? []);
 
-    /// <summary>Writes the nonces in little-endian order, and fills the unused slots with zeros.</summary>
+    /// <summary>Writes the list's startup nonces in little-endian order, and fills the unused slots with zeros.</summary>
     /// <param name="target">The destination, which must be at least <see cref="Bytes"/> bytes long.</param>
     public void Write(Span<byte> target)
     {
@@ -60,7 +60,9 @@ public readonly struct PastLives : IEquatable<PastLives>
         for (int i = 0; i < Nonces.Length; i++) BinaryPrimitives.WriteUInt32LittleEndian(target[(i * sizeof(uint))..], Nonces[i]);
     }
 
-    /// <summary>Reads the nonces that <see cref="Write"/> wrote. Returns an empty list if the source is shorter than <see cref="Bytes"/> bytes.</summary>
+    /// <summary>
+    /// Reads the startup nonces that <see cref="Write"/> wrote. Returns an empty list if the source is shorter than <see cref="Bytes"/> bytes.
+    /// </summary>
     public static PastLives Read(ReadOnlySpan<byte> source)
     {
         if (source.Length < Bytes) return default;

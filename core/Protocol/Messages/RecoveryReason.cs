@@ -7,15 +7,18 @@ public enum RecoveryReason : byte
     /// <summary>No entries are missing.</summary>
     None = 0,
 
-    /// <summary>The node's machine went down before acknowledged entries were flushed to disk (memory-first persistence).</summary>
+    /// <summary>
+    /// The node's machine went down before acknowledged entries were flushed to disk. This can happen in the <c>MemFirst</c> persistence mode, which
+    /// acknowledges entries before fsync.
+    /// </summary>
     UnsyncedLost = 1,
 
     /// <summary>Part of the node's log is corrupted and can no longer be read.</summary>
     Damaged = 2,
 
     /// <summary>
-    /// The node's data directory is a stale copy: a later incarnation of it cast votes and acknowledged entries that this copy does not contain. They cannot be
-    /// recovered, so the member must be replaced.
+    /// The node's data directory is a stale copy: after the copy was made, a later run of the node cast votes and acknowledged entries. Those votes and entries
+    /// cannot be recovered, so the member must be replaced.
     /// </summary>
     Superseded = 3,
 }

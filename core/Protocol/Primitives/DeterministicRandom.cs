@@ -21,8 +21,8 @@ public struct DeterministicRandom
     }
 
     /// <summary>
-    /// Creates an independent generator for one purpose, which <paramref name="concern"/> identifies. Drawing more numbers for one purpose does not change the
-    /// sequence of another.
+    /// Creates a generator from a seed and a stream ID, <paramref name="concern"/>. The streams of a seed are independent: drawing more numbers from one does
+    /// not change the sequence of another.
     /// </summary>
     public static DeterministicRandom For(ulong seed, ulong concern)
     {

@@ -47,8 +47,8 @@ public static class ServiceTest
 }
 
 /// <summary>
-/// Runs one service in a unit test, with the same code as a real node. After each step, the state is saved and reloaded, as it would be in a restart.
-/// Exceptions from commands, timers and call results propagate to the test.
+/// Runs one service in a unit test, with the same code as a real node. After each command, timer or call result, the state is saved and reloaded, as it would
+/// be in a restart. Exceptions from commands, timers and call results propagate to the test.
 /// </summary>
 /// <typeparam name="TState">The type of the service's state.</typeparam>
 /// <remarks>This class is not thread-safe.</remarks>
@@ -59,7 +59,7 @@ public sealed class ServiceTest<TState>
 
     internal ServiceTest(ReplicatedService<TState> service, TestLog log) => (_service, _log) = (service, log);
 
-    /// <summary>Gets the state of the service after the most recent step.</summary>
+    /// <summary>Gets the state of the service after the most recent command, timer or call result.</summary>
     public TState State => _service.State;
 
     /// <summary>Gets the elapsed time that the next command will see. It starts at zero.</summary>
@@ -72,8 +72,8 @@ public sealed class ServiceTest<TState>
     public string? Caller { get; set; }
 
     /// <summary>
-    /// Gets or sets whether the state is saved and reloaded after each step. The default is true. The cost is proportional to the size of the state, so set it
-    /// to false while a test builds up a large state.
+    /// Gets or sets whether the state is saved and reloaded after each command, timer or call result. The default is true. The cost is proportional to the size
+    /// of the state, so set it to false while a test builds up a large state.
     /// </summary>
     public bool ReloadsState { get => _log.ReloadsState; set => _log.ReloadsState = value; }
 
@@ -139,8 +139,8 @@ public sealed class ServiceTest<TState>
     public void AdvanceWithoutTimers(TimeSpan time) => Log.Advance(time, withTimers: false);
 
     /// <summary>
-    /// Simulates an outage of the whole cluster: <see cref="UtcNow"/> advances, but <see cref="Time"/> does not. Timers whose date has been reached fire at the
-    /// next call to <see cref="Advance"/>.
+    /// Simulates an outage of the whole cluster: the date (<see cref="UtcNow"/>) advances, but the elapsed cluster time (<see cref="Time"/>) does not. Timers
+    /// whose date has been reached fire at the next call to <see cref="Advance"/>.
     /// </summary>
     /// <param name="time">The duration of the outage. It must be zero or more, in whole milliseconds.</param>
     public void Outage(TimeSpan time) => Log.MoveDate(time);
@@ -176,7 +176,7 @@ public sealed class ServiceTest<TState>
 
     /// <summary>
     /// Continues the test with a new release of the service, which loads the saved state, including its timers and external calls. As in a rolling upgrade, the
-    /// version does not change until you call <see cref="RaiseVersion"/>.
+    /// version in effect (<c>ApplyContext.Version</c>) stays the old one until you call <see cref="RaiseVersion"/>.
     /// </summary>
     /// <param name="service">A new instance of the new release of the service.</param>
     /// <returns>The test to use from now on, instead of this one.</returns>
@@ -189,14 +189,15 @@ public sealed class ServiceTest<TState>
     }
 
     /// <summary>
-    /// Performs a version upgrade to the version that the service declares, which runs the service's <c>OnVersionRaised</c>. Does nothing if that version is
-    /// already in effect.
+    /// Puts the version that the service's code declares into effect (a version upgrade), and runs the service's <c>OnVersionRaised</c>. Does nothing if that
+    /// version is already in effect.
     /// </summary>
     public void RaiseVersion() => Log.RaiseVersion();
 
     private MessageType Added(string message) =>
         Core.Messages.Find(message) ?? throw new InvalidDataException(
-            $"The saved state contains a message of type {message}, which this release of the service does not register. A node could not run it.");
+            $"The saved state contains a message of type {message}, which this release of the service does not register. "
+            + "A node with this release could not process that message.");
 
     private object Read(string message, byte[] json) => Added(message).Format.Read(json)!;
 

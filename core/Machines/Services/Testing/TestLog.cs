@@ -77,7 +77,9 @@ internal sealed class TestLog : IStateMachineObserver
         string? obstacle = machine.Version < _version
             ? $"the service has been upgraded to version {_version}, but this code has version {machine.Version}"
             : defaults.DifferenceFrom(_defaults.Declared);
-        if (obstacle is not null) throw new InvalidOperationException($"A node with this code would halt: {obstacle}. See docs/guides/releases.md.");
+        if (obstacle is not null)
+            throw new InvalidOperationException(
+                $"A node with this code would halt: {obstacle}. A halted service stops applying commands. See docs/guides/releases.md.");
         ServiceCore core = Adopt(machine);
         CopyState(machine);
         (Machine, Core, _defaults) = (machine, core, defaults);

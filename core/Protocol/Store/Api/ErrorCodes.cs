@@ -24,13 +24,15 @@ public static class ErrorCodes
     /// <summary>The leader's disk is full, or the store has reached its quota. The request had no effect.</summary>
     public const string StorageFull = "storage_full";
 
-    /// <summary>One of the application's state machines has halted. The request had no effect.</summary>
+    /// <summary>One of the application's state machines has halted: it stopped applying commands after a fault. The request had no effect.</summary>
     public const string Halted = "halted";
 
     /// <summary>The node has no such service, or the service has no such message for this caller. The request had no effect.</summary>
     public const string NotFound = "not_found";
 
-    /// <summary>The request requires a higher feature level than the cluster has. See <c>dengine upgrade</c>.</summary>
+    /// <summary>
+    /// The request requires a higher feature level (set of formats and commands) than the cluster has. The <c>dengine upgrade</c> command increases the level.
+    /// </summary>
     public const string UpgradeRequired = "upgrade_required";
 
     /// <summary>The lease has expired, was revoked, or never existed. The request had no effect.</summary>
@@ -54,7 +56,10 @@ public static class ErrorCodes
     /// <summary>The cluster cannot determine exactly which revision was current at the requested time.</summary>
     public const string TimeUnavailable = "time_unavailable";
 
-    /// <summary>The cluster accepted a data loss or was restored, so a revision that a watch has delivered may now refer to a different change.</summary>
+    /// <summary>
+    /// The cluster was restored from a backup, or an operator let it continue without lost log entries, so a revision that a watch has delivered may now refer
+    /// to a different change.
+    /// </summary>
     public const string HistoryChanged = "history_changed";
 
     /// <summary>The cluster requires authentication, and the caller has no valid credentials. The request had no effect.</summary>

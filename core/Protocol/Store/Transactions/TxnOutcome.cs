@@ -32,7 +32,8 @@ internal sealed class TxnOutcome
     }
 
     private long NumberOf(int step) =>
-        step < _reply.Numbers.Length ? _reply.Numbers[step] : throw new InvalidDataException($"The reply to a transaction has no number for its step {step}.");
+        step < _reply.Numbers.Length ? _reply.Numbers[step]
+        : throw new InvalidDataException($"The reply to a transaction is incomplete: it has no result for step {step} of the transaction.");
 
     private RangeQuery? ReadOf(TxnOperation operation, int step) => operation switch
     {
