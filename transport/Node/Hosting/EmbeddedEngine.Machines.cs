@@ -14,16 +14,16 @@ public sealed partial class EmbeddedEngine
         where TMachine : class, IStateMachine => Parts.Machines.Of<TMachine>(name, fence: 0);
 
     /// <summary>
-    /// Gets the status of the application's state machines, sorted by name, including their versions and where they have halted. The result reflects the log
-    /// entries that this node has applied.
+    /// Gets the status of the application's state machines, sorted by name, including their versions and the members on which they have halted (stopped
+    /// applying commands after a fault). The result reflects the log entries that this node has applied.
     /// </summary>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     public Task<IReadOnlyList<StateMachineStatus>> GetStateMachinesAsync(CancellationToken cancellationToken = default) =>
         Parts.MachineOrders.GetStateMachinesAsync(cancellationToken);
 
     /// <summary>
-    /// Gets the details of a state machine on this node: the beginning of its state, and its timers, external calls, events and handlers. This also works while
-    /// the state machine is halted.
+    /// Gets the details of a state machine on this node: the beginning of its state, and its timers, external calls, events and handlers. This also works if
+    /// the state machine has halted (stopped applying commands after a fault).
     /// </summary>
     /// <param name="name">The name of the state machine.</param>
     /// <param name="timersMax">
@@ -53,8 +53,9 @@ public sealed partial class EmbeddedEngine
         Parts.Inspector.WriteStateAsync(Caller.Trusted, name, destination, cancellationToken);
 
     /// <summary>
-    /// Completes a version upgrade of a state machine, by raising its version in the log to the version that all members run. Until then, every node can roll
-    /// back to the previous code; afterwards, older code halts. You can call this method on any node, and it is safe to retry.
+    /// Makes the cluster start using the new version that a state machine's code declares, once that code is deployed on all members. Until then, every node
+    /// can roll back to the previous code; afterwards, older code halts (stops applying commands). You can call this method on any node, and it is safe to
+    /// retry.
     /// </summary>
     /// <param name="name">The name of the state machine.</param>
     /// <param name="cancellationToken">A token that cancels the wait.</param>
@@ -64,7 +65,8 @@ public sealed partial class EmbeddedEngine
         Parts.MachineOrders.RaiseVersionAsync(by: null, name, cancellationToken);
 
     /// <summary>
-    /// Makes every node skip the command on which a state machine has halted, and continue with the following commands. You can call this method on any node.
+    /// Makes every node skip the command on which a state machine has halted (stopped applying commands after a fault), and continue with the following
+    /// commands. You can call this method on any node.
     /// </summary>
     /// <param name="name">The name of the state machine.</param>
     /// <param name="index">The index of the log entry to skip, as given in the halt message and in <see cref="StateMachineMember.HaltedAt"/>.</param>
@@ -76,8 +78,8 @@ public sealed partial class EmbeddedEngine
         Parts.MachineOrders.SkipCommandAsync(by: null, name, index, cancellationToken);
 
     /// <summary>
-    /// Makes one member's copy of a halted state machine authoritative, regardless of what the members agreed on before. The other members replace their state
-    /// with that copy, and their own state is lost. You can call this method on any node.
+    /// Resumes a state machine that has halted (stopped applying commands after a fault) from one member's copy of its state, even if the members previously
+    /// agreed on different results. The other members replace their copies with that one, and their own are lost. You can call this method on any node.
     /// </summary>
     /// <param name="name">The name of the state machine.</param>
     /// <param name="nodeId">The ID of the member whose state is adopted.</param>
@@ -101,8 +103,8 @@ public sealed partial class EmbeddedEngine
         Parts.HandlerOrders.SkipEventAsync(by: null, name, handler, position, cancellationToken);
 
     /// <summary>
-    /// Removes an event handler from the replicated log, and discards all events that are pending for it. If the application on the leader still registers the
-    /// handler, it starts again with the next event. You can call this method on any node.
+    /// Removes the cluster's record of an event handler and its progress, and discards all events that are pending for it. If the application on the leader
+    /// still registers the handler, the handler starts again with the next event. You can call this method on any node.
     /// </summary>
     /// <param name="name">The name of the state machine.</param>
     /// <param name="handler">The name of the handler, such as <c>Mailer:Sold</c>. <c>Mailer</c> is enough if it handles only one type of event.</param>
@@ -114,7 +116,8 @@ public sealed partial class EmbeddedEngine
         Parts.HandlerOrders.RemoveEventHandlerAsync(by: null, name, handler, cancellationToken);
 
     /// <summary>
-    /// Ends a pending external call with the outcome <see cref="CallOutcome.Unknown"/>, and cancels its current attempt. You can call this method on any node.
+    /// Ends a pending external call (a service's request to another system) with the outcome <see cref="CallOutcome.Unknown"/>, and cancels its current
+    /// attempt. You can call this method on any node.
     /// </summary>
     /// <param name="name">The name of the service.</param>
     /// <param name="key">The key of the external call.</param>
@@ -128,11 +131,11 @@ public sealed partial class EmbeddedEngine
         Parts.KeptOrders.GiveUpCallAsync(by: null, name, key, cancellationToken);
 
     /// <summary>
-    /// Retries a timer or external call result whose command threw an exception, using the current code and state. You can call this method on any node, and it
-    /// is safe to retry.
+    /// Applies a timer's command or an external call's result again, after applying it threw an exception. The retry uses the state machine's current code and
+    /// state. You can call this method on any node, and it is safe to retry.
     /// </summary>
     /// <param name="name">The name of the state machine.</param>
-    /// <param name="index">The <see cref="StateMachineFailure.Index"/> of the failure, or null to retry all retained failures, oldest first.</param>
+    /// <param name="index">The <see cref="StateMachineFailure.Index"/> of the failure, or null to retry all failures, oldest first.</param>
     /// <param name="cancellationToken">A token that cancels the wait.</param>
     /// <exception cref="InvalidRequestException">The state machine does not exist, or its code can no longer deserialize one of the commands.</exception>
     /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing was changed.</exception>
@@ -140,11 +143,11 @@ public sealed partial class EmbeddedEngine
         Parts.KeptOrders.RetryFailedAsync(by: null, name, index, cancellationToken);
 
     /// <summary>
-    /// Discards a timer or external call result whose command threw an exception, so that the state machine never receives it. You can call this method on any
-    /// node, and it is safe to retry.
+    /// Discards a timer's command or an external call's result that was kept because applying it threw an exception. It can then no longer be retried. You can
+    /// call this method on any node, and it is safe to retry.
     /// </summary>
     /// <param name="name">The name of the state machine.</param>
-    /// <param name="index">The <see cref="StateMachineFailure.Index"/> of the failure, or null to discard all retained failures.</param>
+    /// <param name="index">The <see cref="StateMachineFailure.Index"/> of the failure, or null to discard all failures.</param>
     /// <param name="cancellationToken">A token that cancels the wait.</param>
     /// <returns>The number of failures that were discarded.</returns>
     /// <exception cref="InvalidRequestException">The state machine does not exist. Nothing was changed.</exception>

@@ -72,9 +72,9 @@ public sealed partial class EmbeddedEngine
         Parts.Members.ReplaceMemberAsync(by: null, node, cancellationToken);
 
     /// <summary>
-    /// Completes a rolling upgrade by raising the cluster's feature level, once every member runs the new DEngine version. Until then, nodes can be upgraded
-    /// one at a time and rolled back; afterwards, older versions cannot join the cluster or start with its data. Call this method on the leader; it is safe to
-    /// retry.
+    /// Completes a rolling upgrade by raising the cluster's feature level (its data format version), once every member runs the new DEngine version. Until
+    /// then, nodes can be upgraded one at a time and rolled back; afterwards, older versions cannot join the cluster or start with its data. Call this method
+    /// on the leader; it is safe to retry.
     /// </summary>
     /// <param name="cancellationToken">A token that cancels the wait.</param>
     /// <returns>
@@ -89,8 +89,9 @@ public sealed partial class EmbeddedEngine
         (await Parts.Members.UpgradeAsync(by: null, cancellationToken).ConfigureAwait(false)).Level.ToString();
 
     /// <summary>
-    /// Makes this recovering node continue with the remaining data, even though acknowledged writes may be lost. Use this when a majority of the voters has
-    /// lost acknowledged entries, and not all of them can be brought back. Call it on a majority of the voters, including the one with the longest log.
+    /// Makes this node, which has lost log entries that it acknowledged, continue with the remaining data, even though acknowledged writes may be lost. Use
+    /// this when a majority of the voters has lost such entries, and some voters or their data cannot be brought back. Call it on a majority of the voters,
+    /// including the one with the longest log.
     /// </summary>
     /// <param name="giveUp">The IDs of permanently lost nodes that have longer logs. A longer log is discarded only if its node is listed here.</param>
     /// <param name="cancellationToken">A token that cancels the wait.</param>
@@ -103,7 +104,8 @@ public sealed partial class EmbeddedEngine
         Parts.Losses.OrderAsync(by: null, new LossOrder(giveUp), cancellationToken);
 
     /// <summary>
-    /// Accepts the loss of acknowledged writes on this recovering node even if corruption has left no data, so that the cluster continues with an empty store.
+    /// Makes this node, which has lost log entries that it acknowledged, continue even if corruption has left no data at all. The cluster then continues with
+    /// an empty key-value store.
     /// </summary>
     /// <inheritdoc cref="AcceptLossAsync(IEnumerable{uint}, CancellationToken)" path="/param"/>
     /// <exception cref="InvalidRequestException">
@@ -113,7 +115,10 @@ public sealed partial class EmbeddedEngine
     public Task<LossAcceptance> AcceptEmptyStoreAsync(IEnumerable<uint>? giveUp = null, CancellationToken cancellationToken = default) =>
         Parts.Losses.OrderAsync(by: null, new LossOrder(giveUp, MayEmptyStore: true), cancellationToken);
 
-    /// <summary>Reports what would be lost if this recovering node accepted the data loss now. This is a dry run, and changes nothing.</summary>
+    /// <summary>
+    /// Reports what would be lost if you called <c>AcceptLossAsync</c> now, to make this node continue without the acknowledged log entries that it has lost.
+    /// This is a dry run, and changes nothing.
+    /// </summary>
     /// <inheritdoc cref="AcceptEmptyStoreAsync" path="/param|/exception"/>
     public Task<LossAcceptance> PreviewLossAsync(IEnumerable<uint>? giveUp = null, CancellationToken cancellationToken = default) =>
         Parts.Losses.OrderAsync(by: null, new LossOrder(giveUp, IsDryRun: true), cancellationToken);

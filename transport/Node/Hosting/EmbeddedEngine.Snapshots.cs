@@ -26,8 +26,8 @@ public sealed partial class EmbeddedEngine
         Parts.Backups.WriteSnapshotAsync(by: null, destination, consistency, cancellationToken);
 
     /// <summary>
-    /// Writes a full backup to the archive that is configured in <c>backup.to</c>, and waits for it to complete. The backup contains every write that was
-    /// acknowledged before this call, and expires like a scheduled backup. You can call this method on any node that has data.
+    /// Writes a full backup to the archive (the continuous backup) that is configured in <c>backup.to</c>, and waits for it to complete. The backup contains
+    /// every write that was acknowledged before this call, and expires like a scheduled backup. You can call this method on any node that has data.
     /// </summary>
     /// <param name="cancellationToken">A token that cancels the wait. A backup that has already started continues.</param>
     /// <returns>The restore point of the backup, for use with <see cref="BackupArchive"/>.</returns>
@@ -64,8 +64,8 @@ public sealed partial class EmbeddedEngine
         RestoreSnapshotAsync(backup, dbRootDir, nodeId, services, bumpRevision: 0, cancellationToken);
 
     /// <summary>
-    /// Restores a backup into the data directory of one node of a new cluster, and bumps the revision above those that the old cluster has issued since the
-    /// backup. Fencing tokens then never decrease, and watchers of the old cluster are told that their revision has been compacted.
+    /// Restores a backup into the data directory of one node of a new cluster, and bumps the revision above every revision that the old cluster has issued
+    /// since the backup. Fencing tokens then never decrease, and watchers of the old cluster are told that their revision has been compacted.
     /// </summary>
     /// <param name="backup">The stream that contains the backup. It is read to its end, and left open. A temporary copy is kept in the data directory.</param>
     /// <param name="dbRootDir">The <c>db_root_dir</c> of the node's configuration.</param>

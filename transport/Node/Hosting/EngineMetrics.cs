@@ -136,11 +136,12 @@ public sealed partial class EngineMetrics : IDisposable
     public long AppliedIndex => Of(NodeNumber.AppliedIndex);
 
     /// <summary>
-    /// Gets the age, in whole seconds, of the oldest write that cannot yet be restored from the archive, or null if this node has no archive.
+    /// Gets the age, in whole seconds, of the oldest write that cannot yet be restored from the archive (the continuous backup), or null if this node has no
+    /// archive.
     /// </summary>
     public TimeSpan? BackupAge => Of(NodeNumber.BackupAgeSeconds) is >= 0 and var seconds ? TimeSpan.FromSeconds(seconds) : null;
 
-    /// <summary>Gets the latest revision that can be restored from the archive, or 0 if none is known.</summary>
+    /// <summary>Gets the latest revision that can be restored from the archive (the continuous backup), or 0 if none is known.</summary>
     public long BackupRevision => Of(NodeNumber.BackupRevision);
 
     internal bool IsWitness => Of(NodeNumber.Witness) != 0;
@@ -160,7 +161,7 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>Gets the size of the latest snapshot in bytes, or 0 if there is no snapshot.</summary>
     public long SnapshotBytes => Of(NodeNumber.SnapshotBytes);
 
-    /// <summary>Gets the digest of everything that this node has applied. It is equal on all nodes that have the same applied index.</summary>
+    /// <summary>Gets a hash of everything that this node has applied. It is equal on all nodes that have the same applied index.</summary>
     public ulong Digest => _loop?.Counters.Digest ?? 0;
 
     /// <summary>Gets the highest log index up to which a majority of the voters is known to have identical state, or 0 if there is none yet.</summary>
@@ -172,7 +173,8 @@ public sealed partial class EngineMetrics : IDisposable
     public long DoubtIndex => Of(NodeNumber.DoubtIndex);
 
     /// <summary>
-    /// Gets the number of the application's state machines that have halted on this node. For details, call <see cref="EmbeddedEngine.GetStateMachinesAsync"/>.
+    /// Gets the number of the application's state machines that have halted (stopped applying commands after a fault) on this node. For details, call
+    /// <see cref="EmbeddedEngine.GetStateMachinesAsync"/>.
     /// </summary>
     public long HaltedStateMachines => Of(NodeNumber.HaltedStateMachines);
 
@@ -194,7 +196,7 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>Gets the number of writes accepted from clients since startup.</summary>
     public long Proposals => _loop?.Counters.Proposals ?? 0;
 
-    /// <summary>Gets the number of open inbound connections from peers and native clients.</summary>
+    /// <summary>Gets the number of open inbound connections from peers and from <c>DEngineClient</c> instances.</summary>
     public int Connections => _port?.Connections ?? 0;
 
     /// <summary>Gets the number of open client connections, including HTTP connections.</summary>
@@ -232,8 +234,8 @@ public sealed partial class EngineMetrics : IDisposable
     public bool WasDamaged => Volatile.Read(ref _wasDamaged);
 
     /// <summary>
-    /// Gets the number of times since startup that this node continued although acknowledged writes may have been lost, either after every voter reported its
-    /// state or at an operator's request.
+    /// Gets the number of times since startup that this node continued although acknowledged writes may have been lost. That happens at an operator's request,
+    /// or automatically after a power loss on a majority, once every voter has responded.
     /// </summary>
     public long LossesAccepted => Interlocked.Read(ref _lossesAccepted);
 
@@ -245,14 +247,17 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>Gets the number of bytes of the log and snapshots that the background scrub has verified against their checksums since startup.</summary>
     public long ScrubbedBytes => Interlocked.Read(ref _scrubbedBytes);
 
-    /// <summary>Gets the number of scrub passes over the whole log, and over all snapshots, that have completed since startup.</summary>
+    /// <summary>
+    /// Gets the number of scrub passes (background checks for disk corruption) over the whole log, and over all snapshots, that have completed since startup.
+    /// </summary>
     public long ScrubPasses => Interlocked.Read(ref _scrubPasses);
 
     /// <summary>Gets the number of corruptions that were found and repaired while the node was running, since startup.</summary>
     public long ScrubRepairs => Interlocked.Read(ref _scrubRepairs);
 
     /// <summary>
-    /// Gets the number of log segments, snapshots and pages that were found corrupted beyond repair by checksum while the node was running, since startup.
+    /// Gets the number of log segments, snapshots and pages (the store's data files) in which the running node has found corruption that checksums cannot
+    /// repair, since startup.
     /// </summary>
     public long ScrubDamage => Interlocked.Read(ref _scrubDamage);
 

@@ -60,7 +60,7 @@ public sealed record EngineStatus
     /// </summary>
     public required string FeatureLevel { get; init; }
 
-    /// <summary>Gets the digest of everything applied up to <see cref="AppliedIndex"/>. It is equal on all nodes that have the same applied index.</summary>
+    /// <summary>Gets a hash of everything applied up to <see cref="AppliedIndex"/>. It is equal on all nodes that have the same applied index.</summary>
     public required ulong Digest { get; init; }
 
     /// <summary>Gets the highest log index up to which a majority of the voters is known to have identical state, or 0 if there is none yet.</summary>
@@ -73,15 +73,16 @@ public sealed record EngineStatus
     public long DoubtIndex => Numbers[NodeNumber.DoubtIndex.Position];
 
     /// <summary>
-    /// Gets how the cluster regards this node's data directory: "member", "replaced", "older_image", "abandoned", "removed" or "other_cluster". Unless it is
-    /// "member", the node does not count toward the quorum, and serves only eventually consistent reads, or no requests at all if it is "abandoned".
-    /// <see cref="EmbeddedEngine.GetReadinessAsync"/> says what to do.
+    /// Gets how the cluster regards this node's data directory: "member", "replaced" (wiped or swapped), "older_image" (an outdated copy), "abandoned" (it
+    /// holds entries that the cluster discarded after a data loss), "removed" or "other_cluster". Unless it is "member", the node does not count toward the
+    /// quorum, and serves only eventually consistent reads. An "abandoned" node serves no requests at all. <see cref="EmbeddedEngine.GetReadinessAsync"/> says
+    /// what to do.
     /// </summary>
     public required string Standing { get; init; }
 
     /// <summary>
-    /// Gets the reason why this node is recovering, "unsynced_lost" or "damaged", or null if it is not recovering. A recovering node has lost entries that it
-    /// acknowledged, and does not count toward the quorum.
+    /// Gets the reason why this node is recovering: "unsynced_lost" (entries were lost before an fsync) or "damaged" (disk corruption). It is null if the node
+    /// is not recovering. A recovering node has lost entries that it acknowledged, and does not count toward the quorum.
     /// </summary>
     public required string? Recovering { get; init; }
 
@@ -129,7 +130,8 @@ public sealed record EngineMember
     public required NodeRole Role { get; init; }
 
     /// <summary>
-    /// Gets the membership status: "active" for a voter; "promotable", "read_only" or "no_vote" for a learner; or "replaced" or "not_joined".
+    /// Gets the membership status: "active" for a voter; "promotable", "read_only" or "no_vote" for a learner; "replaced" if the cluster does not recognize the
+    /// member's data directory; or "not_joined" for a learner that this node knows only from its configuration.
     /// </summary>
     /// <remarks>
     /// "no_vote" means that the learner is waiting for an operator, or that its replacement is not complete. "replaced", which only the leader reports, means
@@ -150,8 +152,8 @@ public sealed record EngineMember
     public string? Problem { get; init; }
 
     /// <summary>
-    /// Gets the progress of a member that needs the leader's complete state: "awaits_state", "receives_state", "builds_state" or "receives_log". It is null if
-    /// the member does not need the state, or if this node is not the leader.
+    /// Gets the progress of a member that needs a snapshot from the leader: "awaits_state", "receives_state", "builds_state" or "receives_log". It is null if
+    /// the member does not need one, or if this node is not the leader.
     /// </summary>
     public string? CatchUpStage { get; init; }
 
@@ -168,7 +170,7 @@ public sealed record EngineMember
     public long? Lag { get; init; }
 
     /// <summary>
-    /// Gets the digest of everything that the member had applied up to <see cref="DigestIndex"/>. Only the leader reports this for other members.
+    /// Gets a hash of everything that the member had applied up to <see cref="DigestIndex"/>. Only the leader reports this for other members.
     /// </summary>
     public ulong? Digest { get; init; }
 

@@ -1,8 +1,8 @@
 namespace DEngine.Configuration;
 
 /// <summary>
-/// Options for the archive, which is a continuous backup for point-in-time recovery (<c>[backup]</c>). It requires feature level 0.4 or later. Use the same
-/// settings on every node that stores data.
+/// Options for the archive, which is a continuous backup for point-in-time recovery (<c>[backup]</c>). It requires the cluster's feature level (its data format
+/// version) to be 0.4 or later. Use the same settings on every node that stores data.
 /// </summary>
 public sealed class BackupOptions
 {
@@ -35,19 +35,20 @@ public sealed class BackupOptions
 
     /// <summary>
     /// Gets or sets the number of months for which each month's first full backup is kept, without its log, even if it is older than <see cref="KeepDays"/>.
-    /// This requires feature level 0.5 or later. The default is 0, and the range is 0 to 1,200.
+    /// This requires the cluster's feature level (its data format version) to be 0.5 or later. The default is 0, and the range is 0 to 1,200.
     /// </summary>
     public int KeepMonthly { get; set; }
 
     /// <summary>
     /// Gets or sets whether the leader merges older archive files into larger, compressed ones, for which it must read and delete files in the archive. This
-    /// requires feature level 0.5 or later. The default is true.
+    /// requires the cluster's feature level (its data format version) to be 0.5 or later. The default is true.
     /// </summary>
     public bool Merge { get; set; } = true;
 
     /// <summary>
-    /// Gets or sets the ID of the archive's latest lineage, to confirm that a new cluster should start from an earlier state than that lineage holds. The
-    /// default is null, in which case such a first startup logs an error and raises an alert.
+    /// Gets or sets a confirmation that a new cluster is meant to start with older data than its backup archive holds. Set it to the ID of the archive's latest
+    /// lineage (one cluster's log since its creation, restore or accepted data loss). The default is null: a cluster that starts with older data then logs an
+    /// error and raises an alert.
     /// </summary>
     public string? LeaveBehind { get; set; }
 }

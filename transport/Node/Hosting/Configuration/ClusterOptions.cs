@@ -73,7 +73,10 @@ public sealed class ClusterMember
     /// <summary>Gets or sets whether the member is a voter or a learner. The default is <see cref="MemberRole.Voter"/>.</summary>
     public MemberRole Role { get; set; } = MemberRole.Voter;
 
-    /// <summary>Gets or sets how the member is promoted to voter if it is a learner. The default is <see cref="MemberStatus.Active"/>.</summary>
+    /// <summary>
+    /// Gets or sets whether the member, if it is a learner, is promoted to voter automatically, by an operator, or never. The default is
+    /// <see cref="MemberStatus.Active"/>.
+    /// </summary>
     public MemberStatus Status { get; set; } = MemberStatus.Active;
 
     /// <summary>

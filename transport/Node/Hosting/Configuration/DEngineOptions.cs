@@ -51,7 +51,7 @@ public sealed class DEngineOptions
     /// <summary>Gets or sets the node's memory budget (<c>[memory]</c>).</summary>
     public MemoryOptions Memory { get; set; } = new();
 
-    /// <summary>Gets or sets the storage backends and the options for the background scrub (<c>[storage]</c>).</summary>
+    /// <summary>Gets or sets the storage backends and the options for the scrub, a background check for disk corruption (<c>[storage]</c>).</summary>
     public StorageOptions Storage { get; set; } = new();
 
     /// <summary>Gets or sets the options for continuous backup (<c>[backup]</c>).</summary>

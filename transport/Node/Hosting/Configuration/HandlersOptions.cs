@@ -4,8 +4,8 @@ namespace DEngine.Configuration;
 public sealed class HandlersOptions
 {
     /// <summary>
-    /// Gets or sets whether this node pauses event handlers, call handlers and leader services. As the leader, a paused node also fires no timers and does not
-    /// give up on any external call. The default is false.
+    /// Gets or sets whether this node pauses event handlers, external call handlers and leader services (hosted services that run only on the leader). If a
+    /// paused node is the leader, no timers fire and no external call times out. The default is false.
     /// </summary>
     /// <remarks>
     /// The paused work stays pending, and commands and queries are still served. Use this setting for a restore drill or to inspect a restored cluster. Set it

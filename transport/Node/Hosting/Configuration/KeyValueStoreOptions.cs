@@ -1,8 +1,8 @@
 namespace DEngine.Configuration;
 
 /// <summary>
-/// Options for the history retention and storage quota of the key-value store (<c>[store]</c>). They require feature level 0.2 or later, and the leader's
-/// values apply to all nodes.
+/// Options for the history retention and storage quota of the key-value store (<c>[store]</c>). They require the cluster's feature level (its data format
+/// version) to be 0.2 or later. The leader's values apply to all nodes.
 /// </summary>
 public sealed class KeyValueStoreOptions
 {
@@ -13,7 +13,7 @@ public sealed class KeyValueStoreOptions
 
     /// <summary>
     /// Gets or sets the size above which the oldest history is compacted, in bytes. The range is 0 to 1 TiB, and 0 means no limit. If it is not set, the
-    /// property returns 67,108,864 (64 MiB), but the node chooses the limit automatically.
+    /// property returns 67,108,864 (64 MiB), but the node ignores that value and chooses the limit automatically.
     /// </summary>
     /// <remarks>
     /// The automatic limit is 2 GiB if all members that store data use page storage, and 64 MiB otherwise. It is lower if memory or disk space is short.
@@ -27,8 +27,8 @@ public sealed class KeyValueStoreOptions
     internal bool HasKeepBytes => _keepBytes is not null;
 
     /// <summary>
-    /// Gets or sets the number of revisions above which the oldest history is compacted. Only revisions that contain a change count. The default is 0, which
-    /// means no limit, and the range is 0 to 1,000,000,000.
+    /// Gets or sets how many revisions the history keeps before the oldest are compacted. A revision is counted only if it changed a key. The default is 0,
+    /// which means no limit, and the range is 0 to 1,000,000,000.
     /// </summary>
     public long KeepRevisions { get; set; }
 

@@ -19,7 +19,7 @@ public sealed class LimitsOptions
 
     /// <summary>
     /// Gets or sets the maximum number of conditions in a transaction, and of operations in each of its branches. The default is 128, and the range is 128 to
-    /// 4,096. A value above 128 requires feature level 0.5 or later.
+    /// 4,096. A value above 128 requires the cluster's feature level (its data format version) to be 0.5 or later.
     /// </summary>
     public int MaxTxnOps { get; set; } = StoreLimits.OperationsMax;
 

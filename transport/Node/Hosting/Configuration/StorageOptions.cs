@@ -1,6 +1,8 @@
 namespace DEngine.Configuration;
 
-/// <summary>Options for the storage backends of the Raft log and the key-value store, and for the background scrub (<c>[storage]</c>).</summary>
+/// <summary>
+/// Options for the storage backends of the Raft log and the key-value store, and for the scrub, a background check for disk corruption (<c>[storage]</c>).
+/// </summary>
 public sealed class StorageOptions
 {
     /// <summary>Gets or sets the storage backend for the Raft log. The default is <see cref="LogStorageKind.Wal"/>.</summary>
@@ -35,7 +37,8 @@ public sealed class StorageOptions
     public int ScrubMbPerSecond { get; set; } = 4;
 
     /// <summary>
-    /// Gets or sets the minimum time from the start of one scrub to the start of the next, in seconds. The default is 3,600, and the range is 1 to 31,536,000.
+    /// Gets or sets the minimum time from the start of one scrub (a background check for disk corruption) to the start of the next, in seconds. The default is
+    /// 3,600, and the range is 1 to 31,536,000.
     /// </summary>
     public int ScrubIntervalSecs { get; set; } = 3_600;
 }

@@ -23,8 +23,8 @@ public sealed class DEngineServiceBuilder
 
     /// <summary>
     /// Adds a handler for one type of event. Each event is handled in its own dependency injection scope, and the handler is scoped unless the application has
-    /// registered it with another lifetime. As with a leader service, the clients that it injects are fenced, and it has
-    /// <see cref="LeaderServiceOptions.StopTimeout"/> to stop.
+    /// registered it with another lifetime. The handler runs on the leader, and the clients injected into it are fenced: their writes are rejected once that
+    /// leader's term is over. When it is canceled, it has <see cref="LeaderServiceOptions.StopTimeout"/> to stop.
     /// </summary>
     /// <param name="name">
     /// The name under which the log stores the handler's position: 1 to 64 letters, digits, '_', '-' and '.'. If it is null, the handler's class name is used.

@@ -88,9 +88,9 @@ internal static partial class EngineLog
     public static partial void MembersChanged(ILogger logger, uint node, string members, long index, string legend);
 
     [LoggerMessage(41, LogLevel.Error, "[Node {Node}] This node's data directory does not match the one recorded in the cluster membership ({Known}). "
-        + "The node does not vote or count toward a quorum until it receives a newer membership that includes its current directory, which it will log. "
-        + "If that does not happen, its disk was wiped or swapped: put the original directory back. If that directory is lost, run `dengine replace {Node}`, "
-        + "unless cluster.replace_empty_after_secs is set")]
+        + "The node does not vote or count toward a quorum until it receives a newer membership that includes its current directory. "
+        + "It logs a message when it does. If that does not happen, its disk was wiped or swapped: put the original directory back. "
+        + "If that directory is lost, run `dengine replace {Node}`, unless cluster.replace_empty_after_secs is set")]
     public static partial void Replaced(ILogger logger, uint node, string known);
 
     [LoggerMessage(47, LogLevel.Error, "[Node {Node}] This node is not a member of the cluster: it was removed, or was never added. "
@@ -109,7 +109,7 @@ internal static partial class EngineLog
         + "reset the other nodes instead, or stop them and restart this node")]
     public static partial void OtherCluster(ILogger logger, uint node);
 
-    [LoggerMessage(49, LogLevel.Warning, "[Node {Node}] This node's data directory is accepted again: the node counts toward a quorum again")]
+    [LoggerMessage(49, LogLevel.Warning, "[Node {Node}] The cluster recognizes this node's data directory again: the node counts toward a quorum again")]
     public static partial void Recognised(ILogger logger, uint node);
 
     [LoggerMessage(50, LogLevel.Error, "[Node {Node}] Node {Peer} is running on a different data directory than the one recorded in the cluster membership "
@@ -163,7 +163,7 @@ internal static partial class EngineLog
     [LoggerMessage(46, LogLevel.Error, "[Node {Node}] A majority of the voters have lost acknowledged entries that a learner still holds, "
         + "or a witness has seen, up to entry {Held}. This node's log ends at entry {Last}. The voters do not discard those entries automatically. "
         + "Back up the learner and restore the cluster from that backup, or run `dengine accept-loss` to discard them. "
-        + "A witness has no data: name it with --give-up, then reset and replace it")]
+        + "A witness has no data to back up: pass its ID to `dengine accept-loss --give-up`, then reset and replace it")]
     public static partial void HeldByLearner(ILogger logger, uint node, long held, long last);
 
     [LoggerMessage(54, LogLevel.Error, "[Node {Node}] This node has lost entries that it acknowledged, and is waiting for a leader. "
@@ -171,8 +171,9 @@ internal static partial class EngineLog
         + "Only if it is permanently lost, run `dengine accept-loss` against this node; acknowledged writes may be lost")]
     public static partial void MembersMissing(ILogger logger, uint node, string missing);
 
-    [LoggerMessage(45, LogLevel.Error, "[Node {Node}] This node holds entries up to {Term}:{Index} that the cluster discarded when a data loss was accepted: "
-        + "the leader has {LeaderTerm}:{LeaderIndex} instead. The node does not participate and serves no requests. "
+    [LoggerMessage(45, LogLevel.Error, "[Node {Node}] This node holds entries up to {Term}:{Index} (term:index) "
+        + "that the cluster discarded when a data loss was accepted (a majority had lost data, and the cluster continued without it). "
+        + "The leader has {LeaderTerm}:{LeaderIndex} instead. The node does not participate and serves no requests. "
         + "Keep a copy of its data directory, which may be the only one with these entries. "
         + "Then start the node on an empty directory and run `dengine replace {Node}`")]
     public static partial void Abandoned(ILogger logger, uint node, long term, long index, long leaderTerm, long leaderIndex);
@@ -184,7 +185,8 @@ internal static partial class EngineLog
         + "{Other}. This node serves no requests until a majority has determined which is correct")]
     public static partial void StateDiffers(ILogger logger, uint node, long index, ulong own, uint other, ulong others);
 
-    [LoggerMessage(62, LogLevel.Warning, "[Node {Node}] A majority has confirmed this node's state up to entry {Index}: the node is serving requests again")]
+    [LoggerMessage(62, LogLevel.Warning, "[Node {Node}] A majority has confirmed that this node's state is correct up to entry {Index}: "
+        + "the node is serving requests again")]
     public static partial void StateConfirmed(ILogger logger, uint node, long index);
 
     [LoggerMessage(63, LogLevel.Warning, "[Node {Node}] Background verification found and repaired corrupted data on disk: {Repaired}. Check the disk")]
@@ -245,7 +247,8 @@ internal static partial class EngineLog
     public static partial void Unreadable(ILogger logger, uint node, string reason, int more);
 
     [LoggerMessage(104, LogLevel.Warning, "[Node {Node}] A large response at revision {Revision} was aborted: the client read it so slowly that the node "
-        + "released the old versions, and that revision has been compacted. Read fewer keys at a time, keep more history, or give the node more memory: "
+        + "stopped keeping old key versions for it, and that revision has been compacted. "
+        + "Read fewer keys at a time, keep more history, or give the node more memory: "
         + "see docs/reference/limits.md ({More} similar messages suppressed; logged at most once a minute)")]
     public static partial void AnswerOvertaken(ILogger logger, uint node, long revision, int more);
 
@@ -266,6 +269,7 @@ internal static partial class EngineLog
     public static partial void PagesMended(ILogger logger, uint node);
 
     [LoggerMessage(463, LogLevel.Warning,
-        "[Node {Node}] The accepted data loss discarded the entry that enabled authentication, so this leader is enabling authentication again. {Advice}")]
+        "[Node {Node}] The cluster continued after a data loss, and the lost entries include the one that enabled authentication, "
+        + "so this leader is enabling authentication again. {Advice}")]
     public static partial void LoginsRequiredAgain(ILogger logger, uint node, string advice);
 }

@@ -6,15 +6,16 @@ namespace DEngine.Engine;
 internal static partial class ReadFailureLog
 {
     [LoggerMessage(520, LogLevel.Error, "[Node {Node}] {Failure} Nothing was changed, and the node will retry. Check the disk and the file's permissions. "
-        + "If the error persists for a page file, the node repairs it; for any other file, replace the node (docs/operating/recovery.md)")]
+        + "If the error persists for a page file (a data file of the store), the node repairs that file; "
+        + "for any other file, replace the node (docs/operating/recovery.md)")]
     public static partial void InScrub(ILogger logger, uint node, string failure);
 
     [LoggerMessage(521, LogLevel.Error, "[Node {Node}] {Failure} A committed write needs a value in that file, so this node applies no entries until the read "
         + "succeeds or another member sends it the value. Check the disk and the file's permissions")]
     public static partial void InFetch(ILogger logger, uint node, string failure);
 
-    [LoggerMessage(522, LogLevel.Error, "[Node {Node}] {Failure} A peer is waiting for this node's state, so leadership is transferred to another node if the "
-        + "error persists. Check the disk and the file's permissions")]
+    [LoggerMessage(522, LogLevel.Error, "[Node {Node}] {Failure} A peer is waiting for a snapshot from this node, so leadership is transferred to another "
+        + "node if the error persists. Check the disk and the file's permissions")]
     public static partial void InTransfer(ILogger logger, uint node, string failure);
 
     [LoggerMessage(526, LogLevel.Warning, "[Node {Node}] {Failure} The error persists, so the page is rewritten from memory. No value is lost. Check the disk")]

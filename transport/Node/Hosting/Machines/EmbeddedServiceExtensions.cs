@@ -7,8 +7,8 @@ namespace DEngine;
 public static class EmbeddedServiceExtensions
 {
     /// <summary>
-    /// Returns a client for one of the node's replicated services. The client needs no credentials, and can use messages that are not exposed. For a
-    /// <c>JsonStateMachine</c>, it reads the stored events.
+    /// Returns a client for one of the node's replicated services. The client needs no credentials, and can also use the commands, queries and events that are
+    /// not exposed to remote clients. For a <c>JsonStateMachine</c>, use the client to read the stored events.
     /// </summary>
     /// <param name="engine">The embedded node.</param>
     /// <param name="name">The name under which the service is registered.</param>

@@ -167,11 +167,11 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
     [LoggerMessage(250, LogLevel.Warning, "The state machine {Name} may differ between nodes: {Warning}")]
     private static partial void Unportable(ILogger logger, string name, string warning);
 
-    [LoggerMessage(251, LogLevel.Warning, "The state machine {Name} halts if its state cannot be saved. {Warning}")]
+    [LoggerMessage(251, LogLevel.Warning, "The state machine {Name} will halt (stop applying commands) if its state cannot be saved. {Warning}")]
     private static partial void MayHalt(ILogger logger, string name, string warning);
 
     [LoggerMessage(252, LogLevel.Warning, "The replicas of the state machine {Name} are not compared, so they can diverge undetected: it has no version and no "
-        + "StateDigest. Implement IVersionedStateMachine, and make sure that equal states write identical snapshot pieces (docs/guides/own-state-machine.md)")]
+        + "StateDigest. Implement IVersionedStateMachine, and make sure that equal states write identical snapshot bytes (docs/guides/own-state-machine.md)")]
     private static partial void NotCompared(ILogger logger, string name);
 
     [LoggerMessage(87, LogLevel.Warning,

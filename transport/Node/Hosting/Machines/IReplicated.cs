@@ -29,7 +29,10 @@ public interface IReplicated<out TMachine>
     /// </exception>
     ValueTask<ReadOnlyMemory<byte>> ProposeBytesAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default);
 
-    /// <summary>Waits until this node's published state satisfies the requested consistency level, then runs a query on it.</summary>
+    /// <summary>
+    /// Waits until this node's replica satisfies the requested consistency level, then runs a query on its published state (what the state machine has made
+    /// visible to readers).
+    /// </summary>
     /// <param name="consistency">The consistency level, or null for the configured default.</param>
     /// <param name="query">The query. It runs concurrently with the event loop, so it must read only state that the state machine has published.</param>
     /// <param name="cancellationToken">A token that cancels the wait.</param>

@@ -67,7 +67,8 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
             cancellationToken).ConfigureAwait(false);
         if (!isIsolating)
             throw new InvalidRequestException(
-                "This operation requires feature level 0.2. Update every node, then run `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
+                "This operation requires feature level 0.2 (the cluster's data format version). "
+                + "Update every node, then run `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
         if (!names.Contains(order.Name))
             throw new InvalidRequestException($"This node has no state machine of that name. Available: [{string.Join(", ", names)}].")
             { IsConfidential = true };
@@ -75,7 +76,8 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
         // The entry would keep its level for good, so a hook that sets a timer could never run.
         if (order is MachineControl.Raise && level < FeatureLevel.Fourth && machines.TryFind(order.Name)?.Machine is IJsonStateMachine { HasOwnHook: true })
             throw new InvalidRequestException(
-                "OnVersionRaised requires feature level 0.4. Run `dengine upgrade` (UpgradeAsync) first.", ErrorCodes.UpgradeRequired);
+                "OnVersionRaised requires feature level 0.4 (the cluster's data format version). Run `dengine upgrade` (UpgradeAsync) first.",
+                ErrorCodes.UpgradeRequired);
         var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = order.Name };
         ControlReply reply = ControlReply.Read(await service.ExecuteAsync(RequestContext.Internal, CommandBuffer.Copy(order.ToBytes()), form, cancellationToken).ConfigureAwait(false));
         if (reply.Refusal.Length > 0) throw new InvalidRequestException(reply.Refusal);

@@ -245,7 +245,8 @@ internal sealed class ServiceGateway(
         MessageTable messages = machine.Service!.Messages;
         if (context.IsRemote && !messages.All.Any(static type => type is { Role: MessageRole.Event, IsExposed: true }))
             throw new InvalidRequestException(
-                $"The service \"{read.Service}\" exposes no events. To expose an event, call AddEvent<T>().Expose().", ErrorCodes.NotFound);
+                $"The service \"{read.Service}\" exposes no events. To make an event available to remote clients, call AddEvent<T>().Expose().",
+                ErrorCodes.NotFound);
         if (read is ServiceRead.Events events) return await _events.ReadAsync(machine, events, context.IsRemote ? IsVisible : null, cancellationToken).ConfigureAwait(false);
         EventPosition newest = (await _events.PublishedAsync(machine, cancellationToken).ConfigureAwait(false)).Newest;
         return new EventPage(EventPageStatus.Ok, [], newest, newest);

@@ -9,7 +9,7 @@ public enum StateMachineCommandKind
     /// <summary>A timer fired.</summary>
     Timer,
 
-    /// <summary>The state machine's version was upgraded, which runs <c>OnVersionRaised</c>.</summary>
+    /// <summary>The cluster switched to a new version of the state machine (<c>RaiseVersionAsync</c>), which runs <c>OnVersionRaised</c>.</summary>
     Version,
 
     /// <summary>An external call ended. The command contains its response, or reports that the call failed or was given up.</summary>
@@ -25,10 +25,10 @@ public enum StateMachineCommandOutcome
     /// <summary>The command changed nothing, and its caller received an error.</summary>
     Failed,
 
-    /// <summary>The state machine halted on the command on this node.</summary>
+    /// <summary>The command halted the state machine on this node: it stopped applying commands.</summary>
     Halted,
 
-    /// <summary>An operator skipped the command.</summary>
+    /// <summary>The command was not applied, because an operator skipped it with <c>SkipCommandAsync</c> or <c>dengine machine skip</c>.</summary>
     Skipped,
 }
 
@@ -38,7 +38,10 @@ public sealed record StateMachineCommand
     /// <summary>Gets the index of the command's log entry.</summary>
     public required long Index { get; init; }
 
-    /// <summary>Gets the date and time of the command's log entry, or null if the entry was written below feature level 0.4.</summary>
+    /// <summary>
+    /// Gets the date and time of the command's log entry, or null if the entry was written while the cluster's feature level (its data format version) was
+    /// below 0.4.
+    /// </summary>
     public DateTimeOffset? Date { get; init; }
 
     /// <summary>
@@ -55,7 +58,10 @@ public sealed record StateMachineCommand
     /// <summary>Gets the first 128 bytes of the timer's key, the external call's key or the caller's idempotency key, or null if there is no key.</summary>
     public string? Key { get; init; }
 
-    /// <summary>Gets the first 512 bytes of the command: JSON, or raw bytes for a custom <c>IStateMachine</c>. Returns null for a version upgrade.</summary>
+    /// <summary>
+    /// Gets the first 512 bytes of the command: JSON, or raw bytes for a custom <c>IStateMachine</c>. Returns null if the entry only switches the state machine
+    /// to a new version.
+    /// </summary>
     public ByteExcerpt? Command { get; init; }
 
     /// <summary>Gets the outcome of the command.</summary>
@@ -64,6 +70,9 @@ public sealed record StateMachineCommand
     /// <summary>Gets the first 256 bytes of the command's reply, or null if there is no reply.</summary>
     public ByteExcerpt? Reply { get; init; }
 
-    /// <summary>Gets the reason why the command failed or halted the state machine. Returns null if it did neither, or if the halt is over.</summary>
+    /// <summary>
+    /// Gets the reason why the command failed or halted the state machine (stopped it from applying commands). Returns null if it did neither, or if the state
+    /// machine has resumed.
+    /// </summary>
     public string? Failure { get; init; }
 }

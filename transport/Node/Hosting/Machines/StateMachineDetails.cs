@@ -5,13 +5,19 @@ namespace DEngine;
 /// <summary>Describes a state machine's state, timers, events and external calls on one node, as shown by <c>dengine machine show</c>.</summary>
 public sealed record StateMachineDetails
 {
-    /// <summary>Gets the state machine's versions, and the members on which it has halted.</summary>
+    /// <summary>Gets the state machine's versions, and the members on which it has halted (stopped applying commands after a fault).</summary>
     public required StateMachineStatus Status { get; init; }
 
-    /// <summary>Gets the index of the last log entry that the node has applied. A halted state machine is behind this index.</summary>
+    /// <summary>
+    /// Gets the index of the last log entry that the node has applied. A state machine that has halted (stopped applying commands after a fault) is behind this
+    /// index.
+    /// </summary>
     public required long AppliedIndex { get; init; }
 
-    /// <summary>Gets a value indicating whether a leader confirmed in time that the node has all committed entries.</summary>
+    /// <summary>
+    /// Gets a value indicating whether these details are known to be up to date: a leader confirmed, before the check timed out, that the node has all
+    /// committed entries.
+    /// </summary>
     public required bool IsCurrent { get; init; }
 
     /// <summary>
@@ -29,10 +35,12 @@ public sealed record StateMachineDetails
     /// <summary>Gets the timers that fire next, in firing order.</summary>
     public IReadOnlyList<StateMachineTimer> Timers { get; init; } = [];
 
-    /// <summary>Gets a summary of the stored events. Returns null for a custom <c>IStateMachine</c>, or if the node does not have the state.</summary>
+    /// <summary>
+    /// Gets a summary of the stored events. Returns null for a custom <c>IStateMachine</c>, or if this node does not have the state machine's state.
+    /// </summary>
     public StoredEventRange? Events { get; init; }
 
-    /// <summary>Gets the progress of each event handler that is recorded in the log.</summary>
+    /// <summary>Gets the progress of each event handler that the cluster has recorded, even if this node's application does not register it.</summary>
     public IReadOnlyList<EventHandlerProgress> Handlers { get; init; } = [];
 
     /// <summary>
@@ -42,8 +50,8 @@ public sealed record StateMachineDetails
     public bool AreHandlersHeld { get; init; }
 
     /// <summary>
-    /// Gets the size in bytes of the state, including its timers, external calls and events, when this node last saved or compared it. Returns 0 if the node
-    /// has done neither yet.
+    /// Gets the size in bytes of the state, including its timers, external calls and events, when this node last saved it or compared it with other replicas.
+    /// Returns 0 if the node has done neither yet.
     /// </summary>
     public long Bytes { get; init; }
 
@@ -53,13 +61,21 @@ public sealed record StateMachineDetails
     /// <summary>Gets the oldest pending external calls. The list has the same length limit as <see cref="Timers"/>.</summary>
     public IReadOnlyList<StateMachineCall> Calls { get; init; } = [];
 
-    /// <summary>Gets the number of timers and external call results that have failed and are waiting for an operator.</summary>
+    /// <summary>
+    /// Gets the number of timers and external call results that threw an exception when they were applied, and are waiting for an operator to retry or drop
+    /// them.
+    /// </summary>
     public int FailedCount { get; init; }
 
-    /// <summary>Gets the oldest failed timers and external call results. The list has the same length limit as <see cref="Timers"/>.</summary>
+    /// <summary>
+    /// Gets the oldest timers and external call results that threw an exception when they were applied. The list has the same length limit as
+    /// <see cref="Timers"/>.
+    /// </summary>
     public IReadOnlyList<StateMachineFailure> Failed { get; init; } = [];
 
-    /// <summary>Gets the total number of failed timers that were dropped because too many were being kept.</summary>
+    /// <summary>
+    /// Gets the total number of failed timers (timers whose command threw an exception) that were dropped because too many were waiting to be retried.
+    /// </summary>
     public long DroppedTimers { get; init; }
 }
 
@@ -91,10 +107,16 @@ public sealed record EventHandlerProgress
     /// <summary>Gets the number of the handler's events that the log does not yet record as handled.</summary>
     public required long Pending { get; init; }
 
-    /// <summary>Gets a value indicating whether this node's application registers the handler. If false, the handler is only recorded in the log.</summary>
+    /// <summary>
+    /// Gets a value indicating whether this node's application registers the handler. If false, the cluster still tracks the handler, but this node cannot run
+    /// it.
+    /// </summary>
     public required bool IsRegistered { get; init; }
 
-    /// <summary>Gets a value indicating whether commands are being rejected because this handler keeps the stored events at their size limit.</summary>
+    /// <summary>
+    /// Gets a value indicating whether commands are being rejected because the stored events have reached their size limit, and this handler has yet to handle
+    /// the oldest ones.
+    /// </summary>
     public required bool IsBlocking { get; init; }
 
     /// <summary>Gets the position of the handler's current event, or null if no event is pending.</summary>

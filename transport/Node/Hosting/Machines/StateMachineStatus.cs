@@ -6,14 +6,18 @@ public sealed record StateMachineStatus
     /// <summary>Gets the name of the state machine, as recorded in the log.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Gets the cluster's version of the state machine, under which new commands are written. Returns 0 if no version is declared.</summary>
+    /// <summary>
+    /// Gets the version of the state machine that the cluster uses for new commands. Deploying newer code does not change it until <c>RaiseVersionAsync</c> is
+    /// called. Returns 0 if the state machine declares no version.
+    /// </summary>
     public required int Version { get; init; }
 
     /// <summary>Gets the reason why the state machine is unavailable on this node and what to do about it, or null if it is available.</summary>
     public string? Problem { get; init; }
 
     /// <summary>
-    /// Gets the index of the newest log entry at which a majority was confirmed to have produced the same replies, or 0 if there is none yet.
+    /// Gets the index of the newest log entry at which the state machine's replicas were compared and a majority had produced the same replies to commands, or
+    /// 0 if there is none yet.
     /// </summary>
     public required long ComparedIndex { get; init; }
 
@@ -30,9 +34,14 @@ public sealed record StateMachineMember
     /// <summary>Gets the version of the member's state machine code, or null if the member does not have the state machine or has not announced it.</summary>
     public int? Version { get; init; }
 
-    /// <summary>Gets the index of the log entry at which the state machine halted on the member, or null if it has not halted.</summary>
+    /// <summary>
+    /// Gets the index of the log entry at which the state machine halted (stopped applying commands after a fault) on the member, or null if it has not halted.
+    /// </summary>
     public long? HaltedAt { get; init; }
 
-    /// <summary>Gets the reason why the state machine halted on the member and what to do about it, or null if it has not halted.</summary>
+    /// <summary>
+    /// Gets the reason why the state machine halted (stopped applying commands after a fault) on the member and what to do about it, or null if it has not
+    /// halted.
+    /// </summary>
     public string? Problem { get; init; }
 }

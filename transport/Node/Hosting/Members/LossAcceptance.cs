@@ -1,23 +1,29 @@
 namespace DEngine;
 
-/// <summary>Represents the result of <see cref="EmbeddedEngine.AcceptLossAsync(IEnumerable{uint}, CancellationToken)"/>.</summary>
+/// <summary>
+/// Describes what is lost when a cluster continues without some acknowledged writes. It is the result of
+/// <see cref="EmbeddedEngine.AcceptLossAsync(IEnumerable{uint}, CancellationToken)"/>.
+/// </summary>
 public sealed record LossAcceptance
 {
-    /// <summary>Gets the ID of the node that was told to accept the data loss.</summary>
+    /// <summary>Gets the ID of the node that was told to continue although acknowledged writes may be lost.</summary>
     public required uint NodeId { get; init; }
 
     /// <summary>Gets the index of the last entry in the log of node <see cref="NodeId"/>.</summary>
     public required long LastIndex { get; init; }
 
-    /// <summary>Gets the ID of the voter with the longest known log that has not been given up. If it is another node, this node waits for it.</summary>
+    /// <summary>
+    /// Gets the ID of the voter with the longest known log, not counting the nodes listed in <c>giveUp</c>. If that voter is another node, this node waits for
+    /// it.
+    /// </summary>
     public required uint LongestNodeId { get; init; }
 
     /// <summary>Gets the index of the last entry in the log of node <see cref="LongestNodeId"/>.</summary>
     public required long LongestIndex { get; init; }
 
     /// <summary>
-    /// Gets the index of the last entry that this node's disk holds after a corrupted part of the log, or 0 if there is none. Such entries are discarded if no
-    /// node can connect them to its log.
+    /// Gets the index of the last entry that this node's disk holds after a corrupted part of the log, or 0 if there is none. Such entries are discarded unless
+    /// some node can supply the missing entries before them.
     /// </summary>
     public required long ReadableIndex { get; init; }
 

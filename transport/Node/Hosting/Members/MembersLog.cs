@@ -182,7 +182,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     private static partial void Empty(ILogger logger, uint node, uint peer, long seconds);
 
     [LoggerMessage(241, LogLevel.Warning, "[Node {Node}] Node {Peer} reports an empty data directory. replace_empty_after_secs requires feature level 0.5, "
-        + "but the cluster is at {Level}. Run `dengine replace {Peer}`, and then `dengine upgrade`")]
+        + "but the cluster's feature level (its data format version) is {Level}. Run `dengine replace {Peer}`, and then `dengine upgrade`")]
     private static partial void EmptyBelowLevel(ILogger logger, uint node, uint peer, string level);
 
     [LoggerMessage(EventId = 86, Message = "[Node {Node}] {Text}")]

@@ -15,7 +15,8 @@ internal static class QuotaOrders
     public static async Task SetAsync(NodeStore store, Caller caller, Quota quota, CancellationToken cancellationToken)
     {
         if (!quota.HasLimit)
-            throw new InvalidRequestException("The quota has no limit. Specify requests per second or leases for a user, or bytes or keys for a prefix.");
+            throw new InvalidRequestException(
+                "The quota has no limit. For a user, specify a limit on requests per second or on leases. For a prefix, specify a limit on bytes or on keys.");
         await CheckAsync(store, quota, cancellationToken).ConfigureAwait(false);
 
         // A misspelt name would limit no one, in silence.

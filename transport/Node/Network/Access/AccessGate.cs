@@ -168,7 +168,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         DEngineException refusal = Refuse(by.Caller, verdict, request);
         return verdict != AccessVerdict.Unauthenticated || !RootAccount.IsPresumed(rights) || by.HasCaughtUp ? refusal : new UnauthenticatedException(
             $"This node cannot reach a leader, and authentication may be enabled, so {by.Operation} requires root's password (--user root) or certificate. "
-            + "Nothing was done. If you have neither, stop the node: `dengine recover --reset-root-password` and "
+            + "Nothing was done. If you have neither, stop the node and work on its data directory: `dengine recover --reset-root-password` and "
             + "`dengine snapshot save --data-dir` need no credentials.");
     }
 

@@ -33,7 +33,7 @@ internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write)
         }
         catch (DEngineException error)
         {
-            throw new IOException("A large response could not be read from the store again.", error);
+            throw new IOException("A large response could not be completed: reading its data from the store a second time failed.", error);
         }
     }
 }

@@ -4,7 +4,7 @@ namespace DEngine;
 /// <param name="Key">The key that the service gave the call.</param>
 /// <param name="Message">The name of the call's request type.</param>
 /// <param name="Request">The first 512 bytes of the request, as JSON.</param>
-/// <param name="Age">The time since the call was made, measured in the cluster's elapsed time.</param>
+/// <param name="Age">The time since the call was made, measured by the cluster's monotonic clock.</param>
 public sealed record StateMachineCall(string Key, string Message, ByteExcerpt Request, TimeSpan Age)
 {
     /// <summary>Gets the number of failed attempts. Handlers run on the leader, so only the leader reports this.</summary>
@@ -16,7 +16,10 @@ public sealed record StateMachineCall(string Key, string Message, ByteExcerpt Re
     /// </summary>
     public string? LastFailure { get; init; }
 
-    /// <summary>Gets a value indicating whether the leader has the call's outcome but cannot write it to the log yet. Do not give up such a call.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the leader has the call's outcome but cannot write it to the log yet. Do not end such a call with
+    /// <c>GiveUpCallAsync</c>, or that outcome is lost.
+    /// </summary>
     public bool HasOutcome { get; init; }
 }
 
@@ -27,7 +30,9 @@ public sealed record StateMachineCall(string Key, string Message, ByteExcerpt Re
 /// <param name="Problem">The reason why a call is stuck and what to do about it, or null if no call is stuck. Only the leader reports this.</param>
 public sealed record CallHandlerProgress(string Message, int Pending, bool IsRegistered, string? Problem);
 
-/// <summary>Describes a timer or an external call result whose command threw an exception. It is kept until an operator retries or drops it.</summary>
+/// <summary>
+/// Describes a timer's command or an external call's result that threw an exception when it was applied. It is kept until an operator retries or drops it.
+/// </summary>
 public sealed record StateMachineFailure
 {
     /// <summary>
@@ -51,15 +56,20 @@ public sealed record StateMachineFailure
     public CallOutcome? Outcome { get; init; }
 
     /// <summary>
-    /// Gets the first 512 bytes of the call's response as JSON, or of the reason why it failed permanently. Returns null if there is neither.
+    /// Gets the first 512 bytes of the external call's response as JSON, or of the reason why the call failed permanently. Returns null if there is neither.
     /// </summary>
     public ByteExcerpt? Answer { get; init; }
 
-    /// <summary>Gets the name of the exception, or "Skipped" for a call result that was skipped after the service halted on it.</summary>
+    /// <summary>
+    /// Gets the name of the exception, or "Skipped" for an external call's result that an operator skipped because it had halted the service (stopped it from
+    /// applying commands).
+    /// </summary>
     public required string Error { get; init; }
 }
 
 /// <summary>Represents the result of <see cref="EmbeddedEngine.RetryFailedAsync"/>. Both counts are 0 if there was nothing to retry.</summary>
-/// <param name="Succeeded">The number of commands that were applied.</param>
-/// <param name="FailedAgain">The number of commands that threw again. They are kept under a new index.</param>
+/// <param name="Succeeded">The number of retried commands that were applied.</param>
+/// <param name="FailedAgain">
+/// The number of retried commands that threw an exception again. Each is kept for another retry, with a new <see cref="StateMachineFailure.Index"/>.
+/// </param>
 public readonly record struct RetryFailedResult(int Succeeded, int FailedAgain);

@@ -37,7 +37,8 @@ internal sealed class HandlerOrders(NodeContext context, ServiceOrders orders)
             }
 
             if (context.Clock.Now > until)
-                throw new InvalidRequestException($"The handler {known.Id} is at event {next.Position}, and only that one can be skipped. Nothing was skipped.");
+                throw new InvalidRequestException(
+                    $"The handler {known.Id} is at event {next.Position}, and only that event can be skipped. Nothing was skipped.");
         }
     }
 

@@ -56,7 +56,9 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
         if (watch.Branch == 0) watch.Branch = Branch;
         else if (watch.Branch != Branch || loop.Counters.Standing == DirectoryStanding.Abandoned) throw StoreErrors.HistoryChanged();
         ThrowIfRefused();
-        if (IsHidden) throw new NotReadyException("This node cannot serve watches until a leader has confirmed its state. Watch on another node, or retry.");
+        if (IsHidden)
+            throw new NotReadyException(
+                "This node cannot serve watches until a leader has confirmed that its data is correct and current. Watch on another node, or retry.");
         if (!IsOutdated(watch)) return;
         string why = condition.WhyWaiting ?? "The leader is not responding to it, or its disk or event loop cannot keep up.";
         throw new NotReadyException(
