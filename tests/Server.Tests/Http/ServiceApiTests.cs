@@ -48,7 +48,7 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
         await SendAsync("shop/Buy", "{'item':'tea'}");
         (string Path, string? Body, string Start, string Cause)[] mistakes =
         [
-            ("bank/Buy", "{}", "404 {'error':'not_found'", "no service"),
+            ("bank/Buy", "{}", "404 {'error':'not_found'", "does not expose a service"),
             ("shop/Restock", "{}", "404 {'error':'not_found'", "[Buy, CountOf, Catalogue]"),
             ("shop/Bought", "{}", "404 {'error':'not_found'", "no such message"),
             ("shop/Buy", "", "400 {'error':'invalid_request'", "Item"),

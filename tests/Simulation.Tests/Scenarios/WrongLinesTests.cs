@@ -78,7 +78,7 @@ public sealed class WrongLinesTests
 
     [Theory]
     [InlineData("expect stuck\nexpect violation", "a run has only one verdict")]
-    [InlineData("expect violation LIN DUR", "'DUR'")]
+    [InlineData("expect violation LIN DUR", "unexpected 'DUR'")]
     [InlineData("expect n1 is King", "'King' is not a role; expected one of Follower, PreCandidate, Candidate, Leader")]
     [InlineData("expect n1 rich", "'rich' is not a node condition; expected leads, down, is, replaced, older-image, outdated, level, members, has lease, log, holds, term, commit, applied, last, durable, first, snapshot, refused or missing")]
     [InlineData("expect n1 commit > 3", "invalid number: '>' is not a whole number from 0 to ")]
