@@ -92,7 +92,7 @@ public sealed partial class DEngineClient
             try
             {
                 if (!endpoint.Directory.IsNone && endpoint.Directory != connection.Directory)
-                    throw new IOException("a different node responded at this address");
+                    throw new IOException("a different node responded at this address: its data directory is not that of the expected cluster member");
                 using (Enter()) OnGreeted(wire, connection, endpoint.Address);
                 await wire.Closed.Call;
             }

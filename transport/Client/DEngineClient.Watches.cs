@@ -285,7 +285,8 @@ public sealed partial class DEngineClient
             {
                 WatchEnd.Elsewhere => null,
                 WatchEnd.Again => new OverloadedException(
-                    "The node has no memory for the watch's next events. Restart the watch from the last revision, or give the node more memory."),
+                    "The node has no memory for the watch's next events. Restart the watch from the last revision that you received, "
+                    + "or give the node more memory."),
                 WatchEnd.Compacted => new RevisionCompactedException(message.CompactRevision),
                 WatchEnd.Overloaded => new OverloadedException(Encoding.UTF8.GetString(text)),
                 WatchEnd.UpgradeRequired => StoreErrors.UpgradeRequired(),

@@ -13,8 +13,8 @@ using DEngine.Tracing;
 namespace DEngine;
 
 /// <summary>
-/// A client that connects to a DEngine cluster over the native protocol. It keeps one connection to any node, and fails over to another when that node fails or
-/// has no leader. A pending write is retried in the same session, so it is applied only once.
+/// A client that connects to a DEngine cluster over DEngine's own binary protocol. It keeps a single connection, which can be to any node, and fails over to
+/// another when that node fails or has no leader. A pending write is retried in the same session, so it is applied only once.
 /// </summary>
 /// <remarks>
 /// This type is thread-safe. Its calls complete without a thread pool thread, so it is safe to block on them. Continuations run on the thread pool.

@@ -56,7 +56,7 @@ public sealed record DEngineClientOptions
     public int RequestsMax { get; init; } = 10_000;
 
     /// <summary>
-    /// Gets how long a node may send nothing while requests are pending before the client fails over to another node. The default is 3 seconds.
+    /// Gets how long the client waits for a silent node while requests are pending. After this time, it fails over to another node. The default is 3 seconds.
     /// </summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(3);
 

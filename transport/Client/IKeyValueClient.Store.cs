@@ -38,7 +38,7 @@ public partial interface IKeyValueClient
 
     /// <summary>
     /// Gets the store's revision at a point in time, according to the cluster's clock. This is the revision of the last change up to that time. The cluster's
-    /// feature level (the set of formats and commands that it writes) must be 0.4 or later.
+    /// feature level (its data format version, which <c>dengine upgrade</c> raises) must be 0.4 or later.
     /// </summary>
     /// <remarks>
     /// You can look up whole seconds for at least the last hour, and whole minutes, hours or days for older times. You can also look up any time at which the

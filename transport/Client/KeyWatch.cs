@@ -100,7 +100,7 @@ public sealed class KeyWatch : IAsyncEnumerable<WatchBatch>, IAsyncDisposable
     internal async Task EstablishAsync(CancellationToken cancellationToken) => StartRevision = await PeekAsync(cancellationToken).ConfigureAwait(false) is { Events.Count: 0 } first
         ? first.Revision
         : throw new NotSupportedException(
-            "This client's WatchAsync did not return a progress batch (one without events) first, which KeyWatchOptions.WithProgress requires.");
+            "This IKeyValueClient implementation ignores KeyWatchOptions.WithProgress. With that option, WatchAsync must first return a batch without events.");
 
     private Task<WatchBatch?> PeekAsync(CancellationToken cancellationToken)
     {

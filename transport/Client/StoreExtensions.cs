@@ -71,7 +71,7 @@ public static class StoreExtensions
 
     /// <summary>
     /// Deletes all keys of a range of any size, in batches of one revision each. The deletion is not atomic, and a key that is put in the meantime may remain.
-    /// It also requires read permission, and can be called again after an error.
+    /// This method requires read permission as well as write permission, and can be called again after an error.
     /// </summary>
     /// <returns>The number of deleted keys, and the revision of the last batch.</returns>
     public static ValueTask<DeleteResult> DeleteAllAsync(this IKeyValueClient client, KeyRange keys, CancellationToken cancellationToken = default) =>

@@ -9,8 +9,8 @@ using DEngine.Threads;
 namespace DEngine;
 
 /// <summary>
-/// Manages a cluster's users and roles, and enables or disables authentication. Get an instance from <see cref="IKeyValueClient.Auth"/>. All methods are
-/// thread-safe.
+/// Manages a cluster's users and roles, and enables or disables authentication. Get an instance from the client's <see cref="IKeyValueClient.Auth"/> property.
+/// All methods are thread-safe.
 /// </summary>
 /// <remarks>
 /// Changes require feature level 0.2 or later. While authentication is enabled, they also require the <c>root</c> role or the client of an embedded node. A
@@ -76,7 +76,7 @@ public sealed class StoreAuth
 
     /// <summary>
     /// Grants a role a permission on a service, which does not need to exist yet. It replaces the role's existing permission on the same service and message (a
-    /// command, query or event). The cluster's feature level (the set of formats and commands that it writes) must be 0.4 or later.
+    /// command, query or event). The cluster's feature level (its data format version, which <c>dengine upgrade</c> raises) must be 0.4 or later.
     /// </summary>
     /// <param name="role">The name of the role.</param>
     /// <param name="service">The name under which the nodes register the service.</param>
@@ -111,7 +111,8 @@ public sealed class StoreAuth
 
     /// <summary>An empty message, as from a variable that is not set, would widen the permission to the whole service.</summary>
     private static ServicePermission PermissionOf(string service, ServiceAccess access, string? message) => message is ""
-        ? throw new InvalidRequestException("The message name is empty. Omit it to refer to all of the service's commands, queries and events.")
+        ? throw new InvalidRequestException(
+            "The message name in the service permission is empty. Name one of the service's commands, queries or events, or omit the name to cover them all.")
         : new ServicePermission(service, access, message ?? "");
 
     private static InvalidRequestException ErrorOf(AccessStatus status, AccessCommand command) => status switch

@@ -21,7 +21,7 @@ public enum ConnectionChangeKind
 /// <summary>Describes a change of a client's connection. It is passed to <see cref="DEngineClientOptions.OnConnectionChange"/>.</summary>
 /// <param name="Kind">The kind of change.</param>
 /// <param name="Address">The node's address, as HOST:PORT.</param>
-/// <param name="Reason">A human-readable reason. It never contains a password.</param>
+/// <param name="Reason">A human-readable reason for the connection change. It never contains a password.</param>
 public sealed record ConnectionChange(ConnectionChangeKind Kind, string Address, string Reason);
 
 /// <summary>Tells the application of changes in their order, on the pool, so that its handler cannot hold up the client. Under the client's gate.</summary>

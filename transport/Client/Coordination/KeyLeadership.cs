@@ -1,7 +1,8 @@
 namespace DEngine;
 
 /// <summary>
-/// Represents the leadership of an election. It works like a <see cref="KeyLock"/> with a value that others can read and observe. This type is thread-safe.
+/// Represents the leadership that the caller won in a leader election. It works like a <see cref="KeyLock"/> with a value that others can read and observe.
+/// This type is thread-safe.
 /// </summary>
 public sealed class KeyLeadership : IAsyncDisposable
 {
@@ -18,13 +19,18 @@ public sealed class KeyLeadership : IAsyncDisposable
     /// <summary>Gets the ID of the lease that <see cref="Key"/> is attached to.</summary>
     public long LeaseId => _owner.LeaseId;
 
-    /// <summary>Gets a token that is canceled when the lease is lost, the key is deleted or cannot be read for a full TTL, or the leader resigns.</summary>
+    /// <summary>
+    /// Gets a token that is canceled when the leadership is resigned or lost. It is lost if its lease is lost, or if its key is deleted or cannot be read for a
+    /// full TTL.
+    /// </summary>
     public CancellationToken Lost => _owner.Loss.Token;
 
-    /// <summary>Gets a condition for <see cref="Txn.If"/> that is true only while this leadership lasts.</summary>
+    /// <summary>
+    /// Gets a transaction condition that is true only while the caller remains the election's leader. Pass it to <see cref="Txn.If"/> to guard a write.
+    /// </summary>
     public TxnCondition IsHeld => _owner.HasKey;
 
-    /// <summary>Changes the leader's value without an election.</summary>
+    /// <summary>Changes the value that the election's leader publishes, such as its address, without a new election.</summary>
     /// <exception cref="KeyLockLostException">The leadership has ended. Nothing was written.</exception>
     /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     public ValueTask ProclaimAsync(StoreBytes value, CancellationToken cancellationToken = default) => new(_owner.SetValueAsync(value, cancellationToken).AsTask());

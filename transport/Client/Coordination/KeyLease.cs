@@ -7,8 +7,8 @@ using DEngine.Threads;
 namespace DEngine;
 
 /// <summary>
-/// A lease that is renewed automatically until it is disposed, created by <see cref="StoreCoordinationExtensions.LeaseAsync"/>. Set
-/// <see cref="PutOptions.Lease"/> to its <see cref="Id"/> to put keys that exist only while this process is running. This type is thread-safe.
+/// A lease that is renewed automatically until it is disposed, created by <see cref="StoreCoordinationExtensions.LeaseAsync"/>. A key that you put with this
+/// lease's <see cref="Id"/> in the <see cref="PutOptions.Lease"/> option exists only while this process is running. This type is thread-safe.
 /// </summary>
 public sealed class KeyLease : IAsyncDisposable
 {
@@ -42,7 +42,7 @@ public sealed class KeyLease : IAsyncDisposable
         });
     }
 
-    /// <summary>Gets the lease ID, for use as <see cref="PutOptions.Lease"/>.</summary>
+    /// <summary>Gets the lease ID. To attach a key to this lease, put the key with this ID in the <see cref="PutOptions.Lease"/> option.</summary>
     public long Id { get; }
 
     /// <summary>Gets the time to live (TTL): how long the store keeps the lease after each renewal.</summary>
@@ -51,7 +51,7 @@ public sealed class KeyLease : IAsyncDisposable
     /// <summary>
     /// Gets a token that is canceled when the lease can no longer be relied on, after which it is not renewed. This happens when the lease is disposed or found
     /// to be gone, or when 90% of the TTL has passed since the last successful renewal was sent. It also happens when the cluster is restored from a backup, or
-    /// continues without log entries that a majority lost (accepted data loss).
+    /// drops log entries to continue after a majority of the voters has lost data.
     /// </summary>
     /// <remarks>
     /// Callbacks run on a few dedicated threads, so they do not depend on the thread pool unless many of them block. A callback that blocks does not delay

@@ -15,23 +15,26 @@ public sealed class KeyLock : IAsyncDisposable
     public string Key => _owner.Key;
 
     /// <summary>
-    /// Gets the fencing token: the revision that created <see cref="Key"/>, which is greater than the token of every earlier holder. Restoring a backup
-    /// preserves this guarantee only with <c>--bump-revision</c>. If the cluster continues without log entries that a majority lost (accepted data loss), their
-    /// revisions can be reused.
+    /// Gets the fencing token: the revision that created <see cref="Key"/>, which is greater than the token of every earlier holder. A restore from a backup
+    /// preserves this guarantee only with <c>dengine snapshot restore --bump-revision</c>. Tokens can also be reused if the cluster drops log entries to
+    /// continue after a majority of the voters has lost data.
     /// </summary>
     public long FencingNumber => _owner.CreateRevision;
 
     /// <summary>Gets the ID of the lease that <see cref="Key"/> is attached to.</summary>
     public long LeaseId => _owner.LeaseId;
 
-    /// <summary>Gets a token that is canceled when the lease is lost, the key is deleted or cannot be read for a full TTL, or the lock is disposed.</summary>
+    /// <summary>
+    /// Gets a token that is canceled when the lock is disposed or lost. The lock is lost if its lease is lost, or if its key is deleted or cannot be read for a
+    /// full TTL.
+    /// </summary>
     /// <remarks>
     /// Callbacks run on a few dedicated threads, so they do not depend on the thread pool unless many of them block. A callback that blocks does not delay
     /// other tokens.
     /// </remarks>
     public CancellationToken Lost => _owner.Loss.Token;
 
-    /// <summary>Gets a condition for <see cref="Txn.If"/> that is true only while this instance holds the lock.</summary>
+    /// <summary>Gets a transaction condition that is true only while this instance holds the lock. Pass it to <see cref="Txn.If"/> to guard a write.</summary>
     public TxnCondition IsHeld => _owner.HasKey;
 
     /// <summary>Releases the lock. Never throws, and waits at most 5 seconds. During an outage, the release continues in the background.</summary>

@@ -9,7 +9,7 @@ namespace DEngine;
 
 /// <summary>
 /// Extension methods that read and write values as JSON. Type metadata comes from a source-generated context, such as <c>AppJson.Default.User</c>, or from
-/// reflection with <see cref="JsonSerializerOptions.Default"/>. Deserialization is lenient, as described for
+/// reflection with <see cref="JsonSerializerOptions.Default"/>. Deserialization accepts comments, trailing commas and quoted numbers; see
 /// <see cref="JsonEntryExtensions.Json{T}(KeyValueEntry, JsonTypeInfo{T})"/>.
 /// </summary>
 public static class JsonClientExtensions
@@ -31,8 +31,8 @@ public static class JsonClientExtensions
         ReadTextKeyAsync(client, key, type, consistency, cancellationToken);
 
     /// <summary>
-    /// Serializes a value as JSON and stores it, if the key's current value is byte for byte that of <paramref name="expected"/>, an entry that you read
-    /// earlier. If <paramref name="expected"/> is null, the key must not exist.
+    /// Serializes a value as JSON and stores it, if the key's current value has the same bytes as the value in <paramref name="expected"/>, an entry that you
+    /// read earlier. If <paramref name="expected"/> is null, the key must not exist.
     /// </summary>
     /// <inheritdoc cref="IKeyValueClient.CompareAndSwapAsync(ReadOnlyMemory{byte}, byte[], ReadOnlyMemory{byte}, CancellationToken)"/>
     public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(

@@ -72,7 +72,7 @@ public static class JsonStoreExtensions
         JsonClientExtensions.ReadAsync(client, key, Of<T>(json), consistency, cancellationToken);
 
     /// <summary>
-    /// Serializes a value as JSON and stores it with a lease or a time to live (TTL), if the key's current value is byte for byte that of
+    /// Serializes a value as JSON and stores it with a lease or a time to live (TTL), if the key's current value has the same bytes as the value in
     /// <paramref name="expected"/>, an entry that you read earlier. If <paramref name="expected"/> is null, the key must not exist.
     /// </summary>
     public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(
@@ -86,8 +86,8 @@ public static class JsonStoreExtensions
         client.CompareAndSwapJsonAsync(key, expected, value, Of<T>(), options, cancellationToken);
 
     /// <summary>
-    /// Serializes a value as JSON and stores it, if the key's current value is byte for byte that of <paramref name="expected"/>, an entry that you read
-    /// earlier. If <paramref name="expected"/> is null, the key must not exist.
+    /// Serializes a value as JSON and stores it, if the key's current value has the same bytes as the value in <paramref name="expected"/>, an entry that you
+    /// read earlier. If <paramref name="expected"/> is null, the key must not exist.
     /// </summary>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(

@@ -49,7 +49,7 @@ public interface IServiceClient
 
     /// <summary>
     /// Reads the service's events after a position, in order and without duplicates, and then new events as they occur. Reading continues automatically if a
-    /// node fails. Remote clients receive only the event types that the service marks with <c>Expose()</c>.
+    /// node fails. Remote clients receive only the event types that the service makes available to them by calling <c>Expose()</c>.
     /// </summary>
     /// <remarks>The readers of one client share their requests, so a client can have thousands of readers.</remarks>
     /// <param name="after">The position of the last event that the reader has processed, or <c>default</c> to start at the first event.</param>

@@ -97,7 +97,7 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
         catch (JsonException unfit)
         {
             throw new JsonException(
-                $"{name} was applied, but its reply cannot be deserialized as {typeof(TReply).Name}. Use the same contract types and JSON options as the "
+                $"{name} was applied, but its reply cannot be deserialized as {typeof(TReply).Name}. Use the same message types and JSON options as the "
                 + $"service. {unfit.Message}",
                 unfit);
         }

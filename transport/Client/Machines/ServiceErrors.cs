@@ -66,7 +66,8 @@ internal static class ServiceErrors
     {
         bool hasHistoryChanged = page.Status != EventPageStatus.Lost;
         string cause = hasHistoryChanged
-            ? $"The service \"{service}\" has no event {after}: this is a different cluster, or it has been restored or has accepted data loss, so "
+            ? $"The service \"{service}\" has no event {after}: this is a different cluster, or it has been restored, or it has dropped log entries to "
+                + "continue after a majority of the voters lost data, so "
                 + "events that were already read may have been rolled back."
             : $"The service \"{service}\" no longer retains the events that follow {after}: it retains only those after {page.Next}.";
         return new EventsLostException($"{cause} Get the newest event position, query the service's state, and continue reading from that position.")

@@ -33,7 +33,7 @@ public static class KeyRegistrationExtensions
 }
 
 /// <summary>
-/// A key that exists while this process is running, for example for service discovery. It is put again automatically whenever it disappears: after a deletion,
+/// A key that exists while this process is running, for example for service discovery. It is recreated automatically whenever it disappears: after a deletion,
 /// a restore from a backup, or an outage longer than its TTL. If another process overwrites the key, that process's value remains until the key is deleted.
 /// </summary>
 /// <remarks>The key is polled at least every 2 seconds, and uses no watch. This type is thread-safe.</remarks>
@@ -67,7 +67,8 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
     }
 
     /// <summary>
-    /// Gets the error that prevents the key from being read or put again, or null once the key has been put. The registration keeps retrying.
+    /// Gets the error that prevents the registration from reading or recreating its key. The registration keeps retrying, and this property is null once the
+    /// key has been put.
     /// </summary>
     public Exception? Error => _error ?? _keeping.Stall;
 
@@ -82,8 +83,8 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
     public void Dispose() => _disposal.Value.GetAwaiter().GetResult();
 
     /// <summary>
-    /// Changes the registered value, which is also used whenever the key is put again. Do not use a plain put instead: it would detach the key from its lease,
-    /// and the key would never expire.
+    /// Changes the value of the registered key. The registration also uses this value whenever it has to recreate the key. Do not use a plain put instead: it
+    /// would detach the key from its lease, and the key would never expire.
     /// </summary>
     /// <exception cref="KeyLockLostException">Another process has overwritten the key. Nothing was written.</exception>
     /// <exception cref="DEngineException">The store may still have the old value. It is always safe to retry.</exception>

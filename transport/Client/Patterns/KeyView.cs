@@ -47,7 +47,7 @@ public static class KeyViewExtensions
 }
 
 /// <summary>
-/// An in-memory copy of the keys under a prefix, which is updated automatically. Each state is a consistent snapshot of the store, so a transaction is visible
+/// An in-memory copy of the keys under a prefix, which is updated automatically. The copy always matches one revision of the store, so a transaction is visible
 /// either completely or not at all. This type is thread-safe.
 /// </summary>
 /// <remarks>
@@ -87,14 +87,14 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         (_client, _keys, _read, _onError) = (client, KeyRange.Prefix(StoreBytes.Encode(prefix)), entry => Timed(read, entry), onError);
     }
 
-    /// <summary>Gets the latest state. Store it in a variable to read several keys at the same revision.</summary>
+    /// <summary>Gets the latest snapshot of the view's keys and values. Store it in a variable to read several keys at the same revision.</summary>
     /// <exception cref="NotReadyException">The view is managed by a host that has not started it yet.</exception>
     public KeyViewState<T> Current => _published?.State ?? throw new NotReadyException(
-        "The view has not been loaded yet: it is loaded when the application's host starts.");
+        "The KeyView has not been loaded yet: it is loaded when the application's host starts.");
 
     /// <summary>
     /// Gets the reason why <see cref="Current"/> may be stale, such as an outage, a cluster at its watch limit, a revoked role, or thread pool starvation. It
-    /// is set within about 10 seconds. The view keeps retrying, and this property is null again once the view is up to date.
+    /// is set within about 10 seconds after the problem begins. The view keeps retrying, and this property is null again once the view is up to date.
     /// </summary>
     public Exception? Error => _error ?? _following.Stall ?? StuckRead;
 
@@ -103,8 +103,8 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         : null;
 
     /// <summary>
-    /// Returns the current state, and then each later state. A slow reader receives only the latest one. The enumeration ends when the view or its client is
-    /// disposed.
+    /// Returns the current snapshot of the view's keys and values, and then each later snapshot. A slow reader receives only the latest one. The enumeration
+    /// ends when the view or its client is disposed.
     /// </summary>
     public async IAsyncEnumerable<KeyViewState<T>> ChangesAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -152,17 +152,20 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         }
     }
 
-    /// <summary>Stops updating the view, and closes its watch. <see cref="Current"/> keeps the last state.</summary>
+    /// <summary>Stops updating the view, and closes its watch. The <see cref="Current"/> property keeps the last snapshot of the keys and values.</summary>
     public ValueTask DisposeAsync() => new(_following.StopAsync());
 
-    /// <summary>Stops updating the view, without waiting for its watch to close. <see cref="Current"/> keeps the last state.</summary>
+    /// <summary>
+    /// Stops updating the view, without waiting for its watch to close. The <see cref="Current"/> property keeps the last snapshot of the keys and values.
+    /// </summary>
     public void Dispose() => _ = _following.StopAsync();
 
     /// <inheritdoc cref="Background.StartAsync"/>
     internal Task StartAsync(bool isPatient, CancellationToken cancellationToken) => _following.StartAsync(_client, FollowAsync, OnFailed, isPatient, cancellationToken);
 
     private static InvalidRequestException RestoredDuringWait(long revision) => new(
-        $"The cluster was restored or accepted data loss while the view waited for revision {revision}, so that write may be lost. Read the keys again.",
+        $"The cluster was restored, or dropped log entries after a majority of the voters lost data, while the view waited for revision {revision}. "
+        + "The write at that revision may be lost. Read the keys again.",
         ErrorCodes.HistoryChanged);
 
     private async Task FollowAsync(CancellationToken cancellationToken)

@@ -22,7 +22,7 @@ public sealed class KeyViewState<T> : IReadOnlyDictionary<string, T>
 
     /// <summary>
     /// Gets the revision of the snapshot, which includes every change up to this revision and none after it. A later snapshot has a lower revision only if the
-    /// cluster was restored from a backup, or continued without log entries that a majority lost (accepted data loss).
+    /// cluster was restored from a backup, or dropped log entries to continue after a majority of the voters lost data.
     /// </summary>
     public long Revision { get; }
 

@@ -151,7 +151,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         throw isUpgraded
             ? new InvalidRequestException(
                 "The cluster rejected this request: a key or value exceeds its limits (raft.limits), or the request arrived just before "
-                + "`dengine upgrade` took effect.")
+                + "`dengine upgrade` changed the cluster's data format.")
             : StoreErrors.UpgradeRequired();
     }
 }

@@ -36,8 +36,8 @@ internal static class StoreErrors
         new("Nothing was written: the store's keys and values would exceed store.max_bytes. Delete keys, or raise that setting on every node.");
 
     public static InvalidRequestException HistoryChanged() => new(
-        "The watch cannot continue: the cluster has been recreated or restored, or has accepted data loss. Changes that were already delivered may be "
-        + "lost, and their revisions may be reused. Read the current state, and watch from its revision.",
+        "The watch cannot continue: the cluster has been recreated or restored, or has dropped log entries to continue after a majority of the voters lost "
+        + "data. Changes that were already delivered may be lost, and their revisions may be reused. Read the current state, and watch from its revision.",
         ErrorCodes.HistoryChanged);
 
     public static DEngineException TimesNeedUpgrade() => Refusal.NeedsLevel("Revision timestamps", FeatureLevel.Fourth).ToException();

@@ -127,7 +127,8 @@ internal static class Callers
 
     /// <summary>Throws if the request has not been admitted.</summary>
     public static Administrator AdministratorOf(HttpContext context) =>
-        context.Items[typeof(Administrator)] as Administrator ?? throw new InvalidOperationException($"{context.Request.Path} is served without a check of its caller.");
+        context.Items[typeof(Administrator)] as Administrator
+        ?? throw new InvalidOperationException($"Internal error: the request for {context.Request.Path} reached its handler without an authorization check.");
 
     private static Caller From(HttpContext context, TokenUses? uses)
     {

@@ -111,7 +111,7 @@ internal static class ProtoJsonReader
         FieldType.UInt64 => NumberOf<ulong>(field, json),
         FieldType.Int32 => NumberOf<int>(field, json),
         FieldType.UInt32 => NumberOf<uint>(field, json),
-        _ => throw new NotSupportedException($"{field.FullName} is of type {field.FieldType}, which no request has"),
+        _ => throw new NotSupportedException($"The protobuf field {field.FullName} is of type {field.FieldType}, which the JSON gateway does not support"),
     };
 
     private static object EnumOf(FieldDescriptor field, JsonElement json)

@@ -113,7 +113,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
                 _ = await client.PutAsync(insert.Key.Memory, insert.Value.Memory, timeToLive, cancellationToken).ConfigureAwait(false);
                 return true;
             default:
-                throw new InvalidRequestException("A write needs an insert, a delete or a compare-and-swap.");
+                throw new InvalidRequestException("The write request has no operation. Specify an insert, a delete or a compare-and-swap.");
         }
     }
 
@@ -143,7 +143,8 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         Policy.Lease => ReadConsistency.Lease,
         Policy.Linearizable => ReadConsistency.Linearizable,
         Policy.Eventual => ReadConsistency.Eventual,
-        _ => throw new InvalidRequestException($"Unknown consistency policy {request.ConsistencyPolicy}. The valid values are 0, 1 and 2."),
+        _ => throw new InvalidRequestException(
+            $"Unknown consistency policy {request.ConsistencyPolicy}. The valid values are 0 (lease), 1 (linearizable) and 2 (eventual)."),
     };
 
     private async Task<ClientResponse> ReadAsync(ClientReadRequest request, ServerCallContext context)

@@ -104,7 +104,7 @@ internal sealed class CallRoom
 
         private bool Close()
         {
-            connection.Abort(new ConnectionAbortedException("The connection has too many unauthenticated or unfinished calls."));
+            connection.Abort(new ConnectionAbortedException("The connection has too many unauthenticated or unfinished HTTP/2 calls."));
             return false;
         }
     }

@@ -86,7 +86,7 @@ internal sealed class StrangerFrames(ConnectionContext connection, ConnectionLog
             if (!reader.TryRead(out _head[_headBytes]) || ++_headBytes < FrameHeadBytes) continue;
             (_headBytes, _bytesBeforeHead) = (0, (_head[0] << 16) | (_head[1] << 8) | _head[2]);
             if (_head[3] == HeadersType && (_head[4] & EndHeadersFlag) == 0 && login.IsStranger)
-                connection.Abort(new ConnectionAbortedException("The headers of an unauthenticated call exceed one frame."));
+                connection.Abort(new ConnectionAbortedException("The headers of an unauthenticated call do not fit in one HTTP/2 frame."));
         }
     }
 }

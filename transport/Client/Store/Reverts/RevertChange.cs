@@ -24,7 +24,7 @@ public enum RevertAction
 /// <param name="Key">The key's bytes.</param>
 /// <param name="Value">The value to restore. It is empty if the key is deleted or skipped.</param>
 /// <param name="Revision">
-/// The key's revision when the plan was created, or 0 if the key did not exist. If the key has a different revision when the plan is applied, it is skipped.
+/// The key's revision when the revert plan was created, or 0 if the key did not exist. Applying the plan skips the key if its revision has changed.
 /// </param>
 public readonly record struct RevertChange(RevertAction Action, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, long Revision)
 {
@@ -35,5 +35,7 @@ public readonly record struct RevertChange(RevertAction Action, ReadOnlyMemory<b
 /// <summary>The result of applying a <see cref="RevertPlan"/>.</summary>
 /// <param name="Reverted">The number of keys that were reverted.</param>
 /// <param name="Conflicts">The number of keys that were skipped because they changed after the plan was created.</param>
-/// <param name="Revision">The revision of the revert's last transaction, which a view can wait for, or 0 if there was no transaction.</param>
+/// <param name="Revision">
+/// The revision of the revert's last transaction, or 0 if there was none. Pass it to <c>KeyView.WaitForAsync</c> to wait until a view shows the revert.
+/// </param>
 public readonly record struct RevertResult(long Reverted, long Conflicts, long Revision);

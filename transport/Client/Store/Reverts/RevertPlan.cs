@@ -30,7 +30,7 @@ public sealed class RevertPlan : IDisposable
     /// <summary>Gets the store's revision when planning began. To undo the plan after applying it, revert the same keys to this revision.</summary>
     public long UndoRevision { get; }
 
-    /// <summary>Gets the number of keys that the plan would change.</summary>
+    /// <summary>Gets the number of keys that the revert plan would change.</summary>
     public long Count => _counts.Sum() - CountOf(RevertAction.Leased);
 
     /// <summary>
@@ -60,8 +60,7 @@ public sealed class RevertPlan : IDisposable
     public long CountOf(RevertAction action) => _counts[(int)action];
 
     /// <summary>
-    /// Enumerates, in key order, every key that the plan would change and every key that it skips because the key has a lease, or had one at the target
-    /// revision.
+    /// Enumerates, in key order, the keys that the revert plan would change or skip. It skips a key that has a lease, or had one at the revision to revert to.
     /// </summary>
     /// <exception cref="IOException">The temporary file cannot be read.</exception>
     public IEnumerable<RevertChange> ReadChanges() => _spool.Read();

@@ -5,15 +5,15 @@ namespace DEngine;
 
 /// <summary>
 /// The exception that is thrown when the cluster cannot determine exactly which revision the store had at a point in time. The message gives the reason. Retry
-/// with the time in <see cref="Earlier"/> or <see cref="Later"/>.
+/// with the time in the <see cref="Earlier"/> or <see cref="Later"/> property.
 /// </summary>
 public sealed class TimeUnavailableException(string message, DateTimeOffset? earlier = null, DateTimeOffset? later = null)
     : DEngineException(ErrorCodes.TimeUnavailable, message)
 {
-    /// <summary>Gets the nearest earlier time whose exact revision is known, or null if none was found.</summary>
+    /// <summary>Gets the nearest time before the requested one at which the store's exact revision is known, or null if none was found.</summary>
     public DateTimeOffset? Earlier => earlier;
 
-    /// <summary>Gets the nearest later time whose exact revision is known, or null if none was found.</summary>
+    /// <summary>Gets the nearest time after the requested one at which the store's exact revision is known, or null if none was found.</summary>
     public DateTimeOffset? Later => later;
 
     internal static TimeUnavailableException Of(DateTimeOffset asked, TimeAnswer refusal)

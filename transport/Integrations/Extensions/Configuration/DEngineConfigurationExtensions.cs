@@ -42,8 +42,8 @@ public static class DEngineConfigurationExtensions
     }
 
     /// <summary>
-    /// Adds a configuration provider that reads settings through an existing client, and reloads them when they change. Building the configuration blocks until
-    /// the settings are loaded, and disposing it stops the watch.
+    /// Adds a configuration provider that reads settings through an existing client, and reloads them when they change. The call that builds the configuration
+    /// blocks until the settings are loaded. Disposing the configuration stops the reloading.
     /// </summary>
     /// <param name="builder">The configuration builder.</param>
     /// <param name="client">A client that is ready to use. The caller remains responsible for disposing it.</param>

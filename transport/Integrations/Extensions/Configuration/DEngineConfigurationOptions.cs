@@ -17,8 +17,8 @@ public sealed record DEngineConfigurationOptions
     } = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Gets whether the application starts without the settings if the initial load fails, and loads them later. The default is false, which makes startup
-    /// fail.
+    /// Gets whether the application still starts if the initial load of the settings from DEngine fails. The settings are then loaded later. The default is
+    /// false, which makes startup fail.
     /// </summary>
     public bool Optional { get; init; }
 

@@ -3,8 +3,8 @@ using Medallion.Threading;
 namespace DEngine;
 
 /// <summary>
-/// Represents a distributed lock that is held until it is disposed or lost. A paused process may detect the loss too late, so guard writes with
-/// <see cref="IsHeld"/> or <see cref="FencingNumber"/>. This type is thread-safe.
+/// Represents a distributed lock that is held until it is disposed or lost. A paused process may detect the loss too late, so guard writes with the transaction
+/// condition <see cref="IsHeld"/> or the fencing token <see cref="FencingNumber"/>. This type is thread-safe.
 /// </summary>
 public sealed class DEngineLockHandle : IDistributedSynchronizationHandle
 {
@@ -31,7 +31,7 @@ public sealed class DEngineLockHandle : IDistributedSynchronizationHandle
     /// <summary>Gets the fencing token, which is greater than that of every caller that requested the lock earlier.</summary>
     public long FencingNumber => _place.CreateRevision;
 
-    /// <summary>Gets a condition for <see cref="Txn.If"/> that is true only while this handle holds the lock.</summary>
+    /// <summary>Gets a transaction condition that is true only while this handle holds the lock. Pass it to <see cref="Txn.If"/> to guard a write.</summary>
     public TxnCondition IsHeld => _place.HasKey;
 
     /// <summary>

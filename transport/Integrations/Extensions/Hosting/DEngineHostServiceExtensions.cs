@@ -13,8 +13,8 @@ using static DEngine.JsonTypes;
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>
-/// Provides extension methods for health checks, leader election, key views and service discovery. They work with both an embedded node (<c>AddDEngine</c>) and
-/// a remote cluster (<c>AddDEngineClient</c>).
+/// Provides extension methods for health checks, leader election, views (in-memory copies of the keys under a prefix) and service discovery. They work with
+/// both an embedded node (<c>AddDEngine</c>) and a remote cluster (<c>AddDEngineClient</c>).
 /// </summary>
 public static class DEngineHostServiceExtensions
 {

@@ -9,7 +9,7 @@ public static class DEngineServiceClientExtensions
 {
     /// <summary>
     /// Registers an <see cref="IServiceClient"/> for a replicated service in a remote cluster, which you can inject with <c>[FromKeyedServices(name)]</c>. It
-    /// uses the client that <c>AddDEngineClient</c> registers, including the Aspire version of that method.
+    /// uses the client that <c>AddDEngineClient</c> registers. The Aspire integration's <c>AddDEngineClient</c> also works.
     /// </summary>
     /// <param name="services">The service collection.</param>
     /// <param name="name">The name under which the service is registered on the nodes.</param>

@@ -74,7 +74,7 @@ internal sealed partial class Elections(IServiceProvider root)
 
     [LoggerMessage(614, LogLevel.Warning,
         "The writes of {Service} are not fenced, so it can still write after another instance becomes the leader. Register the client with "
-        + "AddDEngineClient, and register any decorators as transient services after AddLeaderHostedService")]
+        + "AddDEngineClient, and register any IKeyValueClient decorators as transient services after AddLeaderHostedService")]
     private static partial void LogUnfenced(ILogger logger, string service);
 
     /// <summary>A stop resigns only when the service has ended, or has had its time. One that hangs keeps this instance out of the next election.</summary>

@@ -22,9 +22,9 @@ public sealed class LeaderServiceOptions
     } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Gets or sets the key prefix for leader elections. It is used only if the application has no embedded node. Each hosted service has an election under
-    /// this prefix, named after the service's class, and application instances with the same prefix compete in it. If null, the prefix is <c>leaders/</c>
-    /// followed by the host's application name.
+    /// Gets or sets the key prefix for leader elections. It is used only if the application has no embedded node. Each leader-only hosted service has its own
+    /// election under this prefix, named after the service's class. Application instances that use the same prefix compete in the same elections. If null, the
+    /// prefix is <c>leaders/</c> followed by the host's application name.
     /// </summary>
     public string? ElectionPrefix { get; set; }
 

@@ -1,7 +1,8 @@
 namespace DEngine;
 
 /// <summary>
-/// Provides the fencing token of the current leadership. Inject it into the constructor of a service that is registered with <c>AddLeaderHostedService</c>.
+/// Provides the fencing token for this instance's current period as the leader. Inject this type into the constructor of a service that is registered with
+/// <c>AddLeaderHostedService</c>.
 /// </summary>
 public sealed class Leadership
 {

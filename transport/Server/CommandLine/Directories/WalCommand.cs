@@ -41,12 +41,13 @@ internal sealed class WalCommand(Terminal terminal)
             if (found.Damage.Length > 0) return terminal.Fail(ExitCode.No, found.Damage);
             return found.Repairable == 0
                 ? ExitCode.Done
-                : terminal.Fail(ExitCode.No, $"Corrupted places in the log that will be repaired at the next startup: {found.Repairable}. Check the disk.");
+                : terminal.Fail(ExitCode.No,
+                    $"The log is corrupted. Number of places that will be repaired at the next startup: {found.Repairable}. Check the disk.");
         }
         catch (FileNotFoundException nothing)
         {
             return terminal.Fail(ExitCode.WrongUse, $"{directory}: {nothing.Message} A node's data directory is db_root_dir followed by the node ID, "
-                + "such as db/1. A log that was written by the FASTER storage engine cannot be inspected.");
+                + "such as db/1. A log that was written by the optional FASTER storage engine cannot be inspected.");
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {

@@ -42,7 +42,7 @@ internal sealed class EtcdImport(EtcdSource source, ImportedAccess access, Termi
         if ((content.Keys, content.Store?.Leases, content.Store?.Revision) != (expected.Keys, expected.Leases, expected.Revision))
         {
             throw new InvalidDataException($"etcd has {expected.Keys} keys and {expected.Leases} leases, "
-                + $"but the file has {content.Keys} keys and {content.Store?.Leases} leases");
+                + $"but the backup file that was just written has {content.Keys} keys and {content.Store?.Leases} leases");
         }
     }
 

@@ -41,7 +41,8 @@ internal sealed class RetryFailedCommand(Terminal terminal)
         { FailedAgain: 0 } answer => Say($"{parsed.GetValue(Name)} applied {answer.Succeeded} of its failed timers and call results"),
         var answer => Terminal.Fail(ExitCode.No,
             $"{parsed.GetValue(Name)} applied {answer.Succeeded} of its failed timers and call results, and {answer.FailedAgain} failed again. "
-            + $"`dengine machine log {parsed.GetValue(Name)}` shows why each one failed, and the new index with which to retry or drop it"),
+            + $"`dengine machine log {parsed.GetValue(Name)}` shows why each one failed, and its new index, "
+            + "which you can pass to `dengine machine retry` or `dengine machine drop`"),
     };
 
     protected override int Judge(byte[] body) => AnswerOf(body) is { Succeeded: > 0, FailedAgain: 0 } ? ExitCode.Done : ExitCode.No;

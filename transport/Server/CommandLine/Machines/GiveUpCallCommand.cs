@@ -19,8 +19,8 @@ internal sealed class GiveUpCallCommand(Terminal terminal) : MachineOrderCommand
         return HasChanged(body)
             ? Say($"{name} gave up the external call {key}. The call may still have taken effect")
             : Terminal.Fail(ExitCode.No, $"{name} has no pending external call {key}; "
-                + $"`dengine machine show {name}` lists its pending calls. It also lists the call results that the service failed to apply, "
-                + "which need `dengine machine retry` or `dengine machine drop`");
+                + $"`dengine machine show {name}` lists its pending calls. It also lists finished calls whose results the service failed to apply; "
+                + "for those, use `dengine machine retry` or `dengine machine drop`");
     }
 
     protected override int Judge(byte[] body) => HasChanged(body) ? ExitCode.Done : ExitCode.No;

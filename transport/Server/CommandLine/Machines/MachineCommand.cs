@@ -173,7 +173,8 @@ internal static class MachineCommand
 
         protected override int Show(ParseResult parsed, byte[] body) => HasChanged(body)
             ? Say($"{parsed.GetValue(Name)} discarded the pending events of {parsed.GetValue(_handler)}")
-            : Terminal.Fail(ExitCode.No, $"{parsed.GetValue(Name)} has no such handler; `dengine machine show {parsed.GetValue(Name)}` lists its handlers");
+            : Terminal.Fail(ExitCode.No,
+                $"{parsed.GetValue(Name)} has no such event handler; `dengine machine show {parsed.GetValue(Name)}` lists its handlers");
 
         protected override int Judge(byte[] body) => HasChanged(body) ? ExitCode.Done : ExitCode.No;
     }
