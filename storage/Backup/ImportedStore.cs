@@ -46,8 +46,8 @@ internal sealed class ImportedStore : IDisposable
         if (entry.Key.IsEmpty || entry.Version < 1 || entry.CreateRevision < 1 || entry.Revision < entry.CreateRevision || entry.Revision >= Revision)
         {
             throw new InvalidDataException(
-                $"it has a key of {entry.Key.Length} bytes with version {entry.Version} and revisions {entry.CreateRevision} to {entry.Revision}, "
-                + "which is not valid");
+                $"it has a key of {entry.Key.Length} bytes with version {entry.Version}, create revision {entry.CreateRevision} "
+                + $"and modification revision {entry.Revision}, which is not a valid combination");
         }
 
         _engine.Keys.RestoreBase(entry.Key.Span, entry.Value.Span, new RecordFacts(entry.CreateRevision, entry.Revision, entry.Version, entry.Lease));

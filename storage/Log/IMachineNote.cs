@@ -7,8 +7,8 @@ namespace DEngine.Storage.Wal;
 public interface IMachineNote
 {
     /// <summary>
-    /// Gets a value that indicates whether the marker, which means that acknowledged log entries may be lost, has been set since the machine booted, and has
-    /// not been removed.
+    /// Gets a value that indicates whether the marker has been set since the machine booted, and has not been removed. The marker means that acknowledged log
+    /// entries may be lost.
     /// </summary>
     bool IsThere { get; }
 

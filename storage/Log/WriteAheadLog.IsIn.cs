@@ -13,7 +13,7 @@ public sealed partial class WriteAheadLog
         return disk.List().Any(name => SegmentName.TryParse(name, out _) || SegmentName.TryParseAgain(name, out _) || HardStateFile.IsNameOf(name));
     }
 
-    /// <summary>Reads the identity of the data directory that the log on a disk belongs to.</summary>
+    /// <summary>Reads, from the log on a disk, the unique ID of the data directory that the log belongs to.</summary>
     /// <returns>The identity, or the default value if there is no log or its files do not record an identity.</returns>
     public static NodeIdentity OwnerOf(IDisk disk)
     {

@@ -370,7 +370,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         catch (DiskFullException error)
         {
             // How far the log goes can be said with a later sync. A vote leaves after this one.
-            if (isVoteNews) throw new IOException("The copy of the term and vote could not be written: the disk is full.", error);
+            if (isVoteNews) throw new IOException("The file that keeps a copy of the Raft term and vote could not be written: the disk is full.", error);
             return;
         }
 

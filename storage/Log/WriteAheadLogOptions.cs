@@ -46,20 +46,20 @@ public sealed record WriteAheadLogOptions
     public long BootId { get; init; }
 
     /// <summary>
-    /// Gets a marker that is stored outside the disk. The log sets it if the disk fails before acknowledged entries are flushed, so that the next startup knows
-    /// of the possible loss even without a reboot. The default is null, which means that no marker is used.
+    /// Gets a marker, stored outside the log's disk, that tells the next startup that acknowledged entries may be lost. The log sets it if the disk fails
+    /// before such entries are flushed. The loss is then detected even without a reboot. The default is null, which means that no marker is used.
     /// </summary>
     public IMachineNote? MachineNote { get; init; }
 
     /// <summary>
-    /// Gets the identity of the data directory. It is written to every log file, and a log that belongs to another directory is rejected. The default value
+    /// Gets the unique ID of the data directory. It is written to every log file, and a log that belongs to another directory is rejected. The default value
     /// disables this check.
     /// </summary>
     public NodeIdentity Owner { get; init; }
 
     /// <summary>
-    /// Gets the number of the data directory's current incarnation (its startup count), which is stored with the log. The default is 0, which means that it is
-    /// unknown and is not checked.
+    /// Gets the number of times that a node has started on the data directory, including this startup. The count is stored with the log. The default is 0,
+    /// which means that the count is unknown and is not checked.
     /// </summary>
     public uint Life { get; init; }
 

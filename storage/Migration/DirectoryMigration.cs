@@ -62,8 +62,8 @@ internal static class DirectoryMigration
         {
             staged.Clear();
             throw new StorageDamagedException(
-                $"This data directory from release 0.1.0-preview cannot be migrated: {damage.Message}. Its files are unchanged. Run the cluster with that "
-                + "release, which repairs corruption, until this node has saved a new snapshot, and then start this release again. "
+                $"This data directory from release 0.1.0-preview cannot be migrated: {damage.Message}. Its files are unchanged. Run the cluster with "
+                + "0.1.0-preview, which repairs corruption, until this node has saved a new snapshot, and then start the newer release again. "
                 + $"Alternatively, do the following. {ResetAdvice.Text}");
         }
         catch (IOException full) when (full is DiskFullException || full.InnerException is DiskFullException)

@@ -38,7 +38,7 @@ internal sealed class OldSegment : IDisposable
         if (!isSound)
         {
             _file.Dispose();
-            throw new InvalidDataException($"{Name} does not start with a valid format 1 header");
+            throw new InvalidDataException($"{Name} does not start with a valid header of format version 1");
         }
 
         HardState = new HardState(Int64(header, 32), new NodeId(UInt32(header, 40)));

@@ -59,7 +59,7 @@ internal sealed class OldSessions
 
     private static ReadOnlySpan<byte> Take(ref ReadOnlySpan<byte> piece, int bytes)
     {
-        if (bytes < 0 || bytes > piece.Length) throw new InvalidDataException("the sessions of the snapshot cannot be read");
+        if (bytes < 0 || bytes > piece.Length) throw new InvalidDataException("the client sessions in the snapshot cannot be read");
         ReadOnlySpan<byte> taken = piece[..bytes];
         piece = piece[bytes..];
         return taken;

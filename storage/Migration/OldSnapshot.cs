@@ -30,7 +30,7 @@ internal static class OldSnapshot
         byte[] buffer = new byte[64 << 10];
         int count = source(0, buffer);
         if (!TryReadHeader(buffer.AsSpan(0, count), out LogPosition last, out _))
-            throw new InvalidDataException($"{name} does not start with a valid format 1 header");
+            throw new InvalidDataException($"{name} does not start with a valid header of format version 1");
         target.BeginWrite(last, FeatureLevel.First);
         var verifier = new SnapshotVerifier((in SnapshotChunkFound chunk, ReadOnlySpan<byte> piece) =>
         {

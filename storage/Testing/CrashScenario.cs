@@ -27,8 +27,8 @@ public abstract class CrashScenario
     public abstract string Recover(SimulatedDisk disk);
 
     /// <summary>
-    /// Runs further checks on a recovered disk, such as more writes, crashes and recoveries, and throws any exception to report a failure. This method is
-    /// called once after each recovery, with a copy of the disk. The default implementation does nothing.
+    /// Runs further checks on a recovered disk, such as more writes, crashes and recoveries. To report a failure, throw any exception. This method is called
+    /// once after each recovery, with a copy of the disk. The default implementation does nothing.
     /// </summary>
     public virtual void GoOn(SimulatedDisk disk)
     {
@@ -39,8 +39,8 @@ public abstract class CrashScenario
 public sealed record CrashOptions
 {
     /// <summary>
-    /// Gets the number of power losses per crash point that keep a random part of the unsynced data, with torn and reordered writes. The minimum is 0, and the
-    /// default is 4.
+    /// Gets how many random power losses are simulated at each point where the scenario is crashed. Each one keeps a random part of the unsynced data, with
+    /// torn and reordered writes. The minimum is 0, and the default is 4.
     /// </summary>
     /// <remarks>
     /// Three other cases are always tested: a process crash without a power loss, a power loss that discards all unsynced data, and one that keeps all of it.
@@ -71,7 +71,7 @@ public sealed record CrashOptions
 /// <summary>Summarizes a successful run of <see cref="CrashAtEveryOperation"/>.</summary>
 /// <param name="Operations">The number of disk operations in one complete run of the scenario.</param>
 /// <param name="CrashPoints">The number of crash points: before and after each operation that modifies the disk, and in the middle of each write.</param>
-/// <param name="Recoveries">The number of recoveries from those crashes.</param>
+/// <param name="Recoveries">The number of recoveries from the simulated crashes.</param>
 /// <param name="CrashesDuringRecovery">The number of times that a recovery was itself crashed and run again.</param>
 public sealed record CrashReport(int Operations, int CrashPoints, int Recoveries, int CrashesDuringRecovery)
 {

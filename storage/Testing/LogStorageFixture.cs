@@ -15,9 +15,9 @@ public abstract class LogStorageFixture : IDisposable
     public abstract ILogStorage Create();
 
     /// <summary>
-    /// Creates a storage instance without opening it, and gives it its data directory's identity and startup count. The default implementation returns null,
-    /// which skips the checks that need these values. With a storage that ignores the identity, a node cannot detect an outdated log or a log from another
-    /// directory.
+    /// Creates a storage instance without opening it, and passes it the data directory's unique ID and the number of times that a node has started on that
+    /// directory. The default implementation returns null, which skips the checks that need these values. If a storage ignores them, a node cannot detect an
+    /// outdated log or a log from another directory.
     /// </summary>
     /// <param name="life">The data directory's identity and startup count, which a node passes to its log at startup.</param>
     public virtual ILogStorage? CreateIn(DirectoryLife life) => null;

@@ -36,8 +36,8 @@ public abstract class StateMachineFixture : IDisposable
     public virtual IReadOnlyList<byte[]> MalformedCommands => [];
 
     /// <summary>
-    /// Returns a representation of everything that readers can currently see in the state machine. Equal visible states must produce equal strings. The default
-    /// implementation returns null, which means that the state machine is read only through commands.
+    /// Returns a representation of everything that can currently be read from the state machine without sending it a command. Equal visible states must produce
+    /// equal strings. The default implementation returns null, which means that commands are the only way to read the state machine.
     /// </summary>
     public virtual string? ReadPublished(IStateMachine machine) => null;
 

@@ -139,10 +139,10 @@ internal sealed class StorageUnderTest(LogStorageFixture fixture) : IDisposable
     public void Expect(HardState hardState, IReadOnlyList<Entry> entries)
     {
         if (Recovery.HardState != hardState)
-            throw new ConformanceException($"Expected the hard state {hardState}; found {Recovery.HardState}.");
+            throw new ConformanceException($"Expected the hard state (term and vote) {hardState}; found {Recovery.HardState}.");
         LogPosition last = entries.Count > 0 ? entries[^1].Position : LogPosition.Origin;
         if (Recovery.LastPosition != last)
-            throw new ConformanceException($"Expected the last position {last}; found {Recovery.LastPosition}.");
+            throw new ConformanceException($"Expected the log's last position {last}; found {Recovery.LastPosition}.");
         if (Difference(entries, Found) is { } difference) throw new ConformanceException(difference);
     }
 

@@ -39,7 +39,7 @@ internal static class ArchiveMerge
             if (previous is null) previous = reach = run.Previous;
             bool hasOtherDigest = run.Previous.Index == reach.Index && run.Previous.Digest != reach.Digest && run.Previous.Digest != 0 && reach.Digest != 0;
             if (!run.Entries.Contains(reach.Position) || hasOtherDigest)
-                throw new InvalidDataException($"{file.Name} does not continue the previous log file. Run 'dengine backup verify'.");
+                throw new InvalidDataException($"{file.Name} does not continue where the archive's previous log file ends. Run 'dengine backup verify'.");
             for (long index = reach.Index + 1; index <= file.Last.Index; index++) entries.Add(run.Entries[index]);
             reach = file.Last;
         }

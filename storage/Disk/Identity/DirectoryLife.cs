@@ -8,18 +8,20 @@ namespace DEngine.Storage.Identity;
 /// <param name="Incarnation">The current incarnation: the run of the node since its latest startup on this directory. Startups are counted from 1.</param>
 /// <param name="Past">The directory's previous incarnations (earlier runs of the node), which are used to detect an outdated copy of the directory.</param>
 /// <param name="InLog">
-/// The lowest startup count (incarnation number) that the log must have recorded, or 0 if it is unknown. A log with a lower count is an outdated copy.
+/// The log records how many times the node has started on this directory. This is the lowest count that it must have, or 0 if that is unknown. A log with a
+/// lower count is an outdated copy.
 /// </param>
-/// <param name="IsRepaired">Whether the directory's identity, which is stored twice, was repaired: one copy was corrupted, and both were rewritten.</param>
+/// <param name="IsRepaired">Whether one of the two stored copies of the directory's unique ID was corrupted, so that both were rewritten.</param>
 /// <param name="ProtectedMs">
-/// How long, in milliseconds, the node refused to vote for other candidates after each message from a leader, before this restart. It is 0 if unknown.
+/// The time, in milliseconds, for which the node refused to vote for other candidates after each message from a leader. This is the value from the node's
+/// previous run, or 0 if it is unknown.
 /// </param>
 public readonly record struct DirectoryLife(
     NodeIdentity Directory, Incarnation Incarnation, PastLives Past = default, uint InLog = 0, bool IsRepaired = false, uint ProtectedMs = 0)
 {
     /// <summary>
-    /// Gets the initial stamp: the description of its data directory that the node sends to its peers. It does not yet say which cluster history the log
-    /// belongs to, and carries over <see cref="ProtectedMs"/> from before the restart.
+    /// Gets the description of the data directory that the node sends to its peers, as it is at startup. It includes <see cref="ProtectedMs"/> from the
+    /// previous run, but not yet the log's lineage (the history of one cluster, from its creation or last restore).
     /// </summary>
     public DirectoryStamp Stamp => new(Directory, Incarnation with { Level = FeatureLevel.Newest }, HistoryId.None, Past, ProtectsMs: ProtectedMs) { Logins = Logins };
 

@@ -27,8 +27,8 @@ public sealed record FasterLogOptions
     public int SegmentBytes { get; init; } = 64 << 20;
 
     /// <summary>
-    /// Gets the identity of the data directory. It is written with every commit, and a log that belongs to another directory is rejected. The default value
-    /// disables this check.
+    /// Gets the unique ID of the data directory. It is written with every FASTER commit, and a log that belongs to another directory is rejected. The default
+    /// value disables this check.
     /// </summary>
     public NodeIdentity Owner { get; init; }
 

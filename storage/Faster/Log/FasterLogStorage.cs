@@ -72,7 +72,7 @@ public sealed partial class FasterLogStorage : ILogStorage
         return CommitFile.IsIn(disk) || DeviceFile.List(disk, Prefix).Count > 0;
     }
 
-    /// <summary>Reads the identity of the data directory that the FASTER log on a disk belongs to, without modifying the disk.</summary>
+    /// <summary>Reads, from the FASTER log on a disk, the unique ID of the data directory that the log belongs to. The disk is not modified.</summary>
     /// <returns>The identity, or the default value if there is no FASTER log or it does not record an identity.</returns>
     /// <exception cref="StorageDamagedException">The log's commit file cannot be read.</exception>
     public static NodeIdentity OwnerOf(IDisk disk)

@@ -64,6 +64,9 @@ internal sealed class ImportedAccess
         if (command.Action == AccessAction.AddUser) _index++;
         _state = _state.After(command, _index, out AccessStatus status);
         if (status == AccessStatus.Full)
-            throw new InvalidDataException($"its users and roles take more than {AccessFields.StateBytesMax >> 20} MiB. Delete some, or use --without-logins");
+        {
+            throw new InvalidDataException(
+                $"its users and roles take more than {AccessFields.StateBytesMax >> 20} MiB. Delete some, or use --without-logins to import none of them");
+        }
     }
 }

@@ -128,9 +128,10 @@ internal static partial class OfflineBackups
         {
             // More room may not help, and the advice for a full volume would have the operator empty what may be the last copy.
             throw new InvalidDataException(
-                $"{damage.Message}. The volume does not have enough free space to search older files for an intact copy. Nothing was changed: keep the data "
-                + $"directory. Run 'dengine recover' on another node, or run 'dengine snapshot save FILE --data-dir {target.FullPath}' "
-                + "with FILE on another volume. The save command reports the key if the value is lost.");
+                $"{damage.Message}. The volume does not have enough free space to search the data directory's older files for an intact copy of "
+                + "the corrupted value. Nothing was changed: keep the data directory. "
+                + $"Run 'dengine recover' on another node, or run 'dengine snapshot save FILE --data-dir {target.FullPath}' "
+                + "with FILE on another volume. If the save finds no intact copy, it reports the value's key.");
         }
     }
 

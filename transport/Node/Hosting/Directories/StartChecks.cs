@@ -49,8 +49,9 @@ internal static class StartChecks
         if ((ForeignData.FindStoreIn(directory) ?? ForeignData.FindBackupIn(directory)) is { } found)
         {
             throw new UnusableDirectoryException(
-                $"The data directory {directory} has no data for this node, but contains {found}. Nothing was changed. The data directory's path is "
-                + $"{FieldPaths.DbRootDir} followed by the node ID. If the node should start empty, move that data out of the directory.");
+                $"The data directory {directory} has no data for this node, but contains {found}. Nothing was changed. The data directory is the "
+                + $"subdirectory of {FieldPaths.DbRootDir} that is named after the node ID. "
+                + "If the node should start empty, move that data out of the directory.");
         }
     }
 

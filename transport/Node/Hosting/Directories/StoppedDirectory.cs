@@ -69,7 +69,8 @@ internal static class StoppedDirectory
             {
                 throw new IOException(
                     $"No backup was saved, because a stored value cannot be read: {lost.Message}; its key is {ShownKey.Of(lost.Key.Span)}. "
-                    + $"{DirectoryBackup.WaysOut} If the node can still run, you may instead put or delete the key, compact, and save again.");
+                    + $"{DirectoryBackup.WaysOut} If the node can still run, you may instead put or delete the key, compact the store's history, "
+                    + "and save again.");
             }
         }
 

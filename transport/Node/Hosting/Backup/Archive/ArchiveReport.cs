@@ -7,7 +7,7 @@ public sealed record ArchiveReport
     public bool IsSound => !Findings.Any(static finding => finding.IsFailure);
 
     /// <summary>
-    /// Gets the problems that were found, ordered by lineage (a cluster's history since its creation, a restore or an accepted data loss) and then by revision.
+    /// Gets the problems that were found, ordered by lineage (the history of one cluster, from its creation or last restore) and then by revision.
     /// </summary>
     public required IReadOnlyList<ArchiveFinding> Findings { get; init; }
 
@@ -21,8 +21,8 @@ public sealed record ArchiveReport
     public required int DeletedFiles { get; init; }
 
     /// <summary>
-    /// Gets the names of the application's state machines in the archive. Verification checks their files, but not whether your current code reaches the same
-    /// state as the cluster when it replays their commands. Use <see cref="MachineReplay"/> to check that.
+    /// Gets the names of the application's state machines in the archive, which are only partly verified. Verification checks their files, but not whether your
+    /// current code reaches the same state as the cluster when it replays their commands. Use <see cref="MachineReplay"/> to check that.
     /// </summary>
     public IReadOnlyList<string> UncheckedStateMachines { get; init; } = [];
 }
@@ -30,7 +30,7 @@ public sealed record ArchiveReport
 /// <summary>Specifies why a range of revisions in an archive cannot be restored.</summary>
 public enum ArchiveFindingKind
 {
-    /// <summary>The cluster recorded that it could not archive the revisions.</summary>
+    /// <summary>The cluster recorded that it could not write this range of revisions to the archive.</summary>
     Gap,
 
     /// <summary>The files that contain the revisions are missing.</summary>
@@ -48,7 +48,7 @@ public enum ArchiveFindingKind
 
 /// <summary>Describes a range of revisions that an archive cannot restore, or a file that cannot be used.</summary>
 /// <param name="Kind">The kind of problem.</param>
-/// <param name="History">The ID of the affected lineage (a cluster's history since its creation, a restore or an accepted data loss).</param>
+/// <param name="History">The ID of the affected lineage (the history of one cluster, from its creation or last restore).</param>
 /// <param name="FirstRevision">The first revision of the affected range or file.</param>
 /// <param name="LastRevision">The last revision of the affected range or file.</param>
 /// <param name="Message">A human-readable description of the problem, which names the affected file, if any.</param>

@@ -61,8 +61,8 @@ public static class ArchiveRevertExtensions
         var own = ArchiveCatalog.Read(archive.Files, ArchiveHistory.PrefixOf(cluster));
         if (own.Files.Count > 0) return new PointFinder(archive.Files, own).Find(point);
         throw new RestorePointException(
-            $"{archive.Files.Location} has no backups of this cluster, only of another cluster, or from before this cluster was restored. "
-            + $"To use those anyway, specify: {archive.Find(point)}");
+            $"{archive.Files.Location} has no backups of this cluster. Its backups belong to another cluster, or were written before this cluster was "
+            + $"restored. To use them anyway, specify: {archive.Find(point)}");
     }
 
     private static IEnumerable<KeyValueEntry> Read(IStore store, KeyRange keys)

@@ -33,12 +33,12 @@ public enum ArchivedChangeKind
 }
 
 /// <summary>
-/// Represents a change to one key, or another record that <see cref="BackupArchive.ReadChangesAsync"/> returns. It contains no values or passwords.
+/// Represents a change to one key in an archive, or another item that <see cref="BackupArchive.ReadChangesAsync"/> returns, such as a command or a change to a
+/// user. It contains no values or passwords.
 /// </summary>
 /// <param name="Kind">The kind of change.</param>
 /// <param name="History">
-/// The ID of the lineage (a cluster's history since its creation, a restore or an accepted data loss) that contains the change. See
-/// <see cref="RestorableSpan.History"/>.
+/// The ID of the lineage (the history of one cluster, from its creation or last restore) that contains the change. See <see cref="RestorableSpan.History"/>.
 /// </param>
 /// <param name="Revision">The revision of the change. The preceding revision has the state before the change.</param>
 /// <param name="Time">The time of the revision, according to the cluster's clock.</param>
@@ -49,16 +49,19 @@ public sealed record ArchivedChange(ArchivedChangeKind Kind, string History, lon
     /// </summary>
     public string? User { get; init; }
 
-    /// <summary>Gets a value indicating whether the change was made by an application that embeds a node, which does not need to authenticate.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the change was made by an application through the node that it embeds. Such an application does not need to
+    /// authenticate.
+    /// </summary>
     public bool IsByApplication { get; init; }
 
-    /// <summary>Gets the key that was changed. It is empty if the record is not a change to a key.</summary>
+    /// <summary>Gets the key that was changed. It is empty if the change is not to a key.</summary>
     public ReadOnlyMemory<byte> Key { get; init; }
 
     /// <summary>Gets <see cref="Key"/>, decoded as UTF-8.</summary>
     public string KeyText => Encoding.UTF8.GetString(Key.Span);
 
-    /// <summary>Gets the lease ID of the version that was written or deleted, or 0 if it had no lease.</summary>
+    /// <summary>Gets the lease ID of the key that was written or deleted, or 0 if the key had no lease.</summary>
     public long Lease { get; init; }
 
     /// <summary>Gets a human-readable description, which is empty for a change to a key. It can contain names that callers chose.</summary>
@@ -69,7 +72,7 @@ public sealed record ArchivedChange(ArchivedChangeKind Kind, string History, lon
 public sealed record ArchivedChangeFilter
 {
     /// <summary>
-    /// Gets the keys whose changes are returned. If null, changes to all keys are returned, along with changes to users and commands for state machines.
+    /// Gets the keys whose changes are returned. If null, changes to all keys are returned, along with state machine commands and changes to users.
     /// </summary>
     public KeyRange? Keys { get; init; }
 
@@ -86,8 +89,7 @@ public sealed record ArchivedChangeFilter
     public long? ToRevision { get; init; }
 
     /// <summary>
-    /// Gets the ID of the lineage (a cluster's history since its creation, a restore or an accepted data loss) to read, or null to read all lineages, one after
-    /// another.
+    /// Gets the ID of the lineage (the history of one cluster, from its creation or last restore) to read, or null to read all lineages, one after another.
     /// </summary>
     public string? History { get; init; }
 }

@@ -102,7 +102,8 @@ internal sealed class Archiver : IArchivePort, IDisposable
         {
             lock (_captureGate)
                 return _full == job ? writer.Next() : throw new IOException(
-                    "The backup was aborted, because this node's disk is low on space, and old values cannot be deleted while a backup reads them.");
+                    "The backup was aborted, because this node's disk is low on space, "
+                    + "and the store cannot delete old versions of keys while a backup reads them.");
         }
     }
 

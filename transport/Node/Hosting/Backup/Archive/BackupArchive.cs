@@ -43,7 +43,7 @@ public sealed class BackupArchive : IDisposable
 
     /// <summary>
     /// Gets a callback that receives warnings, on any thread. It is called while a request waits for S3 to become available again (for up to ten minutes), and
-    /// when a file is not encrypted although a key file is set.
+    /// when an archive file is not encrypted although <see cref="EncryptionKeyPath"/> is set.
     /// </summary>
     public Action<string>? OnWarning { get; init; }
 
@@ -72,8 +72,8 @@ public sealed class BackupArchive : IDisposable
         RunAsync<IReadOnlyList<RestorableSpan>>(() => [.. ArchiveCatalog.Read(Until(cancellationToken).Files).Spans.Select(RestorableSpan.Of)]).WaitAsync(cancellationToken);
 
     /// <summary>
-    /// Writes the state at a restore point to a stream as a backup, including users, leases and the application's state machines. To create the data
-    /// directories of a new cluster from the backup, call
+    /// Writes a backup to a stream. It contains the cluster's data as of a restore point, including users, leases and the application's state machines. To
+    /// create the data directories of a new cluster from the backup, call
     /// <see cref="EmbeddedEngine.RestoreSnapshotAsync(Stream, string, uint, EngineServices?, CancellationToken)"/>.
     /// </summary>
     /// <param name="destination">
@@ -98,11 +98,12 @@ public sealed class BackupArchive : IDisposable
     }
 
     /// <summary>
-    /// Verifies the archive: reads every file, replays the entries after each full backup, and compares the state with the digests that the cluster recorded.
-    /// After a corrupted file or a missing key, verification continues from the next full backup. A running cluster can write and delete files in the meantime.
+    /// Verifies the archive: reads every file, replays the entries after each full backup, and compares the state with the digests (hashes) that the cluster
+    /// recorded. After a corrupted file or a missing encryption key, verification continues from the next full backup. A running cluster can write and delete
+    /// files in the meantime.
     /// </summary>
     /// <param name="history">
-    /// The ID of the lineage (a cluster's history since its creation, a restore or an accepted data loss) to verify, or null to verify all lineages.
+    /// The ID of the lineage (the history of one cluster, from its creation or last restore) to verify, or null to verify all lineages.
     /// </param>
     /// <param name="progress">Receives the fraction of the work that is complete, from 0 to 1.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
@@ -113,7 +114,8 @@ public sealed class BackupArchive : IDisposable
 
     /// <summary>
     /// Returns who changed which keys and when, oldest first, by replaying the archive from the last full backup before the first requested change. Commands
-    /// that were rejected, were duplicates or changed nothing are omitted. If requested revisions are not in the archive, a record reports the gap.
+    /// that were rejected, were duplicates or changed nothing are omitted. If requested revisions are not in the archive, an <see cref="ArchivedChange"/> of
+    /// kind <c>Gap</c> or <c>Missing</c> reports that.
     /// </summary>
     /// <param name="filter">Selects the changes to return, or null to return all changes in the archive.</param>
     /// <param name="progress">Receives the fraction of the work that is complete, from 0 to 1.</param>
@@ -223,14 +225,15 @@ public sealed class BackupArchive : IDisposable
 }
 
 /// <summary>
-/// Represents a range of consecutive revisions, each of which can be restored from an archive. They all belong to one lineage (a cluster's history since its
-/// creation, a restore or an accepted data loss).
+/// Represents a range of consecutive revisions, each of which can be restored from an archive. They all belong to one lineage (the history of one cluster, from
+/// its creation or last restore).
 /// </summary>
 public sealed record RestorableSpan
 {
     /// <summary>
-    /// Gets the ID of the lineage (one unbroken history of a cluster), for use as <see cref="RestorePoint.History"/>. A new lineage starts when a cluster is
-    /// restored, or continues without lost log entries (<c>dengine accept-loss</c>).
+    /// Gets the ID of the lineage (the history of one cluster, from its creation or last restore) that contains this range. To select that lineage, assign the
+    /// ID to <see cref="RestorePoint.History"/>. A new lineage also starts when <c>dengine accept-loss</c> lets a cluster continue after it has lost log
+    /// entries.
     /// </summary>
     public required string History { get; init; }
 

@@ -36,13 +36,14 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
         {
             throw new FirstStartRefusedException(
                 "The new cluster will not start until it can list its archive (continuous backup), which may contain newer data than the cluster would "
-                + $"start with. {failure.Message.TrimEnd('.')}. Check archive.to and its credentials.", failure);
+                + $"start with. {failure.Message.TrimEnd('.')}. Check the Helm chart's archive.to and the archive's credentials.", failure);
         }
 
         if (later is null) return;
         string restore = start == FirstStart.Empty
-            ? $"To continue from that state, set the chart's restore.from to the archive and restore.history to \"{later.History.Id}\"."
-            : "To continue from that state, verify the archive and restore it into new volumes; changing the restore values does not affect this volume.";
+            ? $"To continue from that state, set the Helm chart's restore.from to the archive and restore.history to \"{later.History.Id}\"."
+            : "To continue from that state, verify the archive and restore it into new volumes; "
+                + "changing the Helm chart's restore values does not affect this volume.";
         throw new FirstStartRefusedException(
             $"The new cluster will not start, because it would begin {Describe(start)}, but its archive contains a newer state: {Describe(later)}. "
             + $"{restore} To start without that data, set archive.leaveBehind to \"{later.History.Id}\". See docs/operating/runbook.md.");

@@ -210,8 +210,8 @@ internal sealed partial class NodeArchive : IDisposable
     [LoggerMessage(802, LogLevel.Information, "[Node {Node}] Can {Work} the archive {Location} again")]
     private static partial void WorksAgain(ILogger logger, uint node, string work, string location);
 
-    [LoggerMessage(803, LogLevel.Warning, "[Node {Node}] Revisions {First} to {Last} were removed from the log before they were archived, so they cannot be "
-        + "restored individually. A new full backup will be written. See docs/operating/archive.md")]
+    [LoggerMessage(803, LogLevel.Warning, "[Node {Node}] Revisions {First} to {Last} were removed from the log before they were archived, so the cluster "
+        + "cannot be restored to any of them. A new full backup will be written. See docs/operating/archive.md")]
     private static partial void GapRecorded(ILogger logger, uint node, long first, long last);
 
     [LoggerMessage(804, LogLevel.Information, "[Node {Node}] Deleted {Count} files from the archive {Location} that no restore "
@@ -222,7 +222,7 @@ internal sealed partial class NodeArchive : IDisposable
         + "many small files are slow to restore. Grant the nodes read and delete permissions on the archive, or set backup.merge = false")]
     private static partial void CannotMerge(ILogger logger, uint node, string location, string failure);
 
-    [LoggerMessage(863, LogLevel.Error, "[Node {Node}] {Damage}. A new full backup will be written, from which later points can be restored")]
+    [LoggerMessage(863, LogLevel.Error, "[Node {Node}] {Damage}. A new full backup will be written, so that later revisions can be restored")]
     private static partial void Damaged(ILogger logger, uint node, string damage);
 
     [LoggerMessage(861, LogLevel.Information, "[Node {Node}] backup.merge is false, so the archive {Location} keeps its small log files unmerged")]
@@ -237,7 +237,7 @@ internal sealed partial class NodeArchive : IDisposable
         + "Files were deleted, a network share is not mounted, or the nodes do not use the same archive location. A new full backup will be written")]
     private static partial void LacksFiles(ILogger logger, uint node, string location, long revision);
 
-    [LoggerMessage(805, LogLevel.Warning, "[Node {Node}] Nothing is written to the archive {Location} until the cluster is at feature level {Level}. "
-        + "Install this release on every node, then run 'dengine upgrade' to enable that level's formats and commands")]
+    [LoggerMessage(805, LogLevel.Warning, "[Node {Node}] Nothing is written to the archive {Location} until the cluster is at feature level {Level} "
+        + "(the version of the formats and commands that it writes). Install this release on every node, then run 'dengine upgrade' to reach that level")]
     private static partial void WaitsForUpgrade(ILogger logger, uint node, string location, FeatureLevel level);
 }

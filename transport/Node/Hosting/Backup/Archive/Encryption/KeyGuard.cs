@@ -110,8 +110,8 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
     [LoggerMessage(864, LogLevel.Error, "[Node {Node}] {Problem}")]
     private static partial void Refuses(ILogger logger, uint node, string problem);
 
-    [LoggerMessage(865, LogLevel.Error, "[Node {Node}] The newest restore points in the archive {Location} need the key {KeyIds}, which this node does not "
-        + "have. A full backup will be written, so that later points can be restored with this node's key. "
+    [LoggerMessage(865, LogLevel.Error, "[Node {Node}] The newest restore points in the archive {Location} are encrypted and need the key {KeyIds}, "
+        + "which this node does not have. A full backup will be written, so that later points can be restored with this node's key. "
         + "If you still have the missing encryption key, set {Setting} on every node to a file that contains all keys")]
     private static partial void NeedsOtherKey(ILogger logger, uint node, string location, string keyIds, string setting);
 

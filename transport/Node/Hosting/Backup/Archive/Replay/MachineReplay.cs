@@ -31,8 +31,8 @@ public sealed class MachineReplay(BackupArchive archive, string name, Func<IStat
     public RestorePoint? To { get; init; }
 
     /// <summary>
-    /// Replays the archived commands until a result differs from that of the previous release or the cluster. This method blocks, and all application code runs
-    /// on the calling thread.
+    /// Replays the archived commands through your current code, until a result differs from that of your previous release (<see cref="UpdatedFrom"/>) or from
+    /// what the cluster recorded. This method blocks, and all application code runs on the calling thread.
     /// </summary>
     /// <exception cref="ArgumentException">The archive has no state machine with the specified name.</exception>
     /// <exception cref="RestorePointException">

@@ -4,8 +4,8 @@ using DEngine.Storage.Archive;
 namespace DEngine;
 
 /// <summary>
-/// Contains the result of a <see cref="MachineReplay"/>: the first difference, if any, and how far the replay could check. <see cref="ToString"/> returns a
-/// readable report.
+/// Contains the result of a <see cref="MachineReplay"/>: the first difference, if any, and the revisions up to which the results were checked.
+/// <see cref="ToString"/> returns a readable report.
 /// </summary>
 public sealed record ReplayResult
 {
@@ -22,14 +22,15 @@ public sealed record ReplayResult
     public required long LastRevision { get; init; }
 
     /// <summary>
-    /// Gets the number of archived commands and timers that the state machine under test applied. If it is 0, the replay proves only that it can read its state
-    /// from the full backup.
+    /// Gets the number of archived commands, including those that timers fired, that the state machine under test applied. If the number is 0, the replay
+    /// proves only that the state machine can read its state from the full backup.
     /// </summary>
     public required long Commands { get; init; }
 
     /// <summary>
-    /// Gets the revision up to which the state machine under test matches its previous release (<see cref="MachineReplay.UpdatedFrom"/>), or 0 if they were not
-    /// compared. The comparison ends where the cluster switched to a state machine version that the previous release does not support.
+    /// Gets the revision up to which the state machine under test matches the previous release of its code (<see cref="MachineReplay.UpdatedFrom"/>), or 0 if
+    /// they were not compared. Each release supports certain version numbers of the state machine. The comparison ends where the cluster switched to a version
+    /// number that the previous release does not support.
     /// </summary>
     public required long ComparedRevision { get; init; }
 
@@ -57,33 +58,34 @@ public sealed record ReplayResult
 }
 
 /// <summary>
-/// Specifies how the state machine under test in a <see cref="MachineReplay"/> differs from its previous release or from what the cluster recorded.
+/// Specifies how the state machine under test in a <see cref="MachineReplay"/> differs from the previous release of its code or from what the cluster recorded.
 /// </summary>
 public enum ReplayDifferenceKind
 {
     /// <summary>
-    /// The state machine under test returns a different reply than its previous release, or a handler throws an exception in only one of the two releases.
+    /// The state machine under test returns a different reply than the previous release of its code, or handling a command throws an exception in only one of
+    /// the two releases.
     /// </summary>
     Reply,
 
-    /// <summary>The state machine under test reaches a different state than its previous release.</summary>
+    /// <summary>The state machine under test reaches a different state than the previous release of its code.</summary>
     State,
 
     /// <summary>
-    /// The state machine under test sets or cancels different timers (scheduled commands) than its previous release, or makes different calls to external
-    /// systems.
+    /// The state machine under test sets or cancels different timers (scheduled commands) than the previous release of its code, or makes different calls to
+    /// external systems.
     /// </summary>
     Timers,
 
     /// <summary>
-    /// The state machine under test emits different stored events (<c>IEvent</c>) than its previous release. Untyped events (strings and bytes) are not
-    /// compared, because a release may change them.
+    /// The state machine under test emits different stored events (types that implement <c>IEvent</c>) than the previous release of its code. Events that are
+    /// plain strings or bytes are not compared, because a new release is allowed to change them.
     /// </summary>
     Events,
 
     /// <summary>
-    /// The state machine under test or its previous release would halt (stop applying commands), for example because it cannot read the saved state or a
-    /// command.
+    /// The state machine under test or the previous release of its code would halt (stop applying commands), for example because it cannot read the saved state
+    /// or a command.
     /// </summary>
     Halt,
 
@@ -95,8 +97,8 @@ public enum ReplayDifferenceKind
 }
 
 /// <summary>
-/// Describes the first log entry at which the state machine under test in a <see cref="MachineReplay"/> differs from its previous release or from what the
-/// cluster recorded.
+/// Describes the first log entry at which the state machine under test in a <see cref="MachineReplay"/> differs from the previous release of its code or from
+/// what the cluster recorded.
 /// </summary>
 public sealed record ReplayDifference
 {
@@ -120,7 +122,10 @@ public sealed record ReplayDifference
     /// </summary>
     public required string Today { get; init; }
 
-    /// <summary>Gets the expected result, as text: that of the state machine's previous release, or what is known about the result in the cluster.</summary>
+    /// <summary>
+    /// Gets the expected result, as text: the result from the previous release of the state machine's code, or what is known about the cluster's original
+    /// result.
+    /// </summary>
     public required string Before { get; init; }
 
     /// <summary>
