@@ -1,9 +1,9 @@
 namespace DEngine.Core.StateMachine;
 
 /// <summary>
-/// A state machine whose behavior changes from one release of the application to the next. The log records which version of the behavior is in effect
-/// (<see cref="ApplyContext.Version"/>). Deploying newer code does not change that version: it is raised only on request, after every member runs the newer
-/// code.
+/// A state machine that declares a version number, so that its behavior can change safely. The log records which version is in effect
+/// (<see cref="ApplyContext.Version"/>). Deploying newer code does not change that version. Once every member runs the newer code, you switch to its version
+/// with <c>dengine machine raise</c> or <c>RaiseVersionAsync</c>.
 /// </summary>
 /// <remarks>See docs/guides/releases.md.</remarks>
 public interface IVersionedStateMachine : IStateMachine
@@ -22,8 +22,8 @@ public interface IVersionedStateMachine : IStateMachine
     int VersionOf(ReadOnlySpan<byte> command) => 0;
 
     /// <summary>
-    /// Migrates the state when the cluster switches to a newer version of this state machine (a version upgrade). It is called once for each such switch, under
-    /// the same rules as <c>Apply</c>.
+    /// Migrates the state when the cluster switches to a newer version of this state machine (<c>dengine machine raise</c>). It is called once for each such
+    /// switch, and must follow the same rules as <c>Apply</c>, such as being deterministic.
     /// </summary>
     /// <param name="previousVersion">The state machine's version before the upgrade.</param>
     /// <param name="context">The context of the log entry, which contains the new version.</param>

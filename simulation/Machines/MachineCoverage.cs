@@ -49,7 +49,9 @@ public sealed class MachineCoverage
     /// </summary>
     public IReadOnlyDictionary<string, int> Queries => _queries;
 
-    /// <summary>Returns the counts as a table, preceded by the number of runs and the median and longest cluster time that they reached.</summary>
+    /// <summary>
+    /// Returns the counts as a table, preceded by the number of runs and the median and longest elapsed time that the runs' clusters reached.
+    /// </summary>
     public override string ToString()
     {
         if (_runTimes.Count == 0) return "no runs";

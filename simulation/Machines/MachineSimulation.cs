@@ -63,9 +63,9 @@ public sealed class MachineSimulation
     public int ShrinkEffort { get; set; } = 2_000;
 
     /// <summary>
-    /// Gets or sets the longest single skip of <see cref="ApplyContext.Time"/>. The simulator skips time forward, by amounts of every order of magnitude up to
-    /// this one, so that timeouts expire and timers fire. The default is one day and the maximum is 1,000 days; zero disables skips, so that a run covers only
-    /// seconds.
+    /// Gets or sets the longest jump by which the simulator advances <see cref="ApplyContext.Time"/>. It makes jumps of every order of magnitude up to this
+    /// limit, so that timeouts expire and timers fire. The default is one day, and the maximum is 1,000 days. Zero disables the jumps, so that a run covers
+    /// only seconds of simulated time.
     /// </summary>
     public TimeSpan TimeSkipMax
     {
@@ -79,17 +79,20 @@ public sealed class MachineSimulation
     } = TimeSpan.FromDays(1);
 
     /// <summary>
-    /// Gets or sets a function that returns the label (kind) under which <see cref="Coverage"/> counts a command, reply or event. If it is null or returns
-    /// null, the label is the value of a Boolean or an enum, the first 60 characters of a string (with # for each number), or the type name of anything else.
+    /// Gets or sets a function that returns the label (kind) under which <see cref="Coverage"/> counts a command, reply or event. If the function is null or
+    /// returns null, a Boolean or an enum is labeled with its value, a string with its first 60 characters (with # for each number), and anything else with its
+    /// type name.
     /// </summary>
     public Func<object, string?>? KindOf { get; set; }
 
-    /// <summary>Gets the counts of what occurred in the latest <see cref="Sweep"/>, even if that sweep failed.</summary>
+    /// <summary>
+    /// Gets how often each kind of command, query, reply, event, timer and external call occurred in the latest <see cref="Sweep"/>, even if that sweep failed.
+    /// </summary>
     public MachineCoverage Coverage { get; private set; } = new(kindOf: null);
 
     /// <summary>
     /// Creates a simulation of a <see cref="ReplicatedService{TState}"/>. The service's timers fire, and its external calls go to a simulated external system.
-    /// The host's event handlers and call handlers do not run.
+    /// Your <c>IEventHandler</c> and <c>ICallHandler</c> implementations do not run.
     /// </summary>
     /// <param name="create">Creates the service in its initial state.</param>
     /// <param name="workload">
@@ -267,7 +270,8 @@ public sealed class MachineSimulation
     }
 
     /// <summary>
-    /// Creates a copy of this simulation that tests a rolling upgrade from the previous release of the state machine. See docs/guides/releases.md.
+    /// Creates a copy of this simulation that tests a rolling upgrade from the state machine's previously deployed code to its current code. See
+    /// docs/guides/releases.md.
     /// </summary>
     /// <param name="createOld">Creates a state machine of the previous release in its initial state.</param>
     /// <returns>A new simulation. This simulation is unchanged.</returns>
@@ -282,9 +286,9 @@ public sealed class MachineSimulation
     }
 
     /// <summary>
-    /// Defines how the simulated external system responds to one type of the service's external calls. The function runs once for each call key, and every
-    /// retry with that key gets the same outcome, even in a cluster that was restored from a backup. The simulator delays, duplicates and drops requests and
-    /// responses.
+    /// Defines how the simulated external system responds to one type of the service's external calls. The function runs once for each idempotency key, and
+    /// every retry with that key gets the same outcome, even in a cluster that was restored from a backup. The simulator delays, duplicates and drops requests
+    /// and responses.
     /// </summary>
     /// <param name="answer">
     /// Returns the response, or throws a <see cref="CallFailedException"/> to fail the call permanently. It must depend only on its arguments.

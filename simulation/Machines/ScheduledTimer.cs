@@ -5,8 +5,8 @@ namespace DEngine.Simulation.Machines;
 /// <summary>Describes a pending timer to a model, which is the code that checks a simulated run.</summary>
 /// <param name="Key">The key with which the timer was scheduled.</param>
 /// <param name="Due">
-/// The elapsed cluster time at which the timer is due. Its command sees a later <see cref="ApplyContext.Time"/>. For a timer that was set for a
-/// <see cref="Date"/>, this value is an estimate.
+/// The elapsed cluster time at which the timer is due. The timer fires after this time, so its command sees a later <see cref="ApplyContext.Time"/>. For a
+/// timer that was set for a <see cref="Date"/>, this value is an estimate.
 /// </param>
 /// <param name="Command">The command that the timer applies when it fires.</param>
 public sealed record ScheduledTimer(string Key, TimeSpan Due, object Command)

@@ -24,19 +24,19 @@ public sealed record ServiceStep<TState>(ApplyContext Context, object Command, o
     /// <summary>Gets the key of the timer that fired, or null if the step is not a timer.</summary>
     public string? TimerKey { get; init; }
 
-    /// <summary>Gets the key of the external call that ended, or null if the step is not the result of an external call.</summary>
+    /// <summary>Gets the idempotency key of the external call that ended, or null if the step is not the result of an external call.</summary>
     public string? CallKey { get; init; }
 
     /// <summary>Gets the outcome of the external call that ended, or null if the step is not the result of an external call.</summary>
     public CallOutcome? Outcome { get; init; }
 
-    /// <summary>Gets the keys of the external calls that are pending after the step.</summary>
+    /// <summary>Gets the idempotency keys of the external calls that are pending after the step.</summary>
     public IReadOnlyList<string> PendingCalls { get; init; } = [];
 
     /// <summary>
-    /// Gets the actions (effects) that the simulated external system has performed so far, one for each external call key, oldest first. For example, two
-    /// effects for one purchase are a double charge. In a restored cluster, the list includes effects that happened after the backup, which the service's state
-    /// does not reflect.
+    /// Gets the actions (effects) that the simulated external system has performed so far, one for each idempotency key of an external call, oldest first. For
+    /// example, two effects for one purchase are a double charge. In a restored cluster, the list includes effects that happened after the backup, which the
+    /// service's state does not reflect.
     /// </summary>
     public IReadOnlyList<CallEffect> Effects { get; init; } = [];
 }

@@ -65,14 +65,14 @@ public sealed record RunResult(
     public bool IsFailure => Verdict is RunVerdict.Violation or RunVerdict.Stuck;
 
     /// <summary>
-    /// Gets the tag of the check that failed, such as <c>MODEL</c> (the code that checks results) or <c>LIN</c> (linearizability). It is the first word of
+    /// Gets the tag of the check that failed, such as <c>MODEL</c> (your own checks of the results) or <c>LIN</c> (linearizability). It is the first word of
     /// <see cref="Reason"/>, and is empty if the run passed.
     /// </summary>
     public string Tag => Reason.Split(' ')[0];
 
     /// <summary>
-    /// Gets a hash of the seed and the trace hash. The sum of the fingerprints of many runs shows whether the same seeds behaved identically, regardless of the
-    /// order in which they ran.
+    /// Gets a hash of <see cref="Seed"/> and <see cref="TraceHash"/>. To check that a set of seeds behaved identically twice, in any order, compare the sums of
+    /// their fingerprints.
     /// </summary>
     public ulong Fingerprint
     {

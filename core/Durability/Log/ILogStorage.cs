@@ -87,8 +87,8 @@ public interface ILogStorage : IDisposable
 /// <param name="Repairs">The number of errors, such as flipped bits, that were repaired from the log's own data.</param>
 /// <param name="Damage">A human-readable description of the parts of the log that can no longer be read, or an empty string if there are none.</param>
 /// <param name="Pieces">
-/// The entries that can still be read from a corrupted log, grouped into sequences without gaps, or null if there are none. They do not count as part of this
-/// node's log, but other nodes may request them.
+/// The entries that can still be read from a corrupted log, grouped into sequences without gaps, or null if there are none. This node does not treat them as
+/// part of its Raft log, but other nodes may request them to repair their own logs.
 /// </param>
 /// <param name="MayBeFilled">
 /// Whether a corrupted log can be fully restored by writing its missing entries (<see cref="PersistBatch.Fills"/>). That is so if only the corrupted entries
@@ -96,12 +96,12 @@ public interface ILogStorage : IDisposable
 /// </param>
 /// <param name="DroppedBefore">
 /// The index before which entries were removed because a durable snapshot covered them; 0 or 1 if none were removed. If that snapshot is missing, part of the
-/// data directory is lost, and the node must not count toward a quorum. If the snapshot replaced the whole log, only this value shows that the snapshot
-/// existed.
+/// data directory is lost, and the node must not count toward a quorum. If the snapshot replaced every log entry, this value is the only evidence that the
+/// snapshot existed.
 /// </param>
 /// <param name="Committed">
-/// The commit index that the storage recorded (from <see cref="PersistBatch.Committed"/>), or 0 if unknown. All entries up to it are in the log or covered by a
-/// snapshot. It may be lower than the commit index that the node had before it stopped.
+/// The commit index that the storage recorded (from <see cref="PersistBatch.Committed"/> of a written batch), or 0 if unknown. All entries up to it are in the
+/// log or covered by a snapshot. It may be lower than the commit index that the node had before it stopped.
 /// </param>
 public readonly record struct LogRecovery(
     HardState HardState, LogPosition LastPosition, bool IsNew, long TornBytes, RecoveryReason Recovery = RecoveryReason.None,

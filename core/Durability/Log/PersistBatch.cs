@@ -40,14 +40,14 @@ public sealed class PersistBatch
     public long? DropBefore { get; set; }
 
     /// <summary>
-    /// Gets or sets why the node starts recovering (may be missing entries that it acknowledged) with this batch, or null if its recovery state is unchanged.
-    /// <see cref="RecoveryReason.None"/> ends a recovery: the node has regained the entries that it lost, and its log can be trusted again.
+    /// Gets or sets the reason to record for why the node may be missing entries that it acknowledged, or null to keep the recorded reason.
+    /// <see cref="RecoveryReason.None"/> clears it: the node has regained the entries that it lost, and its log can be trusted again.
     /// </summary>
     public RecoveryReason? Recovery { get; set; }
 
     /// <summary>
     /// Gets the entries that replace corrupted ones, in index order; usually there are none. Write them before any other part of this batch. In the log, they
-    /// directly precede the surviving entries (<see cref="LogRecovery.Behind"/>). A batch that has such entries ends the node's recovery of lost entries.
+    /// directly precede the surviving entries (<see cref="LogRecovery.Behind"/>). Once they are written, the node is no longer missing any entries.
     /// </summary>
     public List<Entry> Fills { get; } = [];
 
@@ -58,7 +58,8 @@ public sealed class PersistBatch
     public long FilledThrough { get; set; }
 
     /// <summary>
-    /// Gets or sets the number of bytes that must remain free on the device for the next snapshot after this batch's commands are written, or 0 for no reserve.
+    /// Gets or sets the disk space, in bytes, that is reserved for the next snapshot, or 0 for none. It must still be free after this batch's commands are
+    /// written.
     /// </summary>
     public long LeavesFree { get; set; }
 

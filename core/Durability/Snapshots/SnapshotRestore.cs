@@ -128,7 +128,7 @@ public sealed class SnapshotRestore : IDisposable
                 break;
             case SnapshotSection.Omitted:
                 LacksData = true;
-                if (NeedsData) throw new InvalidDataException("The snapshot is for a witness, but this node is not a witness.");
+                if (NeedsData) throw new InvalidDataException("The snapshot is for a witness (a voter that stores no data), but this node is not a witness.");
                 break;
             case SnapshotSection.Digest:
                 ReadDigest(piece);

@@ -41,8 +41,8 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
 
 #pragma warning disable RS0030 // The date comes from the log, and no clock is read.
     /// <summary>
-    /// Gets the date and time of the entry, as agreed by the voters' clocks. It jumps when those clocks are adjusted, even backward, so the delays of
-    /// <see cref="Schedule"/> do not depend on it.
+    /// Gets the date and time of the entry, as agreed by the voters' clocks. It can jump forward or backward when those clocks are adjusted. Such jumps do not
+    /// affect the delays of <see cref="Schedule"/>.
     /// </summary>
     /// <exception cref="InvalidOperationException">The entry has no date.</exception>
     public DateTimeOffset UtcNow
@@ -74,19 +74,21 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     internal CommandScope? Scope { get; init; }
 
     /// <summary>
-    /// Emits an event as bytes to the callers of <c>WatchAsync</c> on this node, who receive it once the command's effect is readable. Unlike an
-    /// <see cref="IEvent"/>, it is not stored.
+    /// Emits an event as bytes to the callers of <c>IReplicated.WatchAsync</c> on this node. They receive it once reads on this node reflect the command.
+    /// Unlike an <see cref="IEvent"/>, the event is not stored.
     /// </summary>
     /// <param name="data">The event's bytes, which are copied.</param>
     public void Emit(ReadOnlySpan<byte> data) => Events?.Add(new StateMachineEvent(Index, data.ToArray()));
 
     /// <summary>
-    /// Emits an event as UTF-8 text to the callers of <c>WatchAsync</c> on this node, who receive it once the command's effect is readable. Unlike an
-    /// <see cref="IEvent"/>, it is not stored.
+    /// Emits an event as UTF-8 text to the callers of <c>IReplicated.WatchAsync</c> on this node. They receive it once reads on this node reflect the command.
+    /// Unlike an <see cref="IEvent"/>, the event is not stored.
     /// </summary>
     public void Emit(string text) => Events?.Add(new StateMachineEvent(Index, Encoding.UTF8.GetBytes(text)));
 
-    /// <summary>Emits a typed event, which is stored with the state. Readers in any process, and the host's event handlers, can receive it.</summary>
+    /// <summary>
+    /// Emits a typed event, which is stored with the state. Readers in any process, and your <c>IEventHandler</c> implementations, can receive it.
+    /// </summary>
     /// <param name="happened">The event. Its JSON must not exceed 256 KiB.</param>
     public void Emit<TEvent>(TEvent happened)
         where TEvent : IEvent
@@ -130,8 +132,8 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
 #pragma warning restore RS0030
 
     /// <summary>
-    /// Starts an external call. The host's call handler retries the request until it has an outcome, and the service receives that outcome exactly once, even
-    /// across failovers and restarts. See docs/guides/calls.md.
+    /// Starts an external call (a request to another system). The leader runs your <c>ICallHandler</c>, with retries, until the call has an outcome. The
+    /// service receives that outcome exactly once, even across failovers and restarts. See docs/guides/calls.md.
     /// </summary>
     /// <param name="key">
     /// The idempotency key by which the external system recognizes a retry, 1 to 1,024 bytes long. Take it from the caller's command, never from a counter,
@@ -146,14 +148,18 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
         ScopeFor(nameof(Call), FeatureLevel.Fifth).Call(this, key, request);
     }
 
-    /// <summary>Returns whether an external call with the specified key has been started, and the service has not yet processed its result.</summary>
+    /// <summary>
+    /// Returns whether an external call with the specified idempotency key has been started, and the service has not yet processed its result.
+    /// </summary>
     public bool IsCallPending(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
         return ScopeFor(nameof(IsCallPending)).Data.HasCall(key);
     }
 
-    /// <summary>Cancels the timer with the specified key, including one whose command threw an exception, and that is kept for an operator to retry.</summary>
+    /// <summary>
+    /// Cancels the timer with the specified key. This also removes a timer whose command threw an exception, which is otherwise kept for an operator to retry.
+    /// </summary>
     /// <returns>True if a timer with this key was pending; otherwise, false.</returns>
     public bool CancelTimer(string key)
     {

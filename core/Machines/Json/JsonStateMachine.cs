@@ -213,8 +213,8 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     protected abstract (TState State, TReply Reply) Apply(TState state, TCommand command, ApplyContext context);
 
     /// <summary>
-    /// Migrates the state when the cluster switches to a newer version of this state machine (a version upgrade). It runs on every node at the same log entry,
-    /// and never for the version that the cluster started with. If it throws, the state machine halts (stops applying commands).
+    /// Migrates the state when the cluster switches to a newer version of this state machine (<c>dengine machine raise</c>). It runs on every node at the same
+    /// log entry, and never for the version that the cluster started with. If it throws, the state machine halts (stops applying commands).
     /// </summary>
     /// <param name="state">The state as the previous version left it.</param>
     /// <param name="previousVersion">The state machine's version before the upgrade. A single upgrade can skip several versions.</param>

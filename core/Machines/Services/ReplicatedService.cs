@@ -124,8 +124,8 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
     }
 
     /// <summary>
-    /// Registers the handler for a command that only a timer can run, and that no caller can send. If the handler throws, the timer is kept as failed, so that
-    /// an operator can run its command again.
+    /// Registers the handler for a command that only a timer can run, and that no caller can send. If the handler throws, the timer is marked as failed and is
+    /// not deleted, so that an operator can run its command again.
     /// </summary>
     /// <typeparam name="TCommand">The type of the timer's command.</typeparam>
     /// <param name="handler">Returns the next state.</param>
@@ -137,7 +137,8 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
     }
 
     /// <summary>
-    /// Registers a type of external call, which commands make with <see cref="ApplyContext.Call"/>, and the handler for its result. See docs/guides/calls.md.
+    /// Registers a type of external call (a request to another system) and the handler for its result. Commands make such calls with
+    /// <see cref="ApplyContext.Call"/>. See docs/guides/calls.md.
     /// </summary>
     /// <typeparam name="TRequest">The type of the request.</typeparam>
     /// <typeparam name="TAnswer">The type of the response.</typeparam>
@@ -196,8 +197,8 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
     }
 
     /// <summary>
-    /// Registers a type of event so that it can be exposed to other processes. Event handlers and readers in a node's own process receive all events, whether
-    /// or not they are registered.
+    /// Registers a type of event, so that you can let other processes read it by calling <c>Expose</c> on the result. Code in a node's own process receives all
+    /// events, registered or not.
     /// </summary>
     /// <typeparam name="TEvent">The type of the event.</typeparam>
     /// <returns>A registration that can be used to expose the event to other processes.</returns>

@@ -129,7 +129,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         if (fetch.Damage is null) store.Engine.Held.Take(fetch.Values);
         else if (fetch.IsReadFailure) _fetchAgainAt = now + options.ElectionTimeoutMin;
         else if (HasPeers) _stuckIn = _hasMendedDuringFetch ? null : fetch.Source;
-        else throw new StorageDamagedException($"{fetch.Damage}, and a committed entry needs it. {PageAdvice.ForLoneNode}");
+        else throw new StorageDamagedException($"{fetch.Damage}, and a committed log entry cannot be applied without that data. {PageAdvice.ForLoneNode}");
     }
 
     public void OnValueAnswer(in ValueAnswer answer, ReadOnlySpan<byte> value)

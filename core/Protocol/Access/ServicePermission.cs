@@ -6,7 +6,8 @@ using DEngine.Protocol.Services;
 namespace DEngine;
 
 /// <summary>
-/// Specifies the operations that a permission allows on a service. A command, query or event must also be exposed by the service, with <c>Expose</c>.
+/// Specifies the operations that a permission allows on a service. The service must also open each command, query or event to other processes, by calling
+/// <c>Expose</c>.
 /// </summary>
 /// <remarks>The numeric values are stored in the log, and must never change.</remarks>
 [Flags]
@@ -25,15 +26,16 @@ public enum ServiceAccess
     Events = 4,
 
     /// <summary>
-    /// Allows viewing the whole state, the timers and the recent commands, whether or not they are exposed. It cannot be limited to one message.
+    /// Allows viewing a service's whole state, its timers and its recent commands, even commands that it has not opened to other processes with <c>Expose</c>.
+    /// This permission cannot be limited to one command, query or event.
     /// </summary>
     Inspect = 8,
 
-    /// <summary>Allows commands, queries, events and inspection.</summary>
+    /// <summary>Allows sending commands, running queries, reading events and viewing the service's state (<see cref="Inspect"/>).</summary>
     All = Commands | Queries | Events | Inspect,
 }
 
-/// <summary>A role's permission on a service, or on one of the service's messages.</summary>
+/// <summary>A role's permission on a service, or on one of the service's commands, queries or events.</summary>
 /// <param name="Service">The name under which the service is registered on the nodes. It is case-sensitive.</param>
 /// <param name="Access">The operations that the permission allows.</param>
 /// <param name="Message">The case-insensitive name of one command, query or event, or an empty string for all of them.</param>

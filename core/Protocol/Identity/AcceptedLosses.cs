@@ -7,10 +7,10 @@ namespace DEngine.Protocol.Identity;
 /// An accepted data loss: an operator's decision to continue without some log entries, after a majority of the voters lost data. A node that was unreachable at
 /// the time may still have committed entries that the cluster gave up.
 /// </summary>
-/// <param name="Term">The latest term that the log entries which the cluster gave up can belong to.</param>
+/// <param name="Term">An upper bound on the terms of the log entries that the cluster gave up as lost.</param>
 /// <param name="Kept">
-/// The position of the last log entry that the first leader after the data loss had. If that entry's term is later than <paramref name="Term"/>, nothing was
-/// lost: the leader of that term was elected without the nodes that had lost data, and had every committed entry.
+/// The position at which the log of the first leader after the data loss ended. If the term of that position is later than <paramref name="Term"/>, nothing was
+/// lost: that later term's leader was elected without the nodes that had lost data, and had every committed entry.
 /// </param>
 public readonly record struct AcceptedLoss(long Term, LogPosition Kept);
 

@@ -21,14 +21,14 @@ public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable
     public static FeatureLevel First => new(0, 1);
 
     /// <summary>
-    /// Gets feature level 0.2, which adds earlier versions of keys, transactions and leases to the store. It also lets a state machine declare a version, and
-    /// halt after a fault while its node keeps running.
+    /// Gets feature level 0.2, which adds transactions, leases and key history (MVCC) to the store. It also lets a state machine declare a version number, and
+    /// halt (stop applying commands) after a fault while its node keeps running.
     /// </summary>
     public static FeatureLevel Second => new(0, 2);
 
     /// <summary>
-    /// Gets feature level 0.3. From this level on, a membership request identifies its caller, only an authenticated user can open a session while
-    /// authentication is enabled, and only explicitly granted leases count toward the lease limit.
+    /// Gets feature level 0.3. From this level on, a request to change the membership records who sent it, only an authenticated user can open a session while
+    /// authentication is enabled, and the limit on the number of leases counts only explicitly granted ones, not those created for a put with a TTL.
     /// </summary>
     public static FeatureLevel Third => new(0, 3);
 
@@ -38,8 +38,8 @@ public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable
     public static FeatureLevel Fourth => new(0, 4);
 
     /// <summary>
-    /// Gets feature level 0.5, which adds external calls, timers that fire at a given date, quotas, tagged extension fields in messages, and reporting why a
-    /// command was rejected.
+    /// Gets feature level 0.5, which adds services' calls to external systems, timers that fire at a given date, quotas, tagged extension fields in messages,
+    /// and the reporting of why a command was rejected.
     /// </summary>
     public static FeatureLevel Fifth => new(0, 5);
 

@@ -4,18 +4,18 @@ namespace DEngine.Protocol.Identity;
 
 // Nodes of different histories never communicate (Z6).
 /// <summary>
-/// Identifies the history, or lineage, that a log belongs to: the life of one cluster, from its creation or restore. Nodes with different histories do not
-/// communicate, even if their cluster name and node IDs match, because one of them was restored from a backup or belongs to a newly formed cluster.
+/// Identifies a log's lineage (the history of one cluster, from its creation or last restore). Nodes of different lineages do not communicate, even if their
+/// cluster name and node IDs match, because one of them was restored from a backup or belongs to a newly formed cluster.
 /// </summary>
 /// <param name="Backup">Identifies the backup that the cluster was restored from, or 0 if the cluster started empty.</param>
-/// <param name="Root">A random value that is chosen when the cluster is formed, or 0 if it has not been formed yet.</param>
+/// <param name="Root">A random value that the cluster's first leader records in the log, or 0 if there has been no leader yet.</param>
 /// <param name="Branch">
 /// A random value that is chosen when the cluster is formed, and again whenever an operator accepts the loss of log entries. Entries that were written under an
 /// earlier value may have been discarded.
 /// </param>
 public readonly record struct HistoryId(ulong Backup, ulong Root, ulong Branch)
 {
-    /// <summary>Gets the value for a data directory that does not belong to any cluster's history yet.</summary>
+    /// <summary>Gets the value for a data directory that does not belong to any cluster yet.</summary>
     public static HistoryId None => default;
 
     /// <summary>Gets whether the data directory is empty, and can join any cluster.</summary>
@@ -35,8 +35,8 @@ public readonly record struct HistoryId(ulong Backup, ulong Root, ulong Branch)
     public bool IsFormed => Root != 0;
 
     /// <summary>
-    /// Returns whether nodes with these two IDs may communicate. If both have formed a cluster, they need the same <see cref="Root"/>. Otherwise, one data
-    /// directory must be empty, or both must have been restored from the same backup.
+    /// Returns whether nodes with these two IDs may communicate. If both nodes belong to a formed cluster (<see cref="IsFormed"/>), they need the same
+    /// <see cref="Root"/>. Otherwise, one data directory must be empty, or both must have been restored from the same backup.
     /// </summary>
     public bool IsRelatedTo(HistoryId other) =>
         IsNone || other.IsNone || (IsFormed && other.IsFormed ? Root == other.Root : Backup != 0 && Backup == other.Backup);

@@ -1,8 +1,8 @@
 namespace DEngine.Protocol.Identity;
 
 /// <summary>
-/// One run of a node on a data directory, from one startup to the next. The node persists this value before it sends any message. If it later runs on a stale
-/// copy of the directory, a peer that remembers a later run can detect that (<see cref="DirectoryStamp.Continues"/>).
+/// One run of a node on a data directory, from one startup to the next. The node persists this value before it sends any message. If the node is ever started
+/// on a stale copy of the directory, a peer that remembers a newer run can detect the stale copy (<see cref="DirectoryStamp.Continues"/>).
 /// </summary>
 /// <param name="Starts">The number of times a node has started on the data directory, including this time, or 0 if unknown.</param>
 /// <param name="Nonce">

@@ -6,7 +6,7 @@ namespace DEngine.Protocol.Identity;
 // The nonces expose a stale copy of a directory (Z4).
 /// <summary>
 /// The nonces (random values chosen at startup) of up to <see cref="Max"/> earlier runs of a node on a data directory, newest first. They let peers detect a
-/// stale copy of the directory that has been restarted often enough for its startup count to look current.
+/// stale copy of the directory, even if a node has started on that copy so often that its startup count looks current.
 /// </summary>
 public readonly struct PastLives : IEquatable<PastLives>
 {
@@ -28,13 +28,16 @@ public readonly struct PastLives : IEquatable<PastLives>
 
     private ReadOnlySpan<uint> Nonces => _nonces;
 
-    /// <summary>Returns whether two lists contain the same startup nonces in the same order.</summary>
+    /// <summary>Returns whether two lists contain the same nonces (the random values that a node chose at its earlier startups) in the same order.</summary>
     public static bool operator ==(PastLives left, PastLives right) => left.Equals(right);
 
-    /// <summary>Returns whether two lists of startup nonces differ.</summary>
+    /// <summary>Returns whether two lists of nonces (the random values that a node chose at its earlier startups) differ.</summary>
     public static bool operator !=(PastLives left, PastLives right) => !left.Equals(right);
 
-    /// <summary>Returns the list for the node's next run: the startup nonce of the run <paramref name="ended"/>, followed by the nonces in this list.</summary>
+    /// <summary>
+    /// Returns the list for the node's next run: the nonce (random value chosen at startup) of <paramref name="ended"/>, the run that has just ended, followed
+    /// by the nonces in this list.
+    /// </summary>
     public PastLives After(Incarnation ended) => ended.IsNone ? this : new PastLives([ended.Nonce, .. Nonces[..Math.Min(Nonces.Length, Max - 1)]]);
 
     /// <summary>Returns the random value (nonce) that the node chose the specified number of startups ago (1 or more), or 0 if it is unknown.</summary>
@@ -52,7 +55,9 @@ public readonly struct PastLives : IEquatable<PastLives>
     /// <inheritdoc/>
     public override string ToString() => string.Join(' ', _nonces?.Select(nonce => nonce.ToString("x8", System.Globalization.CultureInfo.InvariantCulture)) ?? []);
 
-    /// <summary>Writes the list's startup nonces in little-endian order, and fills the unused slots with zeros.</summary>
+    /// <summary>
+    /// Writes the list's nonces (the random values that a node chose at its earlier startups) in little-endian order, and fills the unused slots with zeros.
+    /// </summary>
     /// <param name="target">The destination, which must be at least <see cref="Bytes"/> bytes long.</param>
     public void Write(Span<byte> target)
     {
@@ -60,9 +65,7 @@ public readonly struct PastLives : IEquatable<PastLives>
         for (int i = 0; i < Nonces.Length; i++) BinaryPrimitives.WriteUInt32LittleEndian(target[(i * sizeof(uint))..], Nonces[i]);
     }
 
-    /// <summary>
-    /// Reads the startup nonces that <see cref="Write"/> wrote. Returns an empty list if the source is shorter than <see cref="Bytes"/> bytes.
-    /// </summary>
+    /// <summary>Reads a list in the format of <see cref="Write"/>. Returns an empty list if the source is shorter than <see cref="Bytes"/> bytes.</summary>
     public static PastLives Read(ReadOnlySpan<byte> source)
     {
         if (source.Length < Bytes) return default;

@@ -15,10 +15,7 @@ public enum EntryKind : byte
     /// <summary>A client's command for the state machine, wrapped with its session information (<see cref="SessionEnvelope"/>).</summary>
     Command = 2,
 
-    /// <summary>
-    /// An entry that opens a client session. The session's ID is derived from the entry's position and the ID of the cluster's lineage (its log since it was
-    /// created, was restored or accepted a data loss).
-    /// </summary>
+    /// <summary>An entry that opens a client session. The session's ID is derived from the entry's position and the cluster's <c>HistoryId</c>.</summary>
     RegisterSession = 3,
 
     /// <summary>The new cluster membership. It takes effect on a node as soon as it is appended to that node's log.</summary>

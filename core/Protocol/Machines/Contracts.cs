@@ -24,8 +24,8 @@ public interface IEvent;
 public interface ICall<TAnswer>;
 
 /// <summary>
-/// Sets the name of a command, query, external call or event in the log and on the wire. Without this attribute, the type's name is used, so the type must
-/// never be renamed.
+/// Sets the name of a command, query, external call or event in the log and on the wire. A type without this attribute is identified by its own name, and so
+/// must never be renamed.
 /// </summary>
 /// <param name="name">The message name: 1 to 64 ASCII letters, digits, '_', '-' and '.'.</param>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct, Inherited = false)]

@@ -11,8 +11,8 @@ namespace DEngine;
 /// </summary>
 /// <param name="Number">The event's sequence number in its state machine. Numbers start at 1 and have no gaps.</param>
 /// <param name="History">
-/// Identifies the cluster's lineage (its log since it was created, was restored or accepted a data loss) and the term in which the event occurred. It is used
-/// to detect that a different event has the same number after a restore. 0 disables that check.
+/// Distinguishes events that have the same number, as they can after a restore from a backup. It is derived from the event's Raft term, and from an ID that
+/// changes when the cluster is restored or an operator lets it continue without lost log entries. If 0, only the number is compared.
 /// </param>
 [JsonConverter(typeof(EventPositionConverter))]
 public readonly record struct EventPosition(long Number, ulong History = 0)

@@ -21,8 +21,8 @@ public struct DeterministicRandom
     }
 
     /// <summary>
-    /// Creates a generator from a seed and a stream ID, <paramref name="concern"/>. The streams of a seed are independent: drawing more numbers from one does
-    /// not change the sequence of another.
+    /// Creates a generator from a seed and an ID (<paramref name="concern"/>). Generators with the same seed and different IDs are independent: drawing more
+    /// numbers from one does not change the sequence of another.
     /// </summary>
     public static DeterministicRandom For(ulong seed, ulong concern)
     {

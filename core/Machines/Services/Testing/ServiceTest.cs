@@ -77,7 +77,7 @@ public sealed class ServiceTest<TState>
     /// </summary>
     public bool ReloadsState { get => _log.ReloadsState; set => _log.ReloadsState = value; }
 
-    /// <summary>Gets all the stored events that the service has emitted, in order.</summary>
+    /// <summary>Gets all the <see cref="IEvent"/> objects that the service has emitted, in order.</summary>
     public IReadOnlyList<IEvent> Events => _log.Events;
 
     /// <summary>Gets the pending timers, in the order in which they will fire.</summary>
@@ -159,7 +159,9 @@ public sealed class ServiceTest<TState>
             : throw new ArgumentException($"The response to a {call.Message} call must be of type {wanted.Name}.", nameof(answer)));
     }
 
-    /// <summary>Completes a pending external call with a permanent failure, as if its handler had thrown a <see cref="CallFailedException"/>.</summary>
+    /// <summary>
+    /// Completes a pending external call with a permanent failure, as if its <c>ICallHandler</c> had thrown a <see cref="CallFailedException"/>.
+    /// </summary>
     /// <param name="key">The key of the pending call.</param>
     /// <param name="error">The error message. The service receives its first 1,000 characters.</param>
     /// <exception cref="ArgumentException">No call with this key is pending.</exception>
@@ -175,8 +177,8 @@ public sealed class ServiceTest<TState>
     public void GiveUp(string key) => _ = Log.Apply(CallOf(key).EndAs(CallOutcome.Unknown));
 
     /// <summary>
-    /// Continues the test with a new release of the service, which loads the saved state, including its timers and external calls. As in a rolling upgrade, the
-    /// version in effect (<c>ApplyContext.Version</c>) stays the old one until you call <see cref="RaiseVersion"/>.
+    /// Simulates deploying new code for the service: the new instance loads the saved state, including its timers and external calls. Even if the new code
+    /// declares a higher version number, commands see the old number in <c>ApplyContext.Version</c> until you call <see cref="RaiseVersion"/>.
     /// </summary>
     /// <param name="service">A new instance of the new release of the service.</param>
     /// <returns>The test to use from now on, instead of this one.</returns>
@@ -189,8 +191,8 @@ public sealed class ServiceTest<TState>
     }
 
     /// <summary>
-    /// Puts the version that the service's code declares into effect (a version upgrade), and runs the service's <c>OnVersionRaised</c>. Does nothing if that
-    /// version is already in effect.
+    /// Sets <c>ApplyContext.Version</c> to the version number that the service's constructor declares, and runs the service's <c>OnVersionRaised</c> migration.
+    /// Does nothing if the two numbers are already equal.
     /// </summary>
     public void RaiseVersion() => Log.RaiseVersion();
 
@@ -216,7 +218,7 @@ public sealed class ServiceTest<TState>
 public sealed record TestTimer(string Key, TimeSpan TimeLeft, object Command);
 
 /// <summary>A pending external call in a <see cref="ServiceTest{TState}"/>.</summary>
-/// <param name="Key">The key that the service specified when it made the call.</param>
-/// <param name="Request">The request that the service passed to the call.</param>
+/// <param name="Key">The idempotency key that the service specified when it made the external call.</param>
+/// <param name="Request">The request that the service sends to the external system.</param>
 public sealed record TestCall(string Key, object Request);
 #pragma warning restore RS0030

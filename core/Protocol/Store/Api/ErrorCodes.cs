@@ -27,7 +27,7 @@ public static class ErrorCodes
     /// <summary>One of the application's state machines has halted: it stopped applying commands after a fault. The request had no effect.</summary>
     public const string Halted = "halted";
 
-    /// <summary>The node has no such service, or the service has no such message for this caller. The request had no effect.</summary>
+    /// <summary>The node has no such service, or the service has no such command, query or event that this caller can use. The request had no effect.</summary>
     public const string NotFound = "not_found";
 
     /// <summary>
@@ -53,7 +53,9 @@ public static class ErrorCodes
     /// <summary>The requested revision is later than the store's current revision.</summary>
     public const string FutureRevision = "future_revision";
 
-    /// <summary>The cluster cannot determine exactly which revision was current at the requested time.</summary>
+    /// <summary>
+    /// A request specified a point in time instead of a revision, and the cluster cannot determine exactly which revision the store had then.
+    /// </summary>
     public const string TimeUnavailable = "time_unavailable";
 
     /// <summary>

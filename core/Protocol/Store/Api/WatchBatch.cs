@@ -7,7 +7,7 @@ public sealed record KeyWatchOptions
 {
     /// <summary>
     /// Gets the first revision to deliver. The default, 0, delivers the changes made after the watch is established, which is when <c>OpenWatchAsync</c>
-    /// completes or the first progress batch arrives. A write that is sent before then may be missed.
+    /// completes or the first empty batch arrives (see <see cref="WithProgress"/>). A write that is sent before then may be missed.
     /// </summary>
     public long FromRevision { get; init; }
 
@@ -27,8 +27,8 @@ public sealed record KeyWatchOptions
     public bool WithProgress { get; init; }
 
     /// <summary>
-    /// Gets whether the watch fails with <c>NoLeaderException</c> or <c>NotReadyException</c> after several seconds in which it may have missed changes,
-    /// because no node responds or its node has lost contact with the leader. By default, a watch waits silently through an outage.
+    /// Gets whether the watch fails with <c>NoLeaderException</c> or <c>NotReadyException</c> when, for several seconds, no node has responded or the node that
+    /// serves the watch has had no contact with the leader. By default, a watch waits silently through an outage.
     /// </summary>
     public bool EndWhenStale { get; init; }
 
@@ -47,7 +47,8 @@ public sealed record KeyWatchOptions
 
 /// <summary>The changes in one revision that match a watch, in the order in which they were made.</summary>
 /// <param name="Revision">
-/// The revision up to which all changes have been delivered, unless <see cref="More"/> is true. To resume, watch from the next revision.
+/// The revision of this batch. Unless <see cref="More"/> is true, all changes up to it have been delivered, and you can resume the watch from the next
+/// revision.
 /// </param>
 /// <param name="Events">The changes. The list is empty if the batch only reports progress.</param>
 public sealed record WatchBatch(long Revision, IReadOnlyList<KeyEvent> Events)

@@ -12,8 +12,8 @@ public sealed record TxnResult(bool Succeeded, long Revision, IReadOnlyList<TxnR
     public long StoreRevision { get; init; }
 
     /// <summary>
-    /// Gets whether the transaction completed, but the entries that it requested could not be read afterward. This happens if the history was compacted, the
-    /// entries exceed 64 MiB, or no node responded.
+    /// Gets whether the transaction completed, but the keys and values that it should return could not be fetched afterward. This happens if their revision was
+    /// compacted, they exceed 64 MiB, or no node responded.
     /// </summary>
     public bool AreValuesUnavailable { get; init; }
 }
@@ -47,7 +47,8 @@ public sealed class TxnResponse(TxnResponseKind kind, IReadOnlyList<KeyValueEntr
     /// The entries could not be read (<see cref="TxnResult.AreValuesUnavailable"/>). An empty list would wrongly imply that the keys do not exist.
     /// </exception>
     public IReadOnlyList<KeyValueEntry> Entries =>
-        entries ?? throw new InvalidOperationException("The transaction is done, but its entries are unavailable (TxnResult.AreValuesUnavailable). Read the keys again.");
+        entries ?? throw new InvalidOperationException(
+            "The transaction completed, but the keys and values that it should return are unavailable (TxnResult.AreValuesUnavailable). Read the keys again.");
 
     /// <summary>Gets the first of the <see cref="Entries"/>, or null if there are none.</summary>
     public KeyValueEntry? Entry => Entries.Count > 0 ? Entries[0] : null;
