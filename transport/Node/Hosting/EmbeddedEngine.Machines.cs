@@ -22,7 +22,7 @@ public sealed partial class EmbeddedEngine
         Parts.MachineOrders.GetStateMachinesAsync(cancellationToken);
 
     /// <summary>
-    /// Gets the details of a state machine on this node: the beginning of its state, and its timers, external calls, events and handlers. This also works if
+    /// Gets the details of a state machine on this node: the first bytes of its state, and its timers, external calls, events and handlers. This also works if
     /// the state machine has halted (stopped applying commands after a fault).
     /// </summary>
     /// <param name="name">The name of the state machine.</param>
@@ -53,9 +53,9 @@ public sealed partial class EmbeddedEngine
         Parts.Inspector.WriteStateAsync(Caller.Trusted, name, destination, cancellationToken);
 
     /// <summary>
-    /// Makes the cluster start using the new version that a state machine's code declares, once that code is deployed on all members. Until then, every node
-    /// can roll back to the previous code; afterwards, older code halts (stops applying commands). You can call this method on any node, and it is safe to
-    /// retry.
+    /// Switches the cluster to the higher version number that a state machine's new code declares. Deploy that code on all members first. Before this call,
+    /// every node can roll back to the previous code; afterwards, the state machine halts (stops applying commands) on a node with older code. You can call
+    /// this method on any node, and it is safe to retry.
     /// </summary>
     /// <param name="name">The name of the state machine.</param>
     /// <param name="cancellationToken">A token that cancels the wait.</param>
@@ -78,8 +78,8 @@ public sealed partial class EmbeddedEngine
         Parts.MachineOrders.SkipCommandAsync(by: null, name, index, cancellationToken);
 
     /// <summary>
-    /// Resumes a state machine that has halted (stopped applying commands after a fault) from one member's copy of its state, even if the members previously
-    /// agreed on different results. The other members replace their copies with that one, and their own are lost. You can call this method on any node.
+    /// Resumes a state machine that has halted (stopped applying commands after a fault), by making all members use one member's copy of its state. The other
+    /// members' copies are lost. This works even if the chosen copy contradicts results that the members had agreed on. You can call this method on any node.
     /// </summary>
     /// <param name="name">The name of the state machine.</param>
     /// <param name="nodeId">The ID of the member whose state is adopted.</param>
@@ -104,7 +104,7 @@ public sealed partial class EmbeddedEngine
 
     /// <summary>
     /// Removes the cluster's record of an event handler and its progress, and discards all events that are pending for it. If the application on the leader
-    /// still registers the handler, the handler starts again with the next event. You can call this method on any node.
+    /// still registers the handler, the handler starts again, and receives only new events. You can call this method on any node.
     /// </summary>
     /// <param name="name">The name of the state machine.</param>
     /// <param name="handler">The name of the handler, such as <c>Mailer:Sold</c>. <c>Mailer</c> is enough if it handles only one type of event.</param>
@@ -131,8 +131,8 @@ public sealed partial class EmbeddedEngine
         Parts.KeptOrders.GiveUpCallAsync(by: null, name, key, cancellationToken);
 
     /// <summary>
-    /// Applies a timer's command or an external call's result again, after applying it threw an exception. The retry uses the state machine's current code and
-    /// state. You can call this method on any node, and it is safe to retry.
+    /// Retries a timer's command, or the result of an external call (a request to another system), on which the state machine threw an exception. The retry
+    /// uses the state machine's current code and state. You can call this method on any node, and it is safe to retry.
     /// </summary>
     /// <param name="name">The name of the state machine.</param>
     /// <param name="index">The <see cref="StateMachineFailure.Index"/> of the failure, or null to retry all failures, oldest first.</param>
@@ -143,8 +143,8 @@ public sealed partial class EmbeddedEngine
         Parts.KeptOrders.RetryFailedAsync(by: null, name, index, cancellationToken);
 
     /// <summary>
-    /// Discards a timer's command or an external call's result that was kept because applying it threw an exception. It can then no longer be retried. You can
-    /// call this method on any node, and it is safe to retry.
+    /// Discards a timer's command, or the result of an external call (a request to another system), that was kept because the state machine threw an exception
+    /// on it. It can then no longer be retried. You can call this method on any node, and it is safe to retry.
     /// </summary>
     /// <param name="name">The name of the state machine.</param>
     /// <param name="index">The <see cref="StateMachineFailure.Index"/> of the failure, or null to discard all failures.</param>

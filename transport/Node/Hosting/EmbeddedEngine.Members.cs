@@ -24,7 +24,9 @@ public sealed partial class EmbeddedEngine
     public Task<bool> JoinMemberAsync(uint node, string? address = null, CancellationToken cancellationToken = default) =>
         Parts.Members.OrderAsync(by: null, MemberOrders.JoinOrder(node, address), cancellationToken);
 
-    /// <summary>Promotes a learner that has caught up to a voter. You can call this method on any node, and it is safe to retry.</summary>
+    /// <summary>
+    /// Promotes a learner to a voter. The learner must have caught up with the leader. You can call this method on any node, and it is safe to retry.
+    /// </summary>
     /// <inheritdoc cref="JoinMemberAsync"/>
     public Task<bool> PromoteMemberAsync(uint node, CancellationToken cancellationToken = default) => ChangeMembersAsync([node], [], cancellationToken);
 
@@ -39,17 +41,29 @@ public sealed partial class EmbeddedEngine
     /// <param name="promote">The IDs of the learners to promote, at most 16.</param>
     /// <param name="remove">The IDs of the members to remove, at most 16.</param>
     /// <param name="cancellationToken">A token that cancels the wait, but not the operation.</param>
-    /// <inheritdoc cref="JoinMemberAsync"/>
+    /// <returns>True if the cluster was changed; false if it was already in the requested state.</returns>
+    /// <exception cref="InvalidRequestException">
+    /// The request was rejected, or could not be carried out in time. Nothing was changed, and the message says what to do.
+    /// </exception>
+    /// <exception cref="NoLeaderException">No leader responded within <see cref="EngineServices.RequestTimeout"/>. Nothing was changed.</exception>
+    /// <exception cref="NotReadyException">This node has stopped.</exception>
+    /// <exception cref="UnknownOutcomeException">The operation may have been carried out, or may still be. Retry it.</exception>
     public Task<bool> ChangeMembersAsync(IEnumerable<uint> promote, IEnumerable<uint> remove, CancellationToken cancellationToken = default) =>
         Parts.Members.OrderAsync(by: null, MemberOrders.ChangeOrder(promote, remove), cancellationToken);
 
     /// <summary>
-    /// Makes the leader stop its leader services and transfer leadership, and waits for the transfer to complete. You can call this method on any node, and it
-    /// is safe to retry.
+    /// Makes the leader stop its leader services (hosted services that run only on the leader) and transfer leadership, and waits for the transfer to complete.
+    /// You can call this method on any node, and it is safe to retry.
     /// </summary>
     /// <param name="target">The ID of the voter that should become the leader, or null to choose the most up-to-date voter that responds.</param>
     /// <param name="cancellationToken">A token that cancels the wait, but not the operation.</param>
-    /// <inheritdoc cref="JoinMemberAsync"/>
+    /// <returns>True if the cluster was changed; false if it was already in the requested state.</returns>
+    /// <exception cref="InvalidRequestException">
+    /// The request was rejected, or could not be carried out in time. Nothing was changed, and the message says what to do.
+    /// </exception>
+    /// <exception cref="NoLeaderException">No leader responded within <see cref="EngineServices.RequestTimeout"/>. Nothing was changed.</exception>
+    /// <exception cref="NotReadyException">This node has stopped.</exception>
+    /// <exception cref="UnknownOutcomeException">The operation may have been carried out, or may still be. Retry it.</exception>
     public Task<bool> TransferLeadershipAsync(uint? target = null, CancellationToken cancellationToken = default) =>
         Parts.Members.OrderAsync(by: null, MemberOrders.TransferOrder(target), cancellationToken);
 
@@ -72,9 +86,9 @@ public sealed partial class EmbeddedEngine
         Parts.Members.ReplaceMemberAsync(by: null, node, cancellationToken);
 
     /// <summary>
-    /// Completes a rolling upgrade by raising the cluster's feature level (its data format version), once every member runs the new DEngine version. Until
-    /// then, nodes can be upgraded one at a time and rolled back; afterwards, older versions cannot join the cluster or start with its data. Call this method
-    /// on the leader; it is safe to retry.
+    /// Completes a rolling upgrade by raising the cluster's feature level (its data format version), once every member runs the new DEngine release. Before
+    /// this call, nodes can be updated one at a time and rolled back; afterwards, older releases cannot join the cluster or start with its data. Call this
+    /// method on the leader; it is safe to retry.
     /// </summary>
     /// <param name="cancellationToken">A token that cancels the wait.</param>
     /// <returns>

@@ -27,7 +27,7 @@ public sealed partial class EmbeddedEngine
 
     /// <summary>
     /// Writes a full backup to the archive (the continuous backup) that is configured in <c>backup.to</c>, and waits for it to complete. The backup contains
-    /// every write that was acknowledged before this call, and expires like a scheduled backup. You can call this method on any node that has data.
+    /// every write that was acknowledged before this call, and expires like a scheduled backup. You can call this method on any node that stores data.
     /// </summary>
     /// <param name="cancellationToken">A token that cancels the wait. A backup that has already started continues.</param>
     /// <returns>The restore point of the backup, for use with <see cref="BackupArchive"/>.</returns>
@@ -95,7 +95,8 @@ public sealed partial class EmbeddedEngine
     }
 
     /// <summary>
-    /// Writes a backup of everything in the data directory of a stopped node, for disaster recovery after a majority is lost. The directory is left unchanged.
+    /// Writes a backup of everything in the data directory of a stopped node, for disaster recovery after a majority of the voters is lost. The directory is
+    /// left unchanged.
     /// </summary>
     /// <param name="directory">
     /// The node's data directory, which is <c>db_root_dir</c> followed by the node ID, such as db/1. A temporary copy is kept inside it, or next to it if only

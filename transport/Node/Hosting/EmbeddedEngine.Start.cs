@@ -42,7 +42,7 @@ public sealed partial class EmbeddedEngine
     public static Task<EmbeddedEngine> StartAsync(DEngineOptions options, EngineServices? services = null, CancellationToken cancellationToken = default) =>
         StartAsync(ConfigurationLoader.Check(options), services, cancellationToken);
 
-    /// <summary>Starts a node from a configuration that has already been loaded, and logs the configuration's notices.</summary>
+    /// <summary>Starts a node from a configuration that has already been loaded, and logs the configuration's warnings.</summary>
     /// <param name="configuration">The result of loading or checking a configuration with <see cref="ConfigurationLoader"/>.</param>
     /// <param name="services">The application's state machines, logging and other services, or null for the defaults.</param>
     /// <param name="cancellationToken">A token that cancels the startup. It takes effect within seconds, even if a state machine blocks.</param>

@@ -79,7 +79,10 @@ public sealed class EmbeddedTestCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until every running node is ready and follows the same running leader. A halted state machine does not delay this.</summary>
+    /// <summary>
+    /// Waits until every running node is ready and follows the same running leader. It does not wait for a state machine that has halted (stopped applying
+    /// commands after a fault).
+    /// </summary>
     /// <returns>The leader.</returns>
     /// <exception cref="TimeoutException">The nodes did not agree on a leader within a minute. The message says why each node is not ready.</exception>
     /// <exception cref="AggregateException">A node had a fatal error.</exception>

@@ -168,7 +168,8 @@ public sealed partial class EngineMetrics : IDisposable
     public long ConfirmedDigestIndex => Of(NodeNumber.ConfirmedDigestIndex);
 
     /// <summary>
-    /// Gets the log index at which this node's state differs from another node's while no majority has decided which is correct, or 0 if there is none.
+    /// Gets the log index at which this node's applied data was found to differ from another node's, or 0 if there is no unresolved difference. A majority
+    /// resolves a difference by confirming which data is correct.
     /// </summary>
     public long DoubtIndex => Of(NodeNumber.DoubtIndex);
 
@@ -179,12 +180,12 @@ public sealed partial class EngineMetrics : IDisposable
     public long HaltedStateMachines => Of(NodeNumber.HaltedStateMachines);
 
     /// <summary>
-    /// Gets, on the leader, the number of event handlers that keep failing, hang, or are not registered in the application. The node logs which handlers are
-    /// affected, and what to do.
+    /// Gets the number of event handlers that keep failing, hang, or are recorded in the log but no longer registered by the application. Only the leader
+    /// reports this. It logs which handlers are affected, and what to do.
     /// </summary>
     public int StuckEventHandlers => _handlers?.StuckEvents.Count() ?? 0;
 
-    /// <summary>Gets the number of times since startup that this node's state was found to differ from another node's.</summary>
+    /// <summary>Gets the number of times since startup that this node's applied data was found to differ from another node's at the same log index.</summary>
     public long StateDifferences => Interlocked.Read(ref _stateDifferences);
 
     /// <summary>Gets the number of writes that are pending on this node.</summary>
@@ -235,7 +236,7 @@ public sealed partial class EngineMetrics : IDisposable
 
     /// <summary>
     /// Gets the number of times since startup that this node continued although acknowledged writes may have been lost. That happens at an operator's request,
-    /// or automatically after a power loss on a majority, once every voter has responded.
+    /// or automatically when a majority of the voters has lost power and every voter has responded again.
     /// </summary>
     public long LossesAccepted => Interlocked.Read(ref _lossesAccepted);
 

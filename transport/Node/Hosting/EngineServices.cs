@@ -26,14 +26,16 @@ public sealed record EngineServices
     /// <summary>Gets or initializes the event handlers and the size limit of stored events, by state machine name. See docs/guides/services.md.</summary>
     public IDictionary<string, StoredEventOptions> Events { get; init; } = new Dictionary<string, StoredEventOptions>();
 
-    /// <summary>Gets or initializes the handlers of external calls, by service name. See docs/guides/calls.md.</summary>
+    /// <summary>
+    /// Gets or initializes the handlers of external calls (a service's requests to other systems), by service name. See docs/guides/calls.md.
+    /// </summary>
     public IDictionary<string, CallHandlers> Calls { get; init; } = new Dictionary<string, CallHandlers>();
 
     /// <summary>A host sets it to its <see cref="LeaderServiceOptions.StopTimeout"/>.</summary>
     internal TimeSpan HandlerStopTimeout { get; init; } = new LeaderServiceOptions().StopTimeout;
 
     /// <summary>
-    /// Gets or initializes a factory for custom storage of the log, term and vote, or null to use the storage that <c>storage.log</c> selects. See
+    /// Gets or initializes a factory for custom storage of the log, term and vote, or null to use the storage that the setting <c>storage.log</c> selects. See
     /// docs/guides/testing.md.
     /// </summary>
     /// <remarks>
@@ -103,6 +105,9 @@ public sealed record EngineServices
     /// </summary>
     internal TimeSpan HandOverTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Gets or initializes the request timeout. It must be greater than zero, or infinite. The default is 5 seconds.</summary>
+    /// <summary>
+    /// Gets or initializes how long a request to this node, such as a read, a write or a membership change, may take. It must be greater than zero, or
+    /// infinite. The default is 5 seconds.
+    /// </summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 }

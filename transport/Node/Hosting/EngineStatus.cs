@@ -55,8 +55,8 @@ public sealed record EngineStatus
     public long SnapshotIndex => Numbers[NodeNumber.SnapshotIndex.Position];
 
     /// <summary>
-    /// Gets the cluster's feature level, such as 0.1, which is the oldest DEngine version that can read everything the log may contain. See
-    /// <see cref="EmbeddedEngine.UpgradeAsync(CancellationToken)"/>.
+    /// Gets the cluster's feature level (its data format version), such as 0.1. It is also the number of the oldest DEngine release that can read everything
+    /// the log may contain. See <see cref="EmbeddedEngine.UpgradeAsync(CancellationToken)"/>.
     /// </summary>
     public required string FeatureLevel { get; init; }
 
@@ -67,16 +67,16 @@ public sealed record EngineStatus
     public long ConfirmedDigestIndex => Numbers[NodeNumber.ConfirmedDigestIndex.Position];
 
     /// <summary>
-    /// Gets the log index at which this node's state differs from another node's while no majority has decided which is correct, or 0 if there is none. The
-    /// node serves no requests while this is not 0.
+    /// Gets the log index at which this node's applied data was found to differ from another node's, or 0 if there is no unresolved difference. A majority
+    /// resolves a difference by confirming which data is correct. The node serves no requests while this is not 0.
     /// </summary>
     public long DoubtIndex => Numbers[NodeNumber.DoubtIndex.Position];
 
     /// <summary>
     /// Gets how the cluster regards this node's data directory: "member", "replaced" (wiped or swapped), "older_image" (an outdated copy), "abandoned" (it
-    /// holds entries that the cluster discarded after a data loss), "removed" or "other_cluster". Unless it is "member", the node does not count toward the
-    /// quorum, and serves only eventually consistent reads. An "abandoned" node serves no requests at all. <see cref="EmbeddedEngine.GetReadinessAsync"/> says
-    /// what to do.
+    /// holds entries that the cluster discarded after a data loss), "removed" or "other_cluster" (it belongs to a different cluster). Unless it is "member",
+    /// the node does not count toward the quorum, and serves only eventually consistent reads. An "abandoned" node serves no requests at all.
+    /// <see cref="EmbeddedEngine.GetReadinessAsync"/> says what to do.
     /// </summary>
     public required string Standing { get; init; }
 
@@ -130,8 +130,9 @@ public sealed record EngineMember
     public required NodeRole Role { get; init; }
 
     /// <summary>
-    /// Gets the membership status: "active" for a voter; "promotable", "read_only" or "no_vote" for a learner; "replaced" if the cluster does not recognize the
-    /// member's data directory; or "not_joined" for a learner that this node knows only from its configuration.
+    /// Gets the membership status: "active" for a voter; "promotable" (promoted automatically), "read_only" (never promoted) or "no_vote" (waiting for an
+    /// operator, or for its replacement to complete) for a learner; "replaced" if the cluster does not recognize the member's data directory; or "not_joined"
+    /// for a learner that this node knows only from its configuration.
     /// </summary>
     /// <remarks>
     /// "no_vote" means that the learner is waiting for an operator, or that its replacement is not complete. "replaced", which only the leader reports, means
@@ -152,8 +153,9 @@ public sealed record EngineMember
     public string? Problem { get; init; }
 
     /// <summary>
-    /// Gets the progress of a member that needs a snapshot from the leader: "awaits_state", "receives_state", "builds_state" or "receives_log". It is null if
-    /// the member does not need one, or if this node is not the leader.
+    /// Gets the progress of a member that needs a snapshot from the leader: "awaits_state" (the leader is preparing the snapshot), "receives_state",
+    /// "builds_state" (the member is loading it) or "receives_log" (the member is receiving the entries that follow it). It is null if the member does not need
+    /// one, or if this node is not the leader.
     /// </summary>
     public string? CatchUpStage { get; init; }
 

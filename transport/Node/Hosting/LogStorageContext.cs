@@ -12,8 +12,8 @@ public sealed record LogStorageContext
     public required string DataDirectory { get; init; }
 
     /// <summary>
-    /// Gets the identity of the data directory, and the sequence number of this startup of the node. A custom log storage that records both can reject another
-    /// node's log, and detect an older copy of its own log. To test that it does, implement <c>LogStorageFixture.CreateIn</c>.
+    /// Gets the identity of the data directory, and a number that increases with each startup of the node. A custom log storage that records both can reject
+    /// another node's log, and detect an older copy of its own log. To test those checks, implement <c>LogStorageFixture.CreateIn</c>.
     /// </summary>
     public required DirectoryLife Life { get; init; }
 }

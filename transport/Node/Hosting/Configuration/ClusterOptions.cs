@@ -33,8 +33,8 @@ public sealed class ClusterOptions
     public bool Bootstrap { get; set; } = true;
 
     /// <summary>
-    /// Gets or sets how long a member must report an empty data directory before this node, as the leader, replaces it, in seconds. The default is 0, which
-    /// disables automatic replacement, and the range is 0 to 86,400. See docs/operating/members.md.
+    /// Gets or sets how long a member must report an empty data directory before this node, as the leader, removes it and adds it back as a new member, in
+    /// seconds. The default is 0, which disables automatic replacement, and the range is 0 to 86,400. See docs/operating/members.md.
     /// </summary>
     public int ReplaceEmptyAfterSeconds { get; set; }
 

@@ -57,7 +57,10 @@ public sealed class DEngineOptions
     /// <summary>Gets or sets the options for continuous backup (<c>[backup]</c>).</summary>
     public BackupOptions Backup { get; set; } = new();
 
-    /// <summary>Gets or sets the options for pausing handlers, timers and leader services (<c>[handlers]</c>).</summary>
+    /// <summary>
+    /// Gets or sets the options for pausing timers, the handlers of events and external calls, and hosted services that run only on the leader
+    /// (<c>[handlers]</c>).
+    /// </summary>
     public HandlersOptions Handlers { get; set; } = new();
 
     /// <summary>Gets or sets the options for the monitoring port and for logging slow and large requests (<c>[monitoring]</c>).</summary>

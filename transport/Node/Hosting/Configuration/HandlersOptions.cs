@@ -1,6 +1,6 @@
 namespace DEngine.Configuration;
 
-/// <summary>Options for application code that has external side effects, such as event handlers and call handlers (<c>[handlers]</c>).</summary>
+/// <summary>Options for application code that has external side effects, such as the handlers of events and of external calls (<c>[handlers]</c>).</summary>
 public sealed class HandlersOptions
 {
     /// <summary>

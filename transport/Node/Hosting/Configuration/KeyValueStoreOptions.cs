@@ -8,12 +8,15 @@ public sealed class KeyValueStoreOptions
 {
     private long? _keepBytes;
 
-    /// <summary>Gets or sets the age at which history is compacted, in minutes. The default is 60, and the range is 0 to 5,256,000. 0 means no limit.</summary>
+    /// <summary>
+    /// Gets or sets the age at which history (the older versions of keys) is compacted, in minutes. The default is 60, and the range is 0 to 5,256,000. 0 means
+    /// no limit.
+    /// </summary>
     public int KeepMinutes { get; set; } = 60;
 
     /// <summary>
-    /// Gets or sets the size above which the oldest history is compacted, in bytes. The range is 0 to 1 TiB, and 0 means no limit. If it is not set, the
-    /// property returns 67,108,864 (64 MiB), but the node ignores that value and chooses the limit automatically.
+    /// Gets or sets the size above which the oldest history (the older versions of keys) is compacted, in bytes. The range is 0 to 1 TiB, and 0 means no limit.
+    /// By default, the node chooses the limit automatically, although the property then returns 67,108,864 (64 MiB).
     /// </summary>
     /// <remarks>
     /// The automatic limit is 2 GiB if all members that store data use page storage, and 64 MiB otherwise. It is lower if memory or disk space is short.

@@ -13,14 +13,14 @@ public sealed class PersistenceOptions
     public PersistenceStrategy Strategy { get; set; } = PersistenceStrategy.DiskFirst;
 
     /// <summary>
-    /// Gets or sets when <see cref="PersistenceStrategy.MemFirst"/> flushes the log to disk. The default is <see cref="FlushPolicy.Immediate"/>. The setting
-    /// has no effect with <see cref="PersistenceStrategy.DiskFirst"/>.
+    /// Gets or sets when the log is flushed to disk under the <see cref="PersistenceStrategy.MemFirst"/> strategy, which acknowledges writes before the flush.
+    /// The default is <see cref="FlushPolicy.Immediate"/>. The setting has no effect with <see cref="PersistenceStrategy.DiskFirst"/>.
     /// </summary>
     public FlushPolicy FlushPolicy { get; set; } = FlushPolicy.Immediate;
 
     /// <summary>
-    /// Gets or sets the maximum number of acknowledged entries that <see cref="PersistenceStrategy.MemFirst"/> leaves unflushed. At this limit, acknowledgments
-    /// wait for the flush. The default is 10,000, and the range is 1 to 10,000,000.
+    /// Gets or sets the maximum number of acknowledged entries that are not yet flushed to disk under the <see cref="PersistenceStrategy.MemFirst"/> strategy.
+    /// At this limit, acknowledgments wait for the flush. The default is 10,000, and the range is 1 to 10,000,000.
     /// </summary>
     /// <remarks>If the <see cref="BatchFlush.Threshold"/> of the flush policy is higher, that threshold is the limit instead.</remarks>
     public int MaxBufferedEntries { get; set; } = 10_000;
@@ -42,7 +42,9 @@ public enum PersistenceStrategy
     MemFirst,
 }
 
-/// <summary>Specifies when <see cref="PersistenceStrategy.MemFirst"/> flushes the log to disk (fsync).</summary>
+/// <summary>
+/// Specifies when the log is flushed to disk (fsync) under the <see cref="PersistenceStrategy.MemFirst"/> strategy, which acknowledges writes before the flush.
+/// </summary>
 public sealed class FlushPolicy
 {
     /// <summary>Gets a policy that flushes immediately (<c>flush_policy = "Immediate"</c>).</summary>

@@ -9,8 +9,8 @@ public sealed class PromotionOptions
     public int LearnerCatchupThreshold { get; set; } = 100;
 
     /// <summary>
-    /// Gets or sets how long a promotable learner may fail to get closer to the leader before it is removed, in seconds. The default is 300, and the range is 1
-    /// to 86,400.
+    /// Gets or sets the time, in seconds, after which a learner that is waiting for automatic promotion is removed if it makes no progress in catching up. The
+    /// default is 300, and the range is 1 to 86,400.
     /// </summary>
     public int StaleLearnerThresholdSeconds { get; set; } = 300;
 }

@@ -12,20 +12,20 @@ public sealed class StorageOptions
     public StateMachineKind StateMachine { get; set; } = StateMachineKind.Paged;
 
     /// <summary>
-    /// Gets or sets the memory that the FASTER store uses for its newest values, in bytes, rounded down to a power of two. The default is 256 MiB, and the
-    /// range is 4 MiB to 1 TiB.
+    /// Gets or sets the memory that the <see cref="StateMachineKind.Faster"/> storage backend uses for its newest values, in bytes, rounded down to a power of
+    /// two. The default is 256 MiB, and the range is 4 MiB to 1 TiB.
     /// </summary>
     public long FasterMemoryBytes { get; set; } = 256L << 20;
 
     /// <summary>
-    /// Gets or sets the memory that the FASTER store uses for its index, in bytes, rounded down to a power of two. The default is 64 MiB, and the range is 4
-    /// KiB to 64 GiB.
+    /// Gets or sets the memory that the <see cref="StateMachineKind.Faster"/> storage backend uses for its index, in bytes, rounded down to a power of two. The
+    /// default is 64 MiB, and the range is 4 KiB to 64 GiB.
     /// </summary>
     public long FasterIndexBytes { get; set; } = 64L << 20;
 
     /// <summary>
-    /// Gets or sets the number of bytes by which the FASTER store's files may exceed twice the size of the current values before they are compacted. The
-    /// default is 64 MiB, and the range is 4 MiB to 1 TiB. See docs/operating/storage.md.
+    /// Gets or sets when the files of the <see cref="StateMachineKind.Faster"/> storage backend are compacted: once they exceed twice the size of the current
+    /// values, plus this number of bytes. The default is 64 MiB, and the range is 4 MiB to 1 TiB. See docs/operating/storage.md.
     /// </summary>
     public long FasterGarbageBytes { get; set; } = 64L << 20;
 
@@ -52,7 +52,7 @@ public enum LogStorageKind
     /// <summary>The log is kept only in memory. A node that stops loses its votes and log entries, so use this only for tests.</summary>
     Memory,
 
-    /// <summary>The log is stored on disk, in FASTER files.</summary>
+    /// <summary>The log is stored on disk, with Microsoft's FASTER storage library.</summary>
     Faster,
 }
 
@@ -63,7 +63,8 @@ public enum StateMachineKind
     Memory,
 
     /// <summary>
-    /// Keys are kept in memory and values in FASTER files, so the state can be larger than memory. Both are rebuilt from the snapshot and the log at startup.
+    /// Keys are kept in memory, and values on disk with Microsoft's FASTER storage library, so the store can be larger than memory. Both are rebuilt from the
+    /// snapshot and the log at startup.
     /// </summary>
     Faster,
 
@@ -71,8 +72,8 @@ public enum StateMachineKind
     None,
 
     /// <summary>
-    /// Keys are kept in memory, and values in page files on disk and in a cache. A snapshot writes only new data. If the node has no disk or snapshots are
-    /// disabled, everything is kept in memory.
+    /// Keys are kept in memory, and values in immutable files (pages) on disk and in a cache. A snapshot writes only new data. If the node has no disk or
+    /// snapshots are disabled, everything is kept in memory.
     /// </summary>
     Paged,
 }

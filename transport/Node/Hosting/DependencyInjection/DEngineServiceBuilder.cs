@@ -23,8 +23,8 @@ public sealed class DEngineServiceBuilder
 
     /// <summary>
     /// Adds a handler for one type of event. Each event is handled in its own dependency injection scope, and the handler is scoped unless the application has
-    /// registered it with another lifetime. The handler runs on the leader, and the clients injected into it are fenced: their writes are rejected once that
-    /// leader's term is over. When it is canceled, it has <see cref="LeaderServiceOptions.StopTimeout"/> to stop.
+    /// registered it with another lifetime. The handler runs on the leader, and the clients injected into it are fenced: their writes are rejected once its
+    /// node has lost leadership. After its cancellation token is canceled, the handler has <see cref="LeaderServiceOptions.StopTimeout"/> to stop.
     /// </summary>
     /// <param name="name">
     /// The name under which the log stores the handler's position: 1 to 64 letters, digits, '_', '-' and '.'. If it is null, the handler's class name is used.
@@ -45,15 +45,18 @@ public sealed class DEngineServiceBuilder
         };
     }
 
-    /// <summary>Adds the handler for one type of external call. Each attempt runs in its own dependency injection scope. See docs/guides/calls.md.</summary>
+    /// <summary>
+    /// Adds the handler for one type of external call (the service's request to another system). Each attempt runs in its own dependency injection scope. See
+    /// docs/guides/calls.md.
+    /// </summary>
     /// <param name="concurrency">The maximum number of concurrent attempts. The default is 16. See <see cref="CallHandlerOptions.Concurrency"/>.</param>
     public DEngineServiceBuilder AddCallHandler<TRequest, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
         int concurrency = CallHandlerOptions.DefaultConcurrency)
         where THandler : class, ICallHandler<TRequest> => AddCallHandler<TRequest, THandler>(new CallHandlerOptions { Concurrency = concurrency });
 
     /// <summary>
-    /// Adds the handler for one type of external call, with custom concurrency, retry delays and timeout. Each attempt runs in its own dependency injection
-    /// scope. See docs/guides/calls.md.
+    /// Adds the handler for one type of external call (the service's request to another system), with custom concurrency, retry delays and timeout. Each
+    /// attempt runs in its own dependency injection scope. See docs/guides/calls.md.
     /// </summary>
     /// <param name="options">The options that control how the external calls are made.</param>
     public DEngineServiceBuilder AddCallHandler<TRequest, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(CallHandlerOptions options)

@@ -56,7 +56,7 @@ internal static partial class AuditWriter
     [LoggerMessage(460, LogLevel.Information, "{Line}")]
     private static partial void Line(ILogger logger, string line);
 
-    [LoggerMessage(461, LogLevel.Warning, "Node {Node} cannot write its audit log {Path}: {Problem} Audit records are written to this log until the file is "
-        + "writable. Check auth.audit_log_path.")]
+    [LoggerMessage(461, LogLevel.Warning, "Node {Node} cannot write its audit log {Path}: {Problem} Audit records are written to this log (the node's "
+        + "regular log output) until the file is writable. Check auth.audit_log_path.")]
     private static partial void CannotWrite(ILogger logger, uint node, string path, string problem);
 }

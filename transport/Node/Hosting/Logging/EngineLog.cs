@@ -63,8 +63,8 @@ internal static partial class EngineLog
     public static partial void SnapshotUseless(ILogger logger, uint node, long index, string problem);
 
     [LoggerMessage(36, LogLevel.Error, "[Node {Node}] The disk is full: there is no space for new data in {Directory}. "
-        + "Reads still work, and so do deletions while their reserved space lasts. Delete keys or free up disk space; the node resumes automatically, "
-        + "without a restart")]
+        + "Reads still work, and so do deletions while the disk space reserved for them lasts. Delete keys or free up disk space; the node resumes "
+        + "automatically, without a restart")]
     public static partial void StorageFull(ILogger logger, uint node, string directory);
 
     [LoggerMessage(37, LogLevel.Warning, "[Node {Node}] Disk space is available for the log again: this node has resumed")]
@@ -76,7 +76,8 @@ internal static partial class EngineLog
     [LoggerMessage(34, LogLevel.Error, "[Node {Node}] Corrupted data was found and set aside: {Damage}")]
     public static partial void Damaged(ILogger logger, uint node, string damage);
 
-    [LoggerMessage(27, LogLevel.Warning, "[Node {Node}] The machine went down or its disk failed before acknowledged entries were flushed to disk (MemFirst). "
+    [LoggerMessage(27, LogLevel.Warning, "[Node {Node}] The machine went down or its disk failed before acknowledged entries were flushed to disk "
+        + "(the MemFirst strategy acknowledges them before the flush). "
         + "The log ends at entry {Last}. This node does not vote, lead or count toward a quorum until a leader has brought it up to date")]
     public static partial void RecoveringFromPowerLoss(ILogger logger, uint node, long last);
 
@@ -89,8 +90,8 @@ internal static partial class EngineLog
 
     [LoggerMessage(41, LogLevel.Error, "[Node {Node}] This node's data directory does not match the one recorded in the cluster membership ({Known}). "
         + "The node does not vote or count toward a quorum until it receives a newer membership that includes its current directory. "
-        + "It logs a message when it does. If that does not happen, its disk was wiped or swapped: put the original directory back. "
-        + "If that directory is lost, run `dengine replace {Node}`, unless cluster.replace_empty_after_secs is set")]
+        + "It logs a message when it does. If no such message follows, its disk was wiped or swapped: put the original directory back. "
+        + "If that directory is lost, run `dengine replace {Node}`, unless cluster.replace_empty_after_secs is set (the leader then does so automatically)")]
     public static partial void Replaced(ILogger logger, uint node, string known);
 
     [LoggerMessage(47, LogLevel.Error, "[Node {Node}] This node is not a member of the cluster: it was removed, or was never added. "
@@ -114,7 +115,7 @@ internal static partial class EngineLog
 
     [LoggerMessage(50, LogLevel.Error, "[Node {Node}] Node {Peer} is running on a different data directory than the one recorded in the cluster membership "
         + "({Known}), so it does not count toward a quorum. Put its original directory back. If that directory is lost, run `dengine replace {Peer}`, "
-        + "unless cluster.replace_empty_after_secs is set")]
+        + "unless cluster.replace_empty_after_secs is set (the leader then does so automatically)")]
     public static partial void PeerReplaced(ILogger logger, uint node, uint peer, string known);
 
     [LoggerMessage(51, LogLevel.Error, "[Node {Node}] A process that claims to be node {Peer} is running on an outdated or duplicate copy of that node's data "
@@ -162,7 +163,7 @@ internal static partial class EngineLog
 
     [LoggerMessage(46, LogLevel.Error, "[Node {Node}] A majority of the voters have lost acknowledged entries that a learner still holds, "
         + "or a witness has seen, up to entry {Held}. This node's log ends at entry {Last}. The voters do not discard those entries automatically. "
-        + "Back up the learner and restore the cluster from that backup, or run `dengine accept-loss` to discard them. "
+        + "To keep them, back up the learner and restore the cluster from that backup. Otherwise, run `dengine accept-loss` to discard them. "
         + "A witness has no data to back up: pass its ID to `dengine accept-loss --give-up`, then reset and replace it")]
     public static partial void HeldByLearner(ILogger logger, uint node, long held, long last);
 
@@ -193,7 +194,7 @@ internal static partial class EngineLog
     public static partial void ScrubRepaired(ILogger logger, uint node, string repaired);
 
     [LoggerMessage(64, LogLevel.Error, "[Node {Node}] Background verification found corrupted data: {Damage}. "
-        + "The node still has those entries in memory, and deletes that part of the log as soon as a snapshot covers the entries up to {Index}. "
+        + "The node still has the affected entries in memory, and deletes that part of the log as soon as a snapshot covers the entries up to {Index}. "
         + "Check the disk")]
     public static partial void ScrubFoundLog(ILogger logger, uint node, string damage, long index);
 
@@ -259,7 +260,7 @@ internal static partial class EngineLog
     public static partial void DialFailed(ILogger logger, uint node, uint peer, string address, string reason);
 
     [LoggerMessage(25, LogLevel.Error, "[Node {Node}] Node {Peer} sent a message that cannot be decoded ({Reason}). "
-        + "The cause is a version mismatch or a bug ({More} similar messages suppressed; logged at most once a minute)")]
+        + "The cause is a DEngine version mismatch or a bug ({More} similar messages suppressed; logged at most once a minute)")]
     public static partial void Undecodable(ILogger logger, uint node, uint peer, string reason, int more);
 
     [LoggerMessage(510, LogLevel.Error, "[Node {Node}] {Damage}. Reads of that value fail on this node; its key is {Key}. {Advice} Check the disk")]

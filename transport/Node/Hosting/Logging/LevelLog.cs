@@ -26,10 +26,11 @@ internal sealed partial class LevelLog(NodeId self, ILoggerFactory loggers)
     }
 
     [LoggerMessage(200, LogLevel.Error, "[Node {Node}] Node {Peer} runs an outdated release, so it receives no entries and does not count toward a quorum: "
-        + "it supports feature levels up to {Known}, and the cluster is at {Needed}. Install DEngine {Needed} or later on that node, and restart it")]
+        + "it supports feature levels up to {Known}, and the cluster is at {Needed}. A feature level is a data format version. "
+        + "Install DEngine {Needed} or later on that node, and restart it")]
     private static partial void Outdated(ILogger logger, uint node, uint peer, FeatureLevel known, FeatureLevel needed);
 
     [LoggerMessage(201, LogLevel.Warning, "[Node {Node}] The cluster stays at feature level {Level}: node {Peer} runs a release that does not support "
-        + "{Newest}. Install DEngine {Newest} or later on that node, restart it, and retry the upgrade")]
+        + "{Newest}. Install DEngine {Newest} or later on that node, restart it, and retry the upgrade of the cluster's data format (`dengine upgrade`)")]
     private static partial void HoldsBack(ILogger logger, uint node, FeatureLevel level, uint peer, FeatureLevel newest);
 }

@@ -34,8 +34,8 @@ internal sealed partial class QuotaLog(ILogger logger, uint node, long startInde
 
     [LoggerMessage(362, LogLevel.Warning,
         "[Node {Node}] New data is rejected, because it would exceed the memory budget of node {FullNode}: one of the application's state machines is "
-        + "{MachineBytes} bytes when serialized, and the store uses {DataBytes} bytes. Shrink that state machine (dengine_state_machine_bytes identifies it), "
-        + "or give that node more memory")]
+        + "{MachineBytes} bytes when serialized, and the store uses {DataBytes} bytes. Shrink that state machine "
+        + "(the metric dengine_state_machine_bytes identifies it), or give that node more memory")]
     private static partial void MachineHasMemory(ILogger logger, uint node, long fullNode, long machineBytes, long dataBytes);
 
     [LoggerMessage(361, LogLevel.Warning,

@@ -18,10 +18,11 @@ internal static partial class ReadFailureLog
         + "node if the error persists. Check the disk and the file's permissions")]
     public static partial void InTransfer(ILogger logger, uint node, string failure);
 
-    [LoggerMessage(526, LogLevel.Warning, "[Node {Node}] {Failure} The error persists, so the page is rewritten from memory. No value is lost. Check the disk")]
+    [LoggerMessage(526, LogLevel.Warning, "[Node {Node}] {Failure} The error persists, so the page (a data file of the store) is rewritten from memory. "
+        + "No value is lost. Check the disk")]
     public static partial void Rewritten(ILogger logger, uint node, string failure);
 
     [LoggerMessage(527, LogLevel.Error,
-        "[Node {Node}] This node is rejecting requests, because a committed write needs a value that remains unreadable. {Advice}")]
+        "[Node {Node}] This node is rejecting requests, because a committed write needs a value that remains unreadable on its disk. {Advice}")]
     public static partial void LoneNodeWaits(ILogger logger, uint node, string advice);
 }

@@ -8,7 +8,7 @@ public static class EmbeddedServiceExtensions
 {
     /// <summary>
     /// Returns a client for one of the node's replicated services. The client needs no credentials, and can also use the commands, queries and events that are
-    /// not exposed to remote clients. For a <c>JsonStateMachine</c>, use the client to read the stored events.
+    /// not exposed to remote clients. You can also pass the name of a <c>JsonStateMachine</c>, to read the events that it has emitted and stored.
     /// </summary>
     /// <param name="engine">The embedded node.</param>
     /// <param name="name">The name under which the service is registered.</param>

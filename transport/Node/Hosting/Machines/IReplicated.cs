@@ -40,8 +40,8 @@ public interface IReplicated<out TMachine>
     ValueTask<TResult> ReadAsync<TResult>(ReadConsistency? consistency, Func<TMachine, TResult> query, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Returns the events that commands emit on this node after this call, in log order. The sequence can be enumerated only once, and ends when the node
-    /// stops. It throws <see cref="EventsLostException"/> instead of skipping an event.
+    /// Returns the events that the state machine emits on this node from now on, in log order. The sequence can be enumerated only once, and ends when the node
+    /// stops. If an event would be missed, the sequence throws <see cref="EventsLostException"/>.
     /// </summary>
     IAsyncEnumerable<StateMachineEvent> WatchAsync(CancellationToken cancellationToken = default);
 }

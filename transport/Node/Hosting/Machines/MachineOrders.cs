@@ -76,7 +76,8 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
         // The entry would keep its level for good, so a hook that sets a timer could never run.
         if (order is MachineControl.Raise && level < FeatureLevel.Fourth && machines.TryFind(order.Name)?.Machine is IJsonStateMachine { HasOwnHook: true })
             throw new InvalidRequestException(
-                "OnVersionRaised requires feature level 0.4 (the cluster's data format version). Run `dengine upgrade` (UpgradeAsync) first.",
+                "This state machine's migration method OnVersionRaised requires feature level 0.4 (the cluster's data format version). "
+                + "Run `dengine upgrade` (UpgradeAsync) first.",
                 ErrorCodes.UpgradeRequired);
         var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = order.Name };
         ControlReply reply = ControlReply.Read(await service.ExecuteAsync(RequestContext.Internal, CommandBuffer.Copy(order.ToBytes()), form, cancellationToken).ConfigureAwait(false));

@@ -9,10 +9,15 @@ public enum StateMachineCommandKind
     /// <summary>A timer fired.</summary>
     Timer,
 
-    /// <summary>The cluster switched to a new version of the state machine (<c>RaiseVersionAsync</c>), which runs <c>OnVersionRaised</c>.</summary>
+    /// <summary>
+    /// <c>RaiseVersionAsync</c> switched the cluster to a new version of the state machine's code. This runs the state migration, <c>OnVersionRaised</c>.
+    /// </summary>
     Version,
 
-    /// <summary>An external call ended. The command contains its response, or reports that the call failed or was given up.</summary>
+    /// <summary>
+    /// An external call (a service's request to another system) ended. The command contains its response, or reports that the call failed, timed out or was
+    /// ended by an operator.
+    /// </summary>
     CallResult,
 }
 
@@ -52,15 +57,18 @@ public sealed record StateMachineCommand
     /// <summary>Gets what caused the command.</summary>
     public required StateMachineCommandKind Kind { get; init; }
 
-    /// <summary>Gets the name of the command, or null if the state machine is not a service.</summary>
+    /// <summary>Gets the type name of the command, or null if the state machine is not a <c>ReplicatedService</c>.</summary>
     public string? Message { get; init; }
 
-    /// <summary>Gets the first 128 bytes of the timer's key, the external call's key or the caller's idempotency key, or null if there is no key.</summary>
+    /// <summary>
+    /// Gets the first 128 bytes of the key of the timer or external call that caused the command, or of the client's idempotency key. Returns null if there is
+    /// no key.
+    /// </summary>
     public string? Key { get; init; }
 
     /// <summary>
-    /// Gets the first 512 bytes of the command: JSON, or raw bytes for a custom <c>IStateMachine</c>. Returns null if the entry only switches the state machine
-    /// to a new version.
+    /// Gets the first 512 bytes of the command: JSON, or raw bytes for a custom <c>IStateMachine</c>. Returns null if the log entry only switches the state
+    /// machine to a new version of its code.
     /// </summary>
     public ByteExcerpt? Command { get; init; }
 
@@ -72,7 +80,7 @@ public sealed record StateMachineCommand
 
     /// <summary>
     /// Gets the reason why the command failed or halted the state machine (stopped it from applying commands). Returns null if it did neither, or if the state
-    /// machine has resumed.
+    /// machine has since resumed from that halt.
     /// </summary>
     public string? Failure { get; init; }
 }

@@ -7,8 +7,8 @@ public sealed record StateMachineStatus
     public required string Name { get; init; }
 
     /// <summary>
-    /// Gets the version of the state machine that the cluster uses for new commands. Deploying newer code does not change it until <c>RaiseVersionAsync</c> is
-    /// called. Returns 0 if the state machine declares no version.
+    /// Gets the version number of the state machine's code that the cluster uses for new commands. After you deploy code that declares a higher number, call
+    /// <c>RaiseVersionAsync</c> to switch to it. Returns 0 if the state machine declares no version.
     /// </summary>
     public required int Version { get; init; }
 
@@ -16,8 +16,8 @@ public sealed record StateMachineStatus
     public string? Problem { get; init; }
 
     /// <summary>
-    /// Gets the index of the newest log entry at which the state machine's replicas were compared and a majority had produced the same replies to commands, or
-    /// 0 if there is none yet.
+    /// Gets the latest log index at which a majority of the state machine's replicas were found to have produced the same replies to commands, or 0 if there is
+    /// none yet. Replicas are compared to detect divergence.
     /// </summary>
     public required long ComparedIndex { get; init; }
 
@@ -31,7 +31,10 @@ public sealed record StateMachineMember
     /// <summary>Gets the member's node ID.</summary>
     public required uint NodeId { get; init; }
 
-    /// <summary>Gets the version of the member's state machine code, or null if the member does not have the state machine or has not announced it.</summary>
+    /// <summary>
+    /// Gets the version number that the state machine's code declares on the member, or null if the member does not have the state machine or has not reported
+    /// it to the cluster.
+    /// </summary>
     public int? Version { get; init; }
 
     /// <summary>

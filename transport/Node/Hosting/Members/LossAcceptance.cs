@@ -6,15 +6,15 @@ namespace DEngine;
 /// </summary>
 public sealed record LossAcceptance
 {
-    /// <summary>Gets the ID of the node that was told to continue although acknowledged writes may be lost.</summary>
+    /// <summary>Gets the ID of the node on which <c>AcceptLossAsync</c> was called, to make it continue although acknowledged writes may be lost.</summary>
     public required uint NodeId { get; init; }
 
     /// <summary>Gets the index of the last entry in the log of node <see cref="NodeId"/>.</summary>
     public required long LastIndex { get; init; }
 
     /// <summary>
-    /// Gets the ID of the voter with the longest known log, not counting the nodes listed in <c>giveUp</c>. If that voter is another node, this node waits for
-    /// it.
+    /// Gets the ID of the voter with the longest known log, not counting the permanently lost nodes that were passed as <c>giveUp</c>. If that voter is another
+    /// node, this node waits for it before continuing.
     /// </summary>
     public required uint LongestNodeId { get; init; }
 
@@ -22,12 +22,14 @@ public sealed record LossAcceptance
     public required long LongestIndex { get; init; }
 
     /// <summary>
-    /// Gets the index of the last entry that this node's disk holds after a corrupted part of the log, or 0 if there is none. Such entries are discarded unless
-    /// some node can supply the missing entries before them.
+    /// Gets the index of the last readable entry that follows a corrupted part of this node's log, or 0 if there is none. The entries that follow the corrupted
+    /// part are discarded unless another node can supply that part.
     /// </summary>
     public required long ReadableIndex { get; init; }
 
-    /// <summary>Gets a value indicating whether corruption has left no data in the longest log, so that the cluster continues with an empty store.</summary>
+    /// <summary>
+    /// Gets a value indicating whether corruption has left no data even in the voters' longest log, so that the cluster continues with an empty store.
+    /// </summary>
     public bool EmptiesStore { get; init; }
 
     /// <summary>Gets a value indicating whether this was a dry run, which changes nothing and only reports what would happen.</summary>

@@ -173,16 +173,17 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     private static partial void Waits(ILogger logger, uint node, string reason);
 
     [LoggerMessage(211, LogLevel.Warning, "[Node {Node}] This node's data directory belongs to a single-node cluster, so the node does not join node {Founder} "
-        + "from its initial_cluster. To make it join, stop it, run `dengine reset`, and start it")]
+        + "from its initial_cluster. To make it join, stop it, run `dengine reset`, and start it. The reset empties its data directory")]
     private static partial void OwnCluster(ILogger logger, uint node, uint founder);
 
     [LoggerMessage(240, LogLevel.Warning, "[Node {Node}] Node {Peer} reports an empty data directory. "
         + "It will be replaced if this lasts {Seconds} s, a majority of the voters is healthy, and no other member is being replaced. "
-        + "To keep its original directory, stop the node now and put that directory back")]
+        + "To keep its original directory, stop the node now and put that directory back. Replacing removes the member, and adds it back as a new one")]
     private static partial void Empty(ILogger logger, uint node, uint peer, long seconds);
 
-    [LoggerMessage(241, LogLevel.Warning, "[Node {Node}] Node {Peer} reports an empty data directory. replace_empty_after_secs requires feature level 0.5, "
-        + "but the cluster's feature level (its data format version) is {Level}. Run `dengine replace {Peer}`, and then `dengine upgrade`")]
+    [LoggerMessage(241, LogLevel.Warning, "[Node {Node}] Node {Peer} reports an empty data directory. It is not replaced automatically, because "
+        + "replace_empty_after_secs requires feature level 0.5, but the cluster's feature level (its data format version) is {Level}. "
+        + "Run `dengine replace {Peer}`, and then `dengine upgrade`")]
     private static partial void EmptyBelowLevel(ILogger logger, uint node, uint peer, string level);
 
     [LoggerMessage(EventId = 86, Message = "[Node {Node}] {Text}")]
@@ -195,7 +196,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     private static partial void Proposed(ILogger logger, uint node, string change);
 
     [LoggerMessage(82, LogLevel.Warning, "[Node {Node}] Learner {Peer} is making no progress, and is {Lag} entries behind. "
-        + "It will be removed after stale_learner_threshold. Check that it is running, and read its log output")]
+        + "It will be removed after stale_learner_threshold seconds without progress. Check that it is running, and read its log output")]
     private static partial void Stalls(ILogger logger, uint node, uint peer, long lag);
 
     [LoggerMessage(83, LogLevel.Warning, "[Node {Node}] Node {Peer} at {Address} has not joined. {Reason}")]

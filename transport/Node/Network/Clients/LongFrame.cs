@@ -33,7 +33,8 @@ internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write)
         }
         catch (DEngineException error)
         {
-            throw new IOException("A large response could not be completed: reading its data from the store a second time failed.", error);
+            throw new IOException("A large response could not be completed: reading its data from the store a second time failed. "
+                + "The data is read again when a client receives a large response slowly.", error);
         }
     }
 }

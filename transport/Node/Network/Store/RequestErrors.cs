@@ -48,7 +48,7 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
         {
             return new NoLeaderException(
                 $"Nothing was written: this leader service was started in term {fence}, and its node is no longer the leader of that term or cannot reach a "
-                + "majority. Let the service exit.", leader());
+                + "majority. A leader service may write only while its node is the leader. Let the service exit.", leader());
         }
 
         return refusal.IsOfNoLeader() ? NotTaken("write") : Refusal() ?? refusal.ToException(leader());

@@ -1,6 +1,9 @@
 namespace DEngine;
 
-/// <summary>Describes one attempt at an external call. It is passed to an <see cref="ICallHandler{TRequest, TAnswer}"/> with the request.</summary>
+/// <summary>
+/// Describes one attempt at an external call (a service's request to another system). It is passed to an <see cref="ICallHandler{TRequest, TAnswer}"/> with the
+/// request.
+/// </summary>
 public sealed record CallAttempt
 {
     /// <summary>
@@ -8,7 +11,7 @@ public sealed record CallAttempt
     /// </summary>
     public required string Key { get; init; }
 
-    /// <summary>Gets the cluster's date and time when the service made the call.</summary>
+    /// <summary>Gets the date and time, as recorded in the log, at which the service requested the external call.</summary>
     public DateTimeOffset Date { get; init; }
 
     /// <summary>

@@ -1,10 +1,10 @@
 namespace DEngine;
 
-/// <summary>Describes a pending external call of a service.</summary>
-/// <param name="Key">The key that the service gave the call.</param>
+/// <summary>Describes a pending external call (a service's request to another system).</summary>
+/// <param name="Key">The key that the service chose to identify the external call.</param>
 /// <param name="Message">The name of the call's request type.</param>
 /// <param name="Request">The first 512 bytes of the request, as JSON.</param>
-/// <param name="Age">The time since the call was made, measured by the cluster's monotonic clock.</param>
+/// <param name="Age">The time since the call was made, not counting any time during which the whole cluster was down.</param>
 public sealed record StateMachineCall(string Key, string Message, ByteExcerpt Request, TimeSpan Age)
 {
     /// <summary>Gets the number of failed attempts. Handlers run on the leader, so only the leader reports this.</summary>
@@ -23,15 +23,18 @@ public sealed record StateMachineCall(string Key, string Message, ByteExcerpt Re
     public bool HasOutcome { get; init; }
 }
 
-/// <summary>Describes the status of one type of external call and its handler.</summary>
+/// <summary>Describes the status of one type of external call (a service's request to another system) and of its handler.</summary>
 /// <param name="Message">The name of the call's request type.</param>
 /// <param name="Pending">The number of pending calls of this type.</param>
 /// <param name="IsRegistered">Whether this node's application has registered a handler for this type of call.</param>
-/// <param name="Problem">The reason why a call is stuck and what to do about it, or null if no call is stuck. Only the leader reports this.</param>
+/// <param name="Problem">
+/// The reason why an external call of this type cannot complete and what to do about it, or null if none is stuck. Only the leader reports this.
+/// </param>
 public sealed record CallHandlerProgress(string Message, int Pending, bool IsRegistered, string? Problem);
 
 /// <summary>
-/// Describes a timer's command or an external call's result that threw an exception when it was applied. It is kept until an operator retries or drops it.
+/// Describes a timer's command, or the result of an external call (a request to another system), on which the state machine threw an exception. The command or
+/// result is kept until an operator retries or drops it.
 /// </summary>
 public sealed record StateMachineFailure
 {
@@ -46,10 +49,13 @@ public sealed record StateMachineFailure
     /// <summary>Gets the key of the timer or the external call.</summary>
     public required string Key { get; init; }
 
-    /// <summary>Gets the name of the timer's command or the call's request, or null for a JSON state machine.</summary>
+    /// <summary>
+    /// Gets the type name of the timer's command or of the external call's request, or null if the state machine is a <c>JsonStateMachine</c> rather than a
+    /// service.
+    /// </summary>
     public string? Message { get; init; }
 
-    /// <summary>Gets the first 512 bytes of the timer's command or the call's request, as JSON.</summary>
+    /// <summary>Gets the first 512 bytes of the timer's command or of the external call's request, as JSON.</summary>
     public required ByteExcerpt Command { get; init; }
 
     /// <summary>Gets the outcome of the external call, or null for a timer.</summary>
@@ -61,8 +67,8 @@ public sealed record StateMachineFailure
     public ByteExcerpt? Answer { get; init; }
 
     /// <summary>
-    /// Gets the name of the exception, or "Skipped" for an external call's result that an operator skipped because it had halted the service (stopped it from
-    /// applying commands).
+    /// Gets the name of the exception. It is "Skipped" if an external call's result halted the service (stopped it from applying commands), and an operator
+    /// then skipped that result.
     /// </summary>
     public required string Error { get; init; }
 }

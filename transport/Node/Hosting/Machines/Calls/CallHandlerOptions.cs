@@ -3,8 +3,8 @@ using DEngine.Core.StateMachine.Services;
 namespace DEngine;
 
 /// <summary>
-/// Configures how the leader makes external calls of one type. These options are not stored in the log, so they can change between releases. See
-/// docs/guides/calls.md.
+/// Configures how the leader makes one type of external call (a service's request to another system). These options are not stored in the log, so they can
+/// change between releases of your application. See docs/guides/calls.md.
 /// </summary>
 public sealed record CallHandlerOptions
 {

@@ -3,8 +3,8 @@ using DEngine.Calls;
 namespace DEngine;
 
 /// <summary>
-/// Holds the handlers for the external calls of one service, for <see cref="EngineServices.Calls"/>. Register the same handlers on every node. See
-/// docs/guides/calls.md.
+/// Holds the handlers that make one service's external calls (its requests to other systems). Add this object to <see cref="EngineServices.Calls"/>, and
+/// register the same handlers on every node. See docs/guides/calls.md.
 /// </summary>
 public sealed class CallHandlers
 {
@@ -12,7 +12,7 @@ public sealed class CallHandlers
 
     internal IReadOnlyList<CallBinding> All => _all;
 
-    /// <summary>Adds the handler for one type of external call.</summary>
+    /// <summary>Adds the handler for one type of external call (a service's request to another system).</summary>
     /// <param name="handler">The handler. It is called concurrently, and the engine does not dispose of it.</param>
     /// <param name="options">The concurrency, retry and timeout options, or null for the defaults.</param>
     /// <exception cref="ArgumentException">A handler is already registered for this type of call.</exception>
@@ -23,7 +23,7 @@ public sealed class CallHandlers
         return Add<TRequest, TAnswer>(handler.CallAsync, options);
     }
 
-    /// <summary>Adds a delegate as the handler for one type of external call.</summary>
+    /// <summary>Adds a delegate as the handler for one type of external call (a service's request to another system).</summary>
     /// <param name="call">The delegate that makes one attempt. It is called concurrently. See <see cref="ICallHandler{TRequest, TAnswer}.CallAsync"/>.</param>
     /// <param name="options">The concurrency, retry and timeout options, or null for the defaults.</param>
     /// <exception cref="ArgumentException">A handler is already registered for this type of call.</exception>

@@ -91,6 +91,7 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
 
     [LoggerMessage(727, LogLevel.Warning,
         "[Node {Node}] The external call {Message} {Key} of \"{Machine}\" had already ended when its outcome {Outcome} arrived, "
-        + "so the service does not receive that outcome. The call timed out or an operator gave it up, or another leader also made it")]
+        + "so the service does not receive that outcome. "
+        + "The call timed out, an operator gave it up, or another leader made the same call and recorded its outcome first")]
     private static partial void CameLate(ILogger logger, uint node, string message, string key, string machine, CallOutcome outcome);
 }

@@ -1,8 +1,8 @@
 namespace DEngine;
 
 /// <summary>
-/// Makes one type of external call for a service, such as a payment. The handler runs on the leader, is called concurrently, and receives each call at least
-/// once. See docs/guides/calls.md.
+/// Makes one type of request to another system (an external call), such as a payment, on behalf of a service. The handler runs on the leader, is called
+/// concurrently, and receives each call at least once. See docs/guides/calls.md.
 /// </summary>
 /// <typeparam name="TRequest">The type of the call's request.</typeparam>
 /// <typeparam name="TAnswer">The type of the response that the service receives. A response can be at most 256 KiB as JSON.</typeparam>
@@ -23,7 +23,8 @@ public interface ICallHandler<in TRequest, TAnswer> : ICallHandler<TRequest>
 }
 
 /// <summary>
-/// Allows a call handler to be registered without naming its response type. Implement <see cref="ICallHandler{TRequest, TAnswer}"/> instead of this interface.
+/// Allows the handler of an external call to be registered without naming its response type. Implement <see cref="ICallHandler{TRequest, TAnswer}"/> instead of
+/// this interface.
 /// </summary>
 /// <typeparam name="TRequest">The type of the call's request.</typeparam>
 public interface ICallHandler<in TRequest>

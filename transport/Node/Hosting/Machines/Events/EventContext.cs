@@ -12,7 +12,7 @@ public sealed record EventContext
     /// <summary>Gets the position of the event among all events of its state machine.</summary>
     public EventPosition Position { get; init; }
 
-    /// <summary>Gets the cluster's date and time when the event was emitted.</summary>
+    /// <summary>Gets the date and time, as recorded in the log, at which the event was emitted.</summary>
     public DateTimeOffset Date { get; init; }
 
     /// <summary>

@@ -18,6 +18,6 @@ internal static class HandlerEntries
         byte[] answer = await service.ExecuteAsync(RequestContext.Embedded with { Fence = term }, command.Encode(NamePrefix.Of(name)), form, cancellationToken)
             .ConfigureAwait(false);
         return ServiceReply.TryRead(answer)
-            ?? throw new InvalidRequestException("The leader runs a DEngine release that does not support services. Update every node.");
+            ?? throw new InvalidRequestException("The leader runs a DEngine release that does not support replicated services. Update every node.");
     }
 }

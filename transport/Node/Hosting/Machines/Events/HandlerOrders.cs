@@ -56,7 +56,8 @@ internal sealed class HandlerOrders(NodeContext context, ServiceOrders orders)
             [] => null,
             [var only] => only,
             var several => throw new InvalidRequestException(
-                $"\"{name}\" has several event handlers with that name. Specify one of: [{string.Join(", ", several.Select(known => known.Id))}].")
+                $"\"{name}\" has several event handlers with that name, for different event types. "
+                + $"Specify one of: [{string.Join(", ", several.Select(known => known.Id))}].")
             { IsConfidential = true },
         };
 }

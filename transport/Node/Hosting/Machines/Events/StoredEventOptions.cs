@@ -5,7 +5,8 @@ using DEngine.Protocol.Services;
 namespace DEngine;
 
 /// <summary>
-/// Configures the retention and the handlers of one state machine's stored events. Use the same options on every node. See docs/guides/services.md.
+/// Configures the retention and the handlers of the events that one state machine emits, which are stored on every node. Use the same options on every node.
+/// See docs/guides/services.md.
 /// </summary>
 public sealed class StoredEventOptions
 {
@@ -13,8 +14,8 @@ public sealed class StoredEventOptions
 
     /// <summary>
     /// Gets or sets the size limit of the stored events in bytes, which must be positive (default: 16 MiB); the leader's value applies. Above the limit the
-    /// oldest events are dropped or, if a handler still needs them, client commands are rejected. Each event counts as its JSON plus 160 bytes, and uses that
-    /// much memory on every node.
+    /// oldest events are dropped or, if an event handler has yet to handle them, client commands are rejected. Each event counts as the size of its JSON plus
+    /// 160 bytes, and uses that much memory on every node.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is zero or negative.</exception>
     public long BytesMax
@@ -45,7 +46,7 @@ public sealed class StoredEventOptions
 
     internal IReadOnlyList<HandlerRegistration> Handlers => _handlers;
 
-    /// <summary>Adds an event handler. A handler that is new to the cluster starts with the next event.</summary>
+    /// <summary>Adds an event handler. A handler that the cluster has not run before receives only new events, not those that are already stored.</summary>
     /// <param name="handler">The handler, which receives all events of its type. The engine does not dispose of it.</param>
     /// <param name="name">
     /// The name under which the handler's position is stored in the log: 1 to 64 letters, digits, '_', '-' and '.'. If null, the name of the handler's class is
@@ -59,7 +60,9 @@ public sealed class StoredEventOptions
         return AddHandler<TEvent>(name ?? handler.GetType().Name, handler.HandleAsync);
     }
 
-    /// <summary>Adds a delegate as an event handler. A handler that is new to the cluster starts with the next event.</summary>
+    /// <summary>
+    /// Adds a delegate as an event handler. A handler that the cluster has not run before receives only new events, not those that are already stored.
+    /// </summary>
     /// <param name="name">The name under which the handler's position is stored in the log: 1 to 64 letters, digits, '_', '-' and '.'.</param>
     /// <param name="handle">The delegate that handles an event. See <see cref="IEventHandler{TEvent}.HandleAsync"/>.</param>
     /// <exception cref="ArgumentException">The name is invalid, or another handler for this event type already has it.</exception>
