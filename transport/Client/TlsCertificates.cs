@@ -75,8 +75,8 @@ public sealed class TlsCertificates
         : new TlsCertificates(new CertificateFiles(authorityPath, certificatePath, privateKeyPath, passwordPath, variable(KeyPassword.Variable)));
 
     /// <summary>
-    /// Replaces the certificates, and stops reloading files. A running node switches to the new certificates only when the other nodes would accept them. Until
-    /// then, it keeps the previous ones, and logs a warning.
+    /// Replaces the certificates, and stops reloading files. While the new certificates have a new problem that would make other nodes reject them, a running
+    /// node keeps the previous ones, and logs a warning.
     /// </summary>
     /// <inheritdoc cref="TlsCertificates(X509Certificate2, IEnumerable{X509Certificate2}, IEnumerable{X509Certificate2})"/>
     /// <exception cref="ArgumentException">The certificate or the list of CAs is invalid, or is null although it was set before.</exception>

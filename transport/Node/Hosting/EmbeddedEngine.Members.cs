@@ -118,8 +118,8 @@ public sealed partial class EmbeddedEngine
         Parts.Losses.OrderAsync(by: null, new LossOrder(giveUp), cancellationToken);
 
     /// <summary>
-    /// Makes this node, which has lost log entries that it acknowledged, continue even if corruption has left no data at all. The cluster then continues with
-    /// an empty key-value store.
+    /// Makes this node, which has lost log entries that it acknowledged, continue even if corruption has left no data at all. In that case, the cluster
+    /// continues with an empty key-value store.
     /// </summary>
     /// <inheritdoc cref="AcceptLossAsync(IEnumerable{uint}, CancellationToken)" path="/param"/>
     /// <exception cref="InvalidRequestException">

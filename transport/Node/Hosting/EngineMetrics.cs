@@ -236,7 +236,7 @@ public sealed partial class EngineMetrics : IDisposable
 
     /// <summary>
     /// Gets the number of times since startup that this node continued although acknowledged writes may have been lost. That happens at an operator's request,
-    /// or automatically when a majority of the voters has lost power and every voter has responded again.
+    /// or automatically when a majority of the voters has lost only entries that were not yet flushed to disk, and every member has responded again.
     /// </summary>
     public long LossesAccepted => Interlocked.Read(ref _lossesAccepted);
 

@@ -28,7 +28,7 @@ internal static class LongProto
         }
         catch (InvalidOperationException) when (context.CancellationToken.IsCancellationRequested || context.Deadline <= DateTime.UtcNow)
         {
-            throw new OperationCanceledException("The gRPC call reached its deadline, so the gRPC library has ended the response.");
+            throw new OperationCanceledException("The gRPC call was canceled or reached its deadline, so the gRPC library has ended the response.");
         }
         catch (Exception error) when (lists.IsWrite && error is DEngineException or RpcException or IOException)
         {

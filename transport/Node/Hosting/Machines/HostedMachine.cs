@@ -171,7 +171,7 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
     private static partial void MayHalt(ILogger logger, string name, string warning);
 
     [LoggerMessage(252, LogLevel.Warning, "The replicas of the state machine {Name} are not compared, so they can diverge undetected: it has no version and no "
-        + "StateDigest (a hash of its state). Implement IVersionedStateMachine, and make sure that equal states write identical snapshot bytes "
+        + "StateDigest (a hash of its state). Implement IVersionedStateMachine, and make sure that equal states write identical snapshot pieces "
         + "(docs/guides/own-state-machine.md)")]
     private static partial void NotCompared(ILogger logger, string name);
 

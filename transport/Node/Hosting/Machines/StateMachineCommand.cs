@@ -57,7 +57,7 @@ public sealed record StateMachineCommand
     /// <summary>Gets what caused the command.</summary>
     public required StateMachineCommandKind Kind { get; init; }
 
-    /// <summary>Gets the type name of the command, or null if the state machine is not a <c>ReplicatedService</c>.</summary>
+    /// <summary>Gets the message name (by default, the type name) of the command, or null if the state machine is not a <c>ReplicatedService</c>.</summary>
     public string? Message { get; init; }
 
     /// <summary>

@@ -91,7 +91,9 @@ public sealed record StateMachineDetails
 /// <summary>Describes a timer that has not fired yet.</summary>
 /// <param name="Key">The key by which the timer is replaced or canceled.</param>
 /// <param name="TimeLeft">The time until the timer fires. It is negative if the timer is overdue.</param>
-/// <param name="Message">The type name of the timer's command, or null if the state machine is a <c>JsonStateMachine</c> rather than a service.</param>
+/// <param name="Message">
+/// The message name (by default, the type name) of the timer's command, or null if the state machine is a <c>JsonStateMachine</c> rather than a service.
+/// </param>
 /// <param name="Command">The first 512 bytes of the timer's command, as JSON.</param>
 public sealed record StateMachineTimer(string Key, TimeSpan TimeLeft, string? Message, ByteExcerpt Command)
 {

@@ -177,11 +177,12 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     private static partial void OwnCluster(ILogger logger, uint node, uint founder);
 
     [LoggerMessage(240, LogLevel.Warning, "[Node {Node}] Node {Peer} reports an empty data directory. "
-        + "It will be replaced if this lasts {Seconds} s, a majority of the voters is healthy, and no other member is being replaced. "
-        + "To keep its original directory, stop the node now and put that directory back. Replacing removes the member, and adds it back as a new one")]
+        + "That member will be replaced (removed, and added back as a new member) if its directory stays empty for {Seconds} s, "
+        + "a majority of the voters is healthy, and no other member is being replaced. "
+        + "To keep the member's original directory, stop that member now and put the directory back")]
     private static partial void Empty(ILogger logger, uint node, uint peer, long seconds);
 
-    [LoggerMessage(241, LogLevel.Warning, "[Node {Node}] Node {Peer} reports an empty data directory. It is not replaced automatically, because "
+    [LoggerMessage(241, LogLevel.Warning, "[Node {Node}] Node {Peer} reports an empty data directory. That member is not replaced automatically, because "
         + "replace_empty_after_secs requires feature level 0.5, but the cluster's feature level (its data format version) is {Level}. "
         + "Run `dengine replace {Peer}`, and then `dengine upgrade`")]
     private static partial void EmptyBelowLevel(ILogger logger, uint node, uint peer, string level);

@@ -7,7 +7,7 @@ public sealed record ArchiveReport
     public bool IsSound => !Findings.Any(static finding => finding.IsFailure);
 
     /// <summary>
-    /// Gets the problems that were found, ordered by lineage (the history of one cluster, from its creation or last restore) and then by revision.
+    /// Gets the problems that were found, ordered by lineage (a cluster's history since its creation, a restore or an accepted data loss) and then by revision.
     /// </summary>
     public required IReadOnlyList<ArchiveFinding> Findings { get; init; }
 
@@ -48,7 +48,7 @@ public enum ArchiveFindingKind
 
 /// <summary>Describes a range of revisions that an archive cannot restore, or a file that cannot be used.</summary>
 /// <param name="Kind">The kind of problem.</param>
-/// <param name="History">The ID of the affected lineage (the history of one cluster, from its creation or last restore).</param>
+/// <param name="History">The ID of the affected lineage (a cluster's history since its creation, a restore or an accepted data loss).</param>
 /// <param name="FirstRevision">The first revision of the affected range or file.</param>
 /// <param name="LastRevision">The last revision of the affected range or file.</param>
 /// <param name="Message">A human-readable description of the problem, which names the affected file, if any.</param>

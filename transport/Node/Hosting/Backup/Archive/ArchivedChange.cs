@@ -38,7 +38,8 @@ public enum ArchivedChangeKind
 /// </summary>
 /// <param name="Kind">The kind of change.</param>
 /// <param name="History">
-/// The ID of the lineage (the history of one cluster, from its creation or last restore) that contains the change. See <see cref="RestorableSpan.History"/>.
+/// The ID of the lineage (a cluster's history since its creation, a restore or an accepted data loss) that contains the change. See
+/// <see cref="RestorableSpan.History"/>.
 /// </param>
 /// <param name="Revision">The revision of the change. The preceding revision has the state before the change.</param>
 /// <param name="Time">The time of the revision, according to the cluster's clock.</param>
@@ -89,7 +90,8 @@ public sealed record ArchivedChangeFilter
     public long? ToRevision { get; init; }
 
     /// <summary>
-    /// Gets the ID of the lineage (the history of one cluster, from its creation or last restore) to read, or null to read all lineages, one after another.
+    /// Gets the ID of the lineage (a cluster's history since its creation, a restore or an accepted data loss) to read, or null to read all lineages, one after
+    /// another.
     /// </summary>
     public string? History { get; init; }
 }

@@ -103,7 +103,7 @@ public sealed class BackupArchive : IDisposable
     /// files in the meantime.
     /// </summary>
     /// <param name="history">
-    /// The ID of the lineage (the history of one cluster, from its creation or last restore) to verify, or null to verify all lineages.
+    /// The ID of the lineage (a cluster's history since its creation, a restore or an accepted data loss) to verify, or null to verify all lineages.
     /// </param>
     /// <param name="progress">Receives the fraction of the work that is complete, from 0 to 1.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
@@ -225,15 +225,14 @@ public sealed class BackupArchive : IDisposable
 }
 
 /// <summary>
-/// Represents a range of consecutive revisions, each of which can be restored from an archive. They all belong to one lineage (the history of one cluster, from
-/// its creation or last restore).
+/// Represents a range of consecutive revisions, each of which can be restored from an archive. They all belong to one lineage (a cluster's history since its
+/// creation, a restore or an accepted data loss).
 /// </summary>
 public sealed record RestorableSpan
 {
     /// <summary>
-    /// Gets the ID of the lineage (the history of one cluster, from its creation or last restore) that contains this range. To select that lineage, assign the
-    /// ID to <see cref="RestorePoint.History"/>. A new lineage also starts when <c>dengine accept-loss</c> lets a cluster continue after it has lost log
-    /// entries.
+    /// Gets the ID of the lineage (a cluster's history since its creation, a restore or an accepted data loss) that contains this range. To select that
+    /// lineage, assign the ID to <see cref="RestorePoint.History"/>.
     /// </summary>
     public required string History { get; init; }
 

@@ -211,7 +211,7 @@ internal sealed partial class NodeArchive : IDisposable
     private static partial void WorksAgain(ILogger logger, uint node, string work, string location);
 
     [LoggerMessage(803, LogLevel.Warning, "[Node {Node}] Revisions {First} to {Last} were removed from the log before they were archived, so the cluster "
-        + "cannot be restored to any of them. A new full backup will be written. See docs/operating/archive.md")]
+        + "cannot be restored to a point inside that range. A new full backup will be written. See docs/operating/archive.md")]
     private static partial void GapRecorded(ILogger logger, uint node, long first, long last);
 
     [LoggerMessage(804, LogLevel.Information, "[Node {Node}] Deleted {Count} files from the archive {Location} that no restore "

@@ -50,8 +50,8 @@ public sealed record StateMachineFailure
     public required string Key { get; init; }
 
     /// <summary>
-    /// Gets the type name of the timer's command or of the external call's request, or null if the state machine is a <c>JsonStateMachine</c> rather than a
-    /// service.
+    /// Gets the message name (by default, the type name) of the timer's command or of the external call's request, or null if the state machine is a
+    /// <c>JsonStateMachine</c> rather than a service.
     /// </summary>
     public string? Message { get; init; }
 

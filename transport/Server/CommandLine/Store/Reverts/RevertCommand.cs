@@ -116,7 +116,7 @@ internal sealed class RevertCommand(Terminal terminal)
                 if (parsed.GetValue(_dryRun))
                     return ExitCode.Done;
                 if (asks && plan.Count > 0 && !await AskAsync(plan, cancellationToken).ConfigureAwait(false))
-                    return terminal.Fail(ExitCode.No, $"the revert was not confirmed. {NothingChanged}");
+                    return terminal.Fail(ExitCode.No, $"the revert was canceled, because you did not type yes. {NothingChanged}");
                 RevertResult result = await ApplyAsync(plan, report, cancellationToken).ConfigureAwait(false);
                 TimeSpan pause = parsed.GetValue(_settle) ?? RevertCheck.DefaultPause(isOfKubernetes);
                 return report.ShowResult(result, await RevertCheck.FindUndoneAsync(plan, pause, cancellationToken).ConfigureAwait(false));

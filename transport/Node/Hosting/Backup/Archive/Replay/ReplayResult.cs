@@ -15,7 +15,10 @@ public sealed record ReplayResult
     /// <summary>Gets the state machine under test, with its state at <see cref="LastRevision"/>.</summary>
     public required IStateMachine Machine { get; init; }
 
-    /// <summary>Gets the revision of the full backup from which the replay started.</summary>
+    /// <summary>
+    /// Gets the revision of the saved state from which the replay started: that of a full backup, or an earlier one if the state machine was halted at that
+    /// backup.
+    /// </summary>
     public required long FirstRevision { get; init; }
 
     /// <summary>Gets the revision at which the replay ended.</summary>
