@@ -47,7 +47,7 @@ internal sealed class ImportedStore : IDisposable
         {
             throw new InvalidDataException(
                 $"it has a key of {entry.Key.Length} bytes with version {entry.Version}, create revision {entry.CreateRevision} "
-                + $"and modification revision {entry.Revision}, which is not a valid combination");
+                + $"and modification revision {entry.Revision}, which is not valid");
         }
 
         _engine.Keys.RestoreBase(entry.Key.Span, entry.Value.Span, new RecordFacts(entry.CreateRevision, entry.Revision, entry.Version, entry.Lease));

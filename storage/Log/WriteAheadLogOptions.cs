@@ -64,8 +64,9 @@ public sealed record WriteAheadLogOptions
     public uint Life { get; init; }
 
     /// <summary>
-    /// Gets the lowest startup count of the data directory (<see cref="Life"/>) that the log must have recorded, or 0 (the default) if it is unknown. A log
-    /// with a lower count is an outdated copy that lacks the latest votes and entries, and opening it reports <see cref="RecoveryReason.Superseded"/>.
+    /// Gets the minimum startup count to expect in the log, which records how many times a node has started on the data directory. A log with a lower count is
+    /// an outdated copy that lacks the latest votes and entries, and opening it reports <see cref="RecoveryReason.Superseded"/>. The default, 0, disables this
+    /// check.
     /// </summary>
     /// <remarks>If the value is not 0 and the log is missing, a <see cref="WriteAheadLog"/> fails to open instead of creating a new log.</remarks>
     public uint LifeKnown { get; init; }

@@ -40,8 +40,8 @@ public static class CrashAtEveryOperation
     private const ulong RecoveryConcern = 78;
 
     /// <summary>
-    /// Runs the scenario repeatedly, crashing it before, during or after each operation that modifies the disk. The running time is proportional to the number
-    /// of disk operations multiplied by the duration of one recovery.
+    /// Runs the scenario repeatedly, crashing it before and after each operation that modifies the disk, and during each write. The running time is
+    /// proportional to the number of disk operations multiplied by the duration of one recovery.
     /// </summary>
     /// <param name="makeScenario">
     /// Creates a new scenario for each crash. It is called concurrently if <see cref="CrashOptions.Threads"/> is greater than 1.

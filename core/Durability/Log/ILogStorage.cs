@@ -100,8 +100,8 @@ public interface ILogStorage : IDisposable
 /// snapshot existed.
 /// </param>
 /// <param name="Committed">
-/// The commit index that the storage recorded (from <see cref="PersistBatch.Committed"/> of a written batch), or 0 if unknown. All entries up to it are in the
-/// log or covered by a snapshot. It may be lower than the commit index that the node had before it stopped.
+/// The index up to which the log is known to be committed at startup, or 0 if unknown. All entries up to it are in the log or covered by a snapshot. Later
+/// entries may be committed too, because the storage need not save every update of the commit index (<see cref="PersistBatch.Committed"/>).
 /// </param>
 public readonly record struct LogRecovery(
     HardState HardState, LogPosition LastPosition, bool IsNew, long TornBytes, RecoveryReason Recovery = RecoveryReason.None,

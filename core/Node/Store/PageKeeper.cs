@@ -129,7 +129,8 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         if (fetch.Damage is null) store.Engine.Held.Take(fetch.Values);
         else if (fetch.IsReadFailure) _fetchAgainAt = now + options.ElectionTimeoutMin;
         else if (HasPeers) _stuckIn = _hasMendedDuringFetch ? null : fetch.Source;
-        else throw new StorageDamagedException($"{fetch.Damage}, and a committed log entry cannot be applied without that data. {PageAdvice.ForLoneNode}");
+        else throw new StorageDamagedException(
+            $"{fetch.Damage}. The store therefore cannot read a key's value that it needs to apply a committed log entry. {PageAdvice.ForLoneNode}");
     }
 
     public void OnValueAnswer(in ValueAnswer answer, ReadOnlySpan<byte> value)

@@ -27,8 +27,8 @@ public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable
     public static FeatureLevel Second => new(0, 2);
 
     /// <summary>
-    /// Gets feature level 0.3. From this level on, a request to change the membership records who sent it, only an authenticated user can open a session while
-    /// authentication is enabled, and the limit on the number of leases counts only explicitly granted ones, not those created for a put with a TTL.
+    /// Gets feature level 0.3. From this level on, a request to change the membership identifies its sender, only an authenticated user can open a session
+    /// while authentication is enabled, and the limit on the number of leases counts only explicitly granted ones, not those created for a put with a TTL.
     /// </summary>
     public static FeatureLevel Third => new(0, 3);
 

@@ -4,14 +4,14 @@ namespace DEngine.Protocol.Identity;
 
 // Nodes of different histories never communicate (Z6).
 /// <summary>
-/// Identifies a log's lineage (the history of one cluster, from its creation or last restore). Nodes of different lineages do not communicate, even if their
-/// cluster name and node IDs match, because one of them was restored from a backup or belongs to a newly formed cluster.
+/// Identifies a log's lineage (the history of one cluster, from its creation, last restore or last accepted data loss). Nodes of clusters that were created or
+/// restored separately do not communicate, even if their cluster name and node IDs match.
 /// </summary>
 /// <param name="Backup">Identifies the backup that the cluster was restored from, or 0 if the cluster started empty.</param>
-/// <param name="Root">A random value that the cluster's first leader records in the log, or 0 if there has been no leader yet.</param>
+/// <param name="Root">A random value that the cluster's first leader records in the log, or 0 if this node has not received it yet.</param>
 /// <param name="Branch">
-/// A random value that is chosen when the cluster is formed, and again whenever an operator accepts the loss of log entries. Entries that were written under an
-/// earlier value may have been discarded.
+/// A random value that is chosen when the cluster is formed, and again whenever it continues without log entries that a majority of the voters lost. Entries
+/// that were written under an earlier value may have been discarded.
 /// </param>
 public readonly record struct HistoryId(ulong Backup, ulong Root, ulong Branch)
 {

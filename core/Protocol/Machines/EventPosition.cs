@@ -12,7 +12,7 @@ namespace DEngine;
 /// <param name="Number">The event's sequence number in its state machine. Numbers start at 1 and have no gaps.</param>
 /// <param name="History">
 /// Distinguishes events that have the same number, as they can after a restore from a backup. It is derived from the event's Raft term, and from an ID that
-/// changes when the cluster is restored or an operator lets it continue without lost log entries. If 0, only the number is compared.
+/// changes when the cluster is restored or continues without lost log entries. If 0, only the number is compared.
 /// </param>
 [JsonConverter(typeof(EventPositionConverter))]
 public readonly record struct EventPosition(long Number, ulong History = 0)

@@ -8,8 +8,8 @@ public enum RecoveryReason : byte
     None = 0,
 
     /// <summary>
-    /// The node's machine went down before acknowledged entries were flushed to disk. This can happen in the <c>MemFirst</c> persistence mode, which
-    /// acknowledges entries before fsync.
+    /// The node's machine went down, or its disk failed, before acknowledged entries were flushed to disk. This can happen in the <c>MemFirst</c> persistence
+    /// mode, which acknowledges entries before fsync.
     /// </summary>
     UnsyncedLost = 1,
 

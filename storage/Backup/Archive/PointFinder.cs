@@ -35,7 +35,7 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
 
         ArchiveSpan[] spans = [.. catalog.Spans.Where(span => history is null || IsNamed(span.History, history))];
         return spans.Length > 0 ? spans : throw new RestorePointException(
-            "The archive has no such lineage (the history of one cluster, from its creation or last restore). "
+            "The archive has no such lineage (the history of one cluster, from its creation, last restore or last accepted data loss). "
             + $"It has these lineages: {string.Join(", ", catalog.Spans.Select(static span => span.History.Id).Distinct())}.");
     }
 
@@ -66,7 +66,7 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
         throw new RestorePointException(
             "The archive contains several clusters, because a restore created a new cluster or because clusters share the location. "
             + $"Choose one: {string.Join(", or ", choices)}. "
-            + "'dengine backup list' shows all lineages (each is the history of one cluster, from its creation or last restore).");
+            + "'dengine backup list' shows all lineages (each is the history of one cluster, from its creation, last restore or last accepted data loss).");
     }
 
     private void RefuseOverlap(FoundPoint found)

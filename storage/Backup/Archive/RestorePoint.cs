@@ -12,8 +12,8 @@ public sealed record RestorePoint
     public DateTimeOffset? At { get; init; }
 
     /// <summary>
-    /// Gets the ID of the lineage (the history of one cluster, from its creation or last restore) to search for this point. <c>dengine backup list</c> shows
-    /// the IDs. It is required if the archive contains several clusters, or if the point exists in several lineages.
+    /// Gets the ID of the lineage (the history of one cluster, from its creation, last restore or last accepted data loss) to search for this point.
+    /// <c>dengine backup list</c> shows the IDs. It is required if the archive contains several clusters, or if the point exists in several lineages.
     /// </summary>
     public string? History { get; init; }
 }

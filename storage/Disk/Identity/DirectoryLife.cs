@@ -14,7 +14,7 @@ namespace DEngine.Storage.Identity;
 /// <param name="IsRepaired">Whether one of the two stored copies of the directory's unique ID was corrupted, so that both were rewritten.</param>
 /// <param name="ProtectedMs">
 /// The time, in milliseconds, for which the node refused to vote for other candidates after each message from a leader. This is the value from the node's
-/// previous run, or 0 if it is unknown.
+/// earlier runs, or 0 if it is unknown.
 /// </param>
 public readonly record struct DirectoryLife(
     NodeIdentity Directory, Incarnation Incarnation, PastLives Past = default, uint InLog = 0, bool IsRepaired = false, uint ProtectedMs = 0)

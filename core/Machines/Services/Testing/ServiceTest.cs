@@ -47,8 +47,8 @@ public static class ServiceTest
 }
 
 /// <summary>
-/// Runs one service in a unit test, with the same code as a real node. After each command, timer or call result, the state is saved and reloaded, as it would
-/// be in a restart. Exceptions from commands, timers and call results propagate to the test.
+/// Runs one service in a unit test, with the same code as a real node. After each command, call result or <c>Advance</c>, the state is saved and reloaded, as
+/// it would be in a restart. Exceptions from commands, timers and call results propagate to the test.
 /// </summary>
 /// <typeparam name="TState">The type of the service's state.</typeparam>
 /// <remarks>This class is not thread-safe.</remarks>
@@ -59,7 +59,7 @@ public sealed class ServiceTest<TState>
 
     internal ServiceTest(ReplicatedService<TState> service, TestLog log) => (_service, _log) = (service, log);
 
-    /// <summary>Gets the state of the service after the most recent command, timer or call result.</summary>
+    /// <summary>Gets the current state of the service.</summary>
     public TState State => _service.State;
 
     /// <summary>Gets the elapsed time that the next command will see. It starts at zero.</summary>
@@ -72,8 +72,8 @@ public sealed class ServiceTest<TState>
     public string? Caller { get; set; }
 
     /// <summary>
-    /// Gets or sets whether the state is saved and reloaded after each command, timer or call result. The default is true. The cost is proportional to the size
-    /// of the state, so set it to false while a test builds up a large state.
+    /// Gets or sets whether the state is saved and reloaded after each command, call result or <c>Advance</c>. The default is true. The cost is proportional to
+    /// the size of the state, so set it to false while a test builds up a large state.
     /// </summary>
     public bool ReloadsState { get => _log.ReloadsState; set => _log.ReloadsState = value; }
 

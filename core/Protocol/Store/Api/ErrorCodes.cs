@@ -59,8 +59,8 @@ public static class ErrorCodes
     public const string TimeUnavailable = "time_unavailable";
 
     /// <summary>
-    /// The cluster was restored from a backup, or an operator let it continue without lost log entries, so a revision that a watch has delivered may now refer
-    /// to a different change.
+    /// The cluster was restored from a backup or continued without lost log entries, so a revision that a watch has delivered may now refer to a different
+    /// change.
     /// </summary>
     public const string HistoryChanged = "history_changed";
 

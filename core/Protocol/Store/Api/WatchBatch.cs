@@ -28,7 +28,7 @@ public sealed record KeyWatchOptions
 
     /// <summary>
     /// Gets whether the watch fails with <c>NoLeaderException</c> or <c>NotReadyException</c> when, for several seconds, no node has responded or the node that
-    /// serves the watch has had no contact with the leader. By default, a watch waits silently through an outage.
+    /// serves the watch has not caught up with a leader, so that the watch may have missed changes. By default, a watch waits silently through an outage.
     /// </summary>
     public bool EndWhenStale { get; init; }
 
