@@ -113,7 +113,9 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
             Assert.Equal(5, _points.DistinctBy(static point => point.State).Count());
             Session verified = await Session.Run("backup", "verify", "--from", location, "--key", keys);
             Assert.Equal((0, ""), (verified.ExitCode, verified.Error));
-            Assert.Contains(ids[0], (await Session.Run("backup", "verify", "--from", location)).Error, StringComparison.Ordinal);
+            Session keyless = await Session.Run("backup", "verify", "--from", location);
+            Assert.Equal(1, keyless.ExitCode);
+            Assert.Contains(ids[0], keyless.Out, StringComparison.Ordinal);
             for (int node = 1; node <= 3; node++) _said.AddRange(cluster[node].Said, cluster.LogOf(node));
             Assert.All(ids, id => Assert.Contains(_said, text => text.Contains($"with the key {id}", StringComparison.Ordinal)));
             Assert.All(KeyFile.Read(keys).Keys, key => Assert.DoesNotContain(_said, text => text.Contains(key.ToLine()[^32..], StringComparison.Ordinal)));
