@@ -22,14 +22,14 @@ public sealed partial class SessionClient
             return;
         }
 
-        Invariant.Holds(_bySequence.ContainsKey(refused.Sequence), "only operations of the session are refused by it");
+        Invariant.Holds(_bySequence.Find(refused.Sequence) == refused, "only operations of the session are refused by it");
         _sessionId = 0;
         _sessionsInVain = _sessionIsOfUse ? 0 : _sessionsInVain + 1;
         _sessionIsOfUse = false;
 
         // A list of its own: the refusal may come on the spot, while Tick goes through the shared one.
         List<Operation> attempted = [];
-        CopyInOrder(attempted);
+        _bySequence.CopyTo(attempted);
         _bySequence.Clear();
         foreach (Operation operation in attempted)
         {

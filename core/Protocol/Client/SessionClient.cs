@@ -21,7 +21,7 @@ public sealed partial class SessionClient
 
     private readonly SessionClientOptions _options;
     private readonly ISessionPort _port;
-    private readonly Dictionary<ulong, Operation> _bySequence = [];
+    private readonly SequenceWindow<Operation> _bySequence = new();
     private readonly Dictionary<ulong, Operation> _byAttempt = [];
     private readonly Queue<Operation> _queued = new();
 
@@ -35,8 +35,6 @@ public sealed partial class SessionClient
     private long _queuedBytes;
     private Registration _registration;
     private ulong _sessionId;
-    private ulong _oldestSequence = 1;
-    private ulong _nextSequence = 1;
     private ulong _nextAttempt;
     private TimeSpan _now;
     private TimeSpan _nextCheck = TimeSpan.MaxValue;
@@ -137,9 +135,9 @@ public sealed partial class SessionClient
         _now = now;
         if (Count == 0) return;
         if (_registration is { IsNeeded: true, Attempt: 0, Unknowns: <= 1 }) _registration.NextStep = now;
-        for (ulong sequence = _oldestSequence; sequence < _nextSequence; sequence++)
+        for (ulong sequence = _bySequence.Oldest; sequence < _bySequence.Next; sequence++)
         {
-            if (_bySequence.TryGetValue(sequence, out Operation? operation) && operation is { Attempt: 0, Unknowns: <= 1 }) operation.NextStep = now;
+            if (_bySequence.Find(sequence) is { Attempt: 0, Unknowns: <= 1 } operation) operation.NextStep = now;
         }
 
         Wake(now);
@@ -149,7 +147,7 @@ public sealed partial class SessionClient
     internal void Probe(TimeSpan now)
     {
         if (_registration is { IsNeeded: true, Attempt: 0, Unknowns: <= 1 }) _registration.NextStep = now;
-        else if (_bySequence.TryGetValue(AcknowledgedBelow(), out Operation? oldest) && oldest is { Attempt: 0, Unknowns: <= 1 }) oldest.NextStep = now;
+        else if (_bySequence.Find(_bySequence.Oldest) is { Attempt: 0, Unknowns: <= 1 } oldest) oldest.NextStep = now;
         else return;
         Wake(now);
     }
@@ -167,7 +165,7 @@ public sealed partial class SessionClient
         foreach (Operation operation in SnapshotInOrder())
         {
             // An attempt may be answered on the spot, so each one is looked up again.
-            if (!_bySequence.TryGetValue(operation.Sequence, out Operation? current) || current != operation) continue;
+            if (_bySequence.Find(operation.Sequence) != operation) continue;
             if (IsOver(operation)) GiveUp(operation);
             else if (now >= operation.NextStep) Repeat(operation);
         }
@@ -192,16 +190,8 @@ public sealed partial class SessionClient
     private List<Operation> SnapshotInOrder()
     {
         _sweep.Clear();
-        CopyInOrder(_sweep);
+        _bySequence.CopyTo(_sweep);
         return _sweep;
-    }
-
-    private void CopyInOrder(List<Operation> target)
-    {
-        for (ulong sequence = _oldestSequence; sequence < _nextSequence; sequence++)
-        {
-            if (_bySequence.TryGetValue(sequence, out Operation? operation)) target.Add(operation);
-        }
     }
 
     private TimeSpan EarliestStep()
@@ -240,8 +230,7 @@ public sealed partial class SessionClient
             }
 
             operation.Session = _sessionId;
-            operation.Sequence = _nextSequence++;
-            _bySequence.Add(operation.Sequence, operation);
+            operation.Sequence = _bySequence.Add(operation);
             Attempt(operation);
         }
 
@@ -258,13 +247,7 @@ public sealed partial class SessionClient
 
     /// <summary>The window spans from the oldest sequence under way: the cluster remembers replies for that many.</summary>
     private bool WindowHasRoom() =>
-        _nextSequence - AcknowledgedBelow() < (ulong)_options.WindowMax && (_again.Count > 0 || Bytes - _queuedBytes < SentBytesMax);
-
-    private ulong AcknowledgedBelow()
-    {
-        while (_oldestSequence < _nextSequence && !_bySequence.ContainsKey(_oldestSequence)) _oldestSequence++;
-        return _oldestSequence;
-    }
+        _bySequence.Next - _bySequence.Oldest < (ulong)_options.WindowMax && (_again.Count > 0 || Bytes - _queuedBytes < SentBytesMax);
 
     /// <summary>
     /// After sessions that were evicted before they were of any use the next one is opened later and later: with more clients than sessions they would
@@ -309,8 +292,7 @@ public sealed partial class SessionClient
         {
             _registration = default;
             _sessionId = sessionId;
-            _nextSequence = 1;
-            _oldestSequence = 1;
+            _bySequence.Restart();
             Advance();
             return;
         }
@@ -344,7 +326,7 @@ public sealed partial class SessionClient
         Wake(operation.NextStep);
         CommandBuffer command = operation.IsBufferSent ? CommandBuffer.Copy(operation.Command.Span) : operation.Command;
         operation.IsBufferSent = true;
-        _port.Send(attempt, EntryKind.Command, command.Fill(_sessionId, operation.Sequence, AcknowledgedBelow()), _now);
+        _port.Send(attempt, EntryKind.Command, command.Fill(_sessionId, operation.Sequence, _bySequence.Oldest), _now);
     }
 
     private void Repeat(Operation operation)
@@ -360,7 +342,7 @@ public sealed partial class SessionClient
 
         // What memory, disk or a quota has no room for must not hold up the window, for renewals and deletions still pass.
         bool waitsForRoom = RefusalCodec.CauseIn(status, reply) is RefusalCause.MemoryInUse or RefusalCause.RateQuota or RefusalCause.QuotaUndecided;
-        bool isInTheWay = (waitsForRoom || status == CommandStatus.StorageFull) && (long)(_nextSequence - operation.Sequence) > _options.WindowMax / 2;
+        bool isInTheWay = (waitsForRoom || status == CommandStatus.StorageFull) && (long)(_bySequence.Next - operation.Sequence) > _options.WindowMax / 2;
         operation.IsPutOff = status == CommandStatus.Overloaded && waitsForRoom && !isInTheWay;
         operation.LastRefusal = status == CommandStatus.NoLeader || operation.IsPutOff ? reply.ToArray() : null;
         switch (status)
@@ -480,7 +462,7 @@ public sealed partial class SessionClient
     /// Doubles with each attempt. An attempt that is not answered in time is usually still in the leader's queue. A client that repeats it at a steady pace can
     /// fill a slow log faster than its entries are committed, for ever.
     /// </summary>
-    private static TimeSpan Longer(TimeSpan first, int attempts) => first * (1 << Math.Clamp(attempts - 1, 0, BackoffDoublingsMax));
+    private static TimeSpan Longer(TimeSpan first, int attempts) => new(checked(first.Ticks * (1 << Math.Clamp(attempts - 1, 0, BackoffDoublingsMax))));
 
     private ulong NewAttempt()
     {
