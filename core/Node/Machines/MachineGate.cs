@@ -108,6 +108,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
 
     private Refusal? OfMembers(TimeSpan now)
     {
+        if (replica.Record.IsUsed) return null;
         NodeId silent = NodeId.None;
         foreach (ref readonly Member member in raft.Membership.Members)
         {
@@ -116,14 +117,14 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
             {
                 if (member.Id == raft.Id || network.IsConnected(member.Id)) silent = member.Id;
             }
-            else if (!replica.Record.IsUsed && !program.Machines.ContainsKey(Name))
+            else if (!program.Machines.ContainsKey(Name))
             {
                 return Refuse(RefusalCause.MachineMissing, mayPass: member.Id == raft.Id).At(member.Id);
             }
         }
 
         // Members announce within a round trip of their start. One that is far behind must not hold the others up; at worst its replica halts.
-        if (silent.IsNone || replica.Record.IsUsed) return null;
+        if (silent.IsNone) return null;
         _waitsUntil ??= now + (2 * options.Raft.ElectionTimeoutMax);
         return now < _waitsUntil || !set.Registry.Programs.ContainsKey(raft.Id.Value) ? Refuse(RefusalCause.MachinesUnannounced, mayPass: true).At(silent) : null;
     }

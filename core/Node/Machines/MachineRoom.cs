@@ -17,6 +17,8 @@ internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceF
     /// <summary>A state of this part of the heap can fill it: a small number takes 2 bytes as JSON, and some 50 in an immutable collection.</summary>
     public const int LargeStateShare = 64;
 
+    private (int Changes, bool IsAny) _shortages = (-1, false);
+
     /// <summary>Whether its own events, or those of a service that it feeds, are so far behind that nothing may be added by time alone.</summary>
     public bool HasLongQueue
     {
@@ -28,6 +30,17 @@ internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceF
             }
 
             return IsQueueLong(replica);
+        }
+    }
+
+    /// <summary>Whether any member has announced a full heap. Every command asks, so the announcements are searched only after they have changed.</summary>
+    private bool IsAnyHeapShort
+    {
+        get
+        {
+            if (_shortages.Changes != set.Changes)
+                _shortages = (set.Changes, set.Registry.Programs.Values.Any(static program => program.Machines.Values.Any(static code => code.Shortage.HeapBytes > 0)));
+            return _shortages.IsAny;
         }
     }
 
@@ -79,6 +92,7 @@ internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceF
     /// <summary>Members announce a full heap in the log, so every node knows the reason. As for the store, only the voters in reach count.</summary>
     private (NodeId Voter, MemoryShortage Shortage)? FindShortage(Replica machine, TimeSpan now)
     {
+        if (!IsAnyHeapShort) return null;
         foreach (NodeId voter in set.Registry.Voters)
         {
             if (set.Registry.CodeOf(voter, machine.Name) is { Shortage: { HeapBytes: > 0 } shortage } && (voter == raft.Id || IsHeard(voter, now))) return (voter, shortage);

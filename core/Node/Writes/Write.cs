@@ -19,5 +19,8 @@ internal readonly record struct Write(ReplyTarget Target, UnwrappedCommand Comma
 
     public int Bytes => Command.Payload.Length;
 
+    /// <summary>Such a command changes no key, so the limits of the key-value store do not apply to it.</summary>
+    public bool IsForNamedMachine => Machine is { Name.Length: > 0 };
+
     public bool IsForwarded => Target.Route == ReplyRoute.Peer;
 }

@@ -32,7 +32,7 @@ internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper m
     /// <summary>It is the last check, so a write that it takes becomes the next entry. It answers no cost, because <see cref="WritesInFlight"/> reads the log.</summary>
     public Verdict Judge(in Write write, TimeSpan now)
     {
-        if (!write.Command.HasEnvelope || store?.Engine is not { } engine) return default;
+        if (!write.Command.HasEnvelope || write.IsForNamedMachine || store?.Engine is not { } engine) return default;
         ReadOnlySpan<byte> command = write.Command.Body;
         if (QuotaCommand.IsIn(command))
         {
