@@ -20,6 +20,9 @@ namespace DEngine.Storage.Snapshots;
 public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots, IKeepsImages
 {
     private readonly IDisk _disk;
+
+    /// <summary>The snapshots that <see cref="Open"/> found, and whose names this process has not made durable yet.</summary>
+    private readonly HashSet<LogPosition> _unconfirmed = [];
     private IDiskFile? _new;
     private LogPosition _newLast;
     private long _newEnd;
@@ -66,21 +69,32 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         KeepOnePart();
         List<LogPosition> whole = List();
         if (whole.Count == 0) return default;
-        LogPosition newest = whole[^1];
-
-        // A directory sync that failed under an earlier process leaves a name that can be seen and is not on the device; only naming the file again makes
-        // the next sync tell the truth. What the log drops rests on it.
-        _disk.Rename(SnapshotName.Of(newest), SnapshotName.Again(newest));
-        _disk.Rename(SnapshotName.Again(newest), SnapshotName.Of(newest));
-        SyncDirectory();
-        return Identify(newest);
+        _unconfirmed.UnionWith(whole);
+        ConfirmName(whole[^1]);
+        return Identify(whole[^1]);
     }
 
     /// <inheritdoc/>
     public SnapshotId Load(SnapshotId snapshot, SnapshotRestore restore)
     {
         ArgumentNullException.ThrowIfNull(restore);
-        return Load(SnapshotName.Of(snapshot.Last), snapshot, restore);
+        SnapshotId loaded = Load(SnapshotName.Of(snapshot.Last), snapshot, restore);
+
+        // Startup falls back to an older snapshot if the newest one is corrupted, or if the log contradicts it.
+        ConfirmName(snapshot.Last);
+        return loaded;
+    }
+
+    /// <summary>
+    /// Makes a snapshot's name durable before the log depends on it (K5). A directory sync that failed in an earlier process can leave a name that is visible
+    /// but not on the device. Another sync does not write that name, unless the file is renamed first.
+    /// </summary>
+    private void ConfirmName(LogPosition last)
+    {
+        if (!_unconfirmed.Remove(last)) return;
+        _disk.Rename(SnapshotName.Of(last), SnapshotName.Again(last));
+        _disk.Rename(SnapshotName.Again(last), SnapshotName.Of(last));
+        SyncDirectory();
     }
 
     IReadOnlyList<SnapshotId> ISetAsideSnapshots.ListSetAside()
