@@ -12,7 +12,8 @@ namespace DEngine.Simulation.Invariants.Saves;
 /// <param name="disk">Of one process that has started.</param>
 /// <param name="hitPages">The pages that a fault has struck.</param>
 /// <param name="snapshotIndex">The last entry of the snapshot on which the node's log rests; 0: there is none.</param>
-internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnlySet<long> hitPages, Func<long> snapshotIndex)
+/// <param name="superseded">The snapshots that were deleted while a newer one existed. The checker maintains this set, which must outlive the process.</param>
+internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnlySet<long> hitPages, Func<long> snapshotIndex, ISet<string> superseded)
 {
     private bool _hasChanged;
 
@@ -22,6 +23,7 @@ internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnly
         if (operation.Kind is DiskOperationKind.Sync or DiskOperationKind.SyncDirectory) Judge();
         _hasChanged |= operation.Kind is DiskOperationKind.Rename or DiskOperationKind.Delete
             && operation.File.StartsWith("snapshot", StringComparison.Ordinal) && disk.Exists(operation.File);
+        if (operation.Kind == DiskOperationKind.Delete && CheckpointFile.IsSnapshot(operation.File) && disk.Exists(operation.File)) OnDeleting(operation.File);
     }
 
     /// <summary>A start takes the newest snapshot that it finds. Each that could be the newest has to be whole, and to reach the log.</summary>
@@ -30,7 +32,7 @@ internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnly
         if (!_hasChanged) return;
         _hasChanged = false;
         List<SurvivingFile> files = disk.Survivors();
-        List<SurvivingFile> snapshots = files.FindAll(file => CheckpointFile.IsSnapshot(file.Name));
+        List<SurvivingFile> snapshots = files.FindAll(file => CheckpointFile.IsSnapshot(file.Name) && !IsOutOfReach(file));
         long certain = snapshots.Where(file => file.IsNameCertain).Select(file => CheckpointFile.IndexOf(file.Name)).Append(0).Max();
         if (certain < snapshotIndex()) throw Lost($"with no snapshot beyond entry {certain}, and its log rests on one up to {snapshotIndex()}");
 
@@ -41,6 +43,19 @@ internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnly
             JudgePages(newest, files);
         }
     }
+
+    private void OnDeleting(string snapshot)
+    {
+        long index = CheckpointFile.IndexOf(snapshot);
+        if (disk.Shown().Any(other => CheckpointFile.IsSnapshot(other) && CheckpointFile.IndexOf(other) > index)) superseded.Add(snapshot);
+        else superseded.Remove(snapshot);
+    }
+
+    /// <summary>
+    /// A failed directory sync has lost the deletion of a superseded snapshot. The file is still on the device, but no process can see it, so none can delete
+    /// it again or keep its pages. It becomes the newest snapshot only if the newer ones are corrupted or lost. The log must not depend on it.
+    /// </summary>
+    private bool IsOutOfReach(SurvivingFile snapshot) => snapshot.IsNameCertain && superseded.Contains(snapshot.Name) && !disk.Exists(snapshot.Name);
 
     private void JudgePages(SurvivingFile snapshot, List<SurvivingFile> files)
     {

@@ -10,6 +10,7 @@ namespace DEngine.Simulation.World.Nodes;
 /// <summary>How the process uses its files: what it syncs, and what it keeps open.</summary>
 internal sealed partial class SimulatedNode
 {
+    private readonly HashSet<string> _supersededSnapshots = [];
     private IDisposable[] _storages = [];
     private RetainedLogChecker? _retainedLog;
 
@@ -39,7 +40,7 @@ internal sealed partial class SimulatedNode
 
     private void WatchSaves(bool hasLostSnapshot)
     {
-        Faults.Cuts = new PowerCutChecker(Id, Disk, _hitPages, () => Node?.Raft.Snapshot.Last.Index ?? 0);
+        Faults.Cuts = new PowerCutChecker(Id, Disk, _hitPages, () => Node?.Raft.Snapshot.Last.Index ?? 0, _supersededSnapshots);
         Faults.Spares = new SpareChecker(Id, Disk, PageOptions.DeadBytesMin) { KeepsAll = hasLostSnapshot };
         _retainedLog = new RetainedLogChecker(
             Running.Raft, _plan.Node.Snapshots.RetainedEntries,

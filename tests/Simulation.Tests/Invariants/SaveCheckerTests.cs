@@ -28,7 +28,7 @@ public sealed class SaveCheckerTests
         string checkpoint = saved.Shown().Single(CheckpointFile.IsSnapshot);
         var watcher = new Watcher();
         using var disk = new SimulatedDisk(watcher);
-        watcher.Told = new PowerCutChecker(N1, disk, new HashSet<long>(), () => 0).Before;
+        watcher.Told = new PowerCutChecker(N1, disk, new HashSet<long>(), () => 0, new HashSet<string>()).Before;
         foreach (NamedPage page in CheckpointFile.Read(saved, checkpoint).Pages) Write(disk, page.File, saved.Peek(page.File), syncs.Contains("page", StringComparison.Ordinal));
         if (syncs.Contains("directory", StringComparison.Ordinal)) disk.SyncDirectory();
         Write(disk, "snapshot-new", saved.Peek(checkpoint), isSynced: true);
@@ -47,6 +47,27 @@ public sealed class SaveCheckerTests
         node.Faults.Cuts!.Judge();
         node.Disk.Delete(checkpoints[1]);
         Red("CUT", "its log rests on", node.Faults.Cuts.Judge);
+    }
+
+    [Fact]
+    public void The_log_cannot_rest_on_a_superseded_snapshot_whose_deletion_was_lost()
+    {
+        var node = new Stage(SavedTwice, "pages 128")[1];
+        string[] checkpoints = [.. node.Disk.Shown().Where(CheckpointFile.IsSnapshot)];
+        node.Disk.Delete(checkpoints[0]);
+        FailDirectorySync(node.Disk);
+        node.Disk.Delete(checkpoints[1]);
+        Red("CUT", "no snapshot beyond entry 0", node.Faults.Cuts!.Judge);
+    }
+
+    [Fact]
+    public void The_newest_checkpoint_needs_its_pages_even_if_its_deletion_was_lost()
+    {
+        var node = new Stage(SavedTwice, "pages 128")[1];
+        node.Disk.Delete(node.Disk.Shown().Last(CheckpointFile.IsSnapshot));
+        FailDirectorySync(node.Disk);
+        node.Disk.Delete(Page);
+        Red("CUT", "without its", node.Faults.Cuts!.Judge);
     }
 
     [Fact]
@@ -121,11 +142,25 @@ public sealed class SaveCheckerTests
         Red("SPACE", "no peer lacks anything", SpaceJudge.FindWaste(stage.World, stage.Plan, Ms(100)));
     }
 
+    /// <summary>Loses the pending directory operations, without telling the node's checkers.</summary>
+    private static void FailDirectorySync(SimulatedDisk disk)
+    {
+        IDiskFaults? faults = disk.Faults;
+        disk.Faults = new FailingDevice();
+        Assert.Throws<IOException>(disk.SyncDirectory);
+        disk.Faults = faults;
+    }
+
     private static void Write(SimulatedDisk disk, string name, byte[] bytes, bool isSynced)
     {
         using IDiskFile file = disk.Create(name);
         file.Write(0, bytes);
         if (isSynced) file.Sync();
+    }
+
+    private sealed class FailingDevice : IDiskFaults
+    {
+        public DiskFault Before(in DiskOperation operation) => new(DiskFaultKind.IoError);
     }
 
     private sealed class Watcher : IDiskFaults
