@@ -53,7 +53,7 @@ internal sealed class UpdateDraw(RunPlan plan, SimulatedWorld world)
     private void Upgrade(int leader, bool isRolling, ref DeterministicRandom random)
     {
         world.Perform(new UpgradeStep(leader));
-        while (isRolling && world.Members.Level == FeatureLevel.Newest && random.Chance(0.7)) PutBack(ref random);
+        while (isRolling && world.Members.Level == FeatureLevel.Newest && random.Chance(0.85)) PutBack(ref random);
     }
 
     private void PutBack(ref DeterministicRandom random) => Install((int)random.Next(plan.NodeCount), plan.OldLevel, ref random);

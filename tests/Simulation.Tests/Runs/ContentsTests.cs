@@ -59,10 +59,7 @@ public sealed class ContentsTests
         Assert.InRange(contents.Percentile(Quantity.TreeLevels, 95), 3, long.MaxValue);
 
         // Lost values come back singly long before a whole state does. The scenario lost-value-does-not-come-back has that transfer.
-        // Fewer than 2% of all seeds have a message from an outdated program, so one run suffices. Several scenarios have such messages.
-        IEnumerable<Quantity> common = Enum.GetValues<Quantity>().Except([Quantity.MendedStates, Quantity.OutdatedMessages]);
-        Assert.DoesNotContain(common, quantity => contents.RunsWith(quantity) < RunsOfAPathMin);
-        Assert.NotEqual(0, contents.RunsWith(Quantity.OutdatedMessages));
+        Assert.DoesNotContain(Enum.GetValues<Quantity>().Except([Quantity.MendedStates]), quantity => contents.RunsWith(quantity) < RunsOfAPathMin);
     }
 
     private static (ulong Seed, RunScript Recording, RunResult Result) Run(int seed)
