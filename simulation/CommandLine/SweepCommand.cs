@@ -32,13 +32,14 @@ internal static class SweepCommand
         var witnesses = new Option<bool>("--witnesses") { Description = "Run only the seeds that have a witness." };
         var hardships = new Option<bool>("--hardships") { Description = "Run only the seeds in which recovery needs an operator." };
         var services = new Option<bool>("--services") { Description = "Run only the seeds that have a service with timers and events." };
+        var durable = new Option<bool>("--durable-machines") { Description = "Run only the seeds that have a durable state machine." };
         var archives = new Option<bool>("--archives") { Description = "Run only the seeds in which the cluster writes an archive." };
         var lostVolumes = new Option<bool>("--lost-volumes") { Description = "Run only the seeds in which leaders replace empty members." };
         var contents = new Option<bool>("--contents") { Description = "Print how often each feature, fault and code path occurred, alone and in pairs." };
         Option<int> shrink = FailureShrinker.Seconds();
         var command = new Command("sweep", "Run a range of seeds. Exits with code 1 if any run violates a guarantee or is stuck.")
         {
-            seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, hardships, services, archives, lostVolumes, contents, shrink,
+            seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, hardships, services, durable, archives, lostVolumes, contents, shrink,
         };
         command.SetAction(parsed =>
         {
@@ -50,6 +51,7 @@ internal static class SweepCommand
                 OnlyWitnesses = parsed.GetValue(witnesses),
                 OnlyHardships = parsed.GetValue(hardships),
                 OnlyServices = parsed.GetValue(services),
+                OnlyDurableMachines = parsed.GetValue(durable),
                 OnlyArchives = parsed.GetValue(archives),
                 OnlyLostVolumes = parsed.GetValue(lostVolumes),
                 Contents = parsed.GetValue(contents) || parsed.GetValue(coverage) || corpusPath is not null ? new SweepContents() : null,
@@ -58,8 +60,8 @@ internal static class SweepCommand
             if (totals.Runs == 0)
             {
                 parsed.InvocationConfiguration.Error.WriteLine(
-                    "No seed was run: --joining, --witnesses, --hardships, --services, --archives or --lost-volumes excluded every seed in the range. "
-                    + "Specify a larger range with --seeds.");
+                    "No seed was run: --joining, --witnesses, --hardships, --services, --durable-machines, --archives or --lost-volumes excluded every seed "
+                    + "in the range. Specify a larger range with --seeds.");
                 return ExitCodes.WrongUse;
             }
 

@@ -32,6 +32,8 @@ internal sealed class SweepTotals
 
     public bool OnlyServices { get; init; }
 
+    public bool OnlyDurableMachines { get; init; }
+
     public bool OnlyArchives { get; init; }
 
     public bool OnlyLostVolumes { get; init; }
@@ -66,7 +68,8 @@ internal sealed class SweepTotals
     {
         if ((OnlyJoining && !RunPlan.Draw(seed).HasAddresses) || (OnlyWitnesses && RunPlan.Draw(seed).Witnesses == 0)
             || (OnlyHardships && RunPlan.Draw(seed).Hardship == Hardship.None) || (OnlyServices && RunPlan.Draw(seed).Machine is not { IsService: true })
-            || (OnlyArchives && !RunPlan.Draw(seed).Archive.IsOn) || (OnlyLostVolumes && !RunPlan.Draw(seed).ReplacesEmpty))
+            || (OnlyArchives && !RunPlan.Draw(seed).Archive.IsOn) || (OnlyLostVolumes && !RunPlan.Draw(seed).ReplacesEmpty)
+            || (OnlyDurableMachines && RunPlan.Draw(seed).Application.DurableFrom == 0))
         {
             Interlocked.Increment(ref _skipped);
             return;

@@ -6,16 +6,18 @@ namespace DEngine.Simulation.Plans.Drawing;
 /// <summary>Draws in which runs the state machine keeps its state in its own files, and how often those files are harmed.</summary>
 internal static class DurabilityDraw
 {
-    private const double ShareOfMeters = 0.8, ShareOfRunsWithoutMachine = 0.4;
+    /// <summary>The share of the runs that can have a durable state machine. That is about a tenth of all runs.</summary>
+    private const double Share = 0.8;
 
     public static RunPlan Draw(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.MachineFiles, -1);
-        double share = plan.Machine == Meter.Faults || plan.Machine == Meter.Releases ? ShareOfMeters
-            : plan is { Machine: null, Workload.CounterCount: > 0 } ? ShareOfRunsWithoutMachine : 0;
+        bool canHaveMeter = plan.Machine is null ? CanCount(plan) : plan.Machine == Meter.Faults || plan.Machine == Meter.Releases;
 
         // As in production, it needs a store with pages at every start, and a log that is synced before it is acknowledged.
-        if (plan.Pages.PageBytes == 0 || plan.Disk.Flush is not null || !random.Chance(share)) return plan;
+        if (!canHaveMeter || plan.Pages.PageBytes == 0 || plan.Disk.Flush is not null || !random.Chance(Share)) return plan;
+        if (plan is { Machine: null, Workload.CounterCount: 0 })
+            plan = plan with { Workload = plan.Workload.With(ClientFunction.Add, plan.Workload.TotalWeight) with { CounterCount = 1 } };
 
         // The files matter only at a start that follows a checkpoint, so both have to be frequent.
         FaultKind restart = random.Chance(0.5) ? FaultKind.Crash : FaultKind.PowerLoss;
@@ -33,4 +35,11 @@ internal static class DurabilityDraw
             },
         };
     }
+
+    /// <summary>
+    /// A state machine gets its commands with the increments of counters. Those cannot be added to a run with a memory budget, because a leader cannot size
+    /// them. The few runs about many keys or long values keep their workload.
+    /// </summary>
+    private static bool CanCount(RunPlan plan) =>
+        plan.Workload.CounterCount > 0 || plan is { Node.Memory: null, Workload: { Ebbs: false, ValueLengthMax: < 1 << 20 } };
 }
