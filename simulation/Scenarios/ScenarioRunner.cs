@@ -149,7 +149,8 @@ internal sealed class ScenarioRun
         return hasFinished ? Ending.Passed : Ending.StuckIf(Phases.JudgeHistory(World));
     }
 
-    private void Carry(Statement statement)
+    /// <summary>Carries out one line. A test may call this after <see cref="Do"/>, to continue the scenario.</summary>
+    public void Carry(Statement statement)
     {
         switch (statement)
         {

@@ -55,12 +55,18 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
-    /// Called at startup with an entry that an earlier process has applied. If the log has that entry, it is committed, even if the log had not yet recorded
-    /// that commit index (D11).
+    /// Called with an entry that an earlier process has applied. If the log has that entry, it is committed, even if the log had not yet recorded that commit
+    /// index (D11). The evidence is stored outside the log, and may come from a history that was given up, so equal positions are not enough.
     /// </summary>
-    internal void OnAppliedBefore(LogPosition entry)
+    /// <param name="position">The position of the entry.</param>
+    /// <param name="time">The cluster time in its stamp.</param>
+    /// <param name="branch">The branch of the cluster's history at the entry, or 0 if it is not known.</param>
+    internal void OnAppliedBefore(LogPosition position, TimeSpan time, ulong branch)
     {
-        if (!IsRecovering && Log.TryTermAt(entry.Index, out long term) && term == entry.Term) _state.Commitment.Follow(entry.Index);
+        // A recovering node takes its commit index only from a leader (Y1).
+        if (IsRecovering || position.Index <= CommitIndex || !Log.Contains(position)) return;
+        bool isSameEntry = Log[position.Index].Stamp.Time == time && (branch == 0 || branch == MembershipAt(position.Index).History.Branch);
+        if (isSameEntry) _state.Commitment.Follow(position.Index);
     }
 
     /// <inheritdoc cref="Timekeeper.OnStateRestored"/>

@@ -27,6 +27,9 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     private (long Older, long Newer) _saved;
     private long _appliedIndex;
 
+    /// <summary>The entry of the newest step that has been recorded since the directory was opened or filled.</summary>
+    private AppliedEntry _recorded;
+
     public DirectoryTracker Directories { get; } = new(directories);
 
     public int FirstVersion { get; } = Math.Max(1, machine.FirstDurableVersion);
@@ -72,7 +75,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
         _newest = (number, newest.Checksum);
         Replay = new ReceiptReplay(Read, reference.Receipt, number)
         {
-            Last = newest.Steps is [.., var last] ? new LogPosition(last.Term, last.Index) : LogPosition.Origin,
+            Last = newest.Steps is [.., var last] ? new AppliedEntry(new LogPosition(last.Term, last.Index), newest.Footer.Time, newest.Footer.Branch) : null,
         };
         return newest.Footer.DivergedIndex;
     }
@@ -83,6 +86,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
         Invariant.Holds(Replay?.Next is null, "a step is applied only when the files have no later one (U15)", step.Index, _newest.Number);
         ReceiptFormat.WriteStep(_receipt, step, replies, reply);
         _appliedIndex = step.Index;
+        _recorded = new AppliedEntry(new LogPosition(step.Context.Term, step.Index), step.Context.Time, step.Context.History);
         if (_receipt.WrittenCount >= ReceiptBytesMax) PublishReceipt(step.Index);
     }
 
@@ -169,14 +173,15 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     private void SwitchTo(StateDirectory directory, long savedReceipt)
     {
         Directories.SwitchTo(directory);
-        (Replay, _newest, _saved) = (null, default, (0, savedReceipt));
+        (Replay, _newest, _saved, _recorded) = (null, default, (0, savedReceipt), default);
         _receipt.ResetWrittenCount();
     }
 
     private void PublishReceipt(long appliedIndex, long divergedIndex = 0)
     {
         long number = _newest.Number + 1;
-        ulong checksum = ReceiptFormat.WriteFooter(_receipt, new ReceiptFooter(Directories.Current!.Id, number, machine.StateDigest, divergedIndex));
+        var footer = new ReceiptFooter(Directories.Current!.Id, number, machine.StateDigest, divergedIndex, _recorded.Time, _recorded.Branch);
+        ulong checksum = ReceiptFormat.WriteFooter(_receipt, footer);
         machine.Publish(appliedIndex, new StateReceipt(number, _receipt.WrittenMemory, _saved.Older));
         (_newest, _appliedIndex) = ((number, checksum), appliedIndex);
         _receipt.ResetWrittenCount();

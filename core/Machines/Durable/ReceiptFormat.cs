@@ -31,7 +31,9 @@ internal readonly record struct RecordedStep(long Index, long Term, ulong Finger
 /// <param name="Number">See <see cref="StateReceipt.Number"/>.</param>
 /// <param name="StateDigest">The <see cref="IStateMachine.StateDigest"/> after its steps.</param>
 /// <param name="DivergedIndex">The check at which the state differed from the majority's, or 0.</param>
-internal readonly record struct ReceiptFooter(ulong Directory, long Number, ulong StateDigest, long DivergedIndex);
+/// <param name="Time">The <see cref="AppliedEntry.Time"/> of its last step, if it has any steps.</param>
+/// <param name="Branch">The <see cref="AppliedEntry.Branch"/> of its last step, if it has any steps.</param>
+internal readonly record struct ReceiptFooter(ulong Directory, long Number, ulong StateDigest, long DivergedIndex, TimeSpan Time, ulong Branch);
 
 /// <summary>A receipt that has been read back and verified.</summary>
 internal sealed record ParsedReceipt(List<RecordedStep> Steps, ReceiptFooter Footer, ulong Checksum);
@@ -40,7 +42,7 @@ internal sealed record ParsedReceipt(List<RecordedStep> Steps, ReceiptFooter Foo
 internal static class ReceiptFormat
 {
     private const int StepBytes = (4 * sizeof(long)) + sizeof(int);
-    private const int FooterBytes = 4 * sizeof(long);
+    private const int FooterBytes = 6 * sizeof(long);
     private const int NoReply = -1;
 
     public static void WriteStep(ArrayBufferWriter<byte> receipt, in MachineStep step, ulong replies, ReadOnlySpan<byte> reply)
@@ -56,6 +58,7 @@ internal static class ReceiptFormat
     public static ulong WriteFooter(ArrayBufferWriter<byte> receipt, in ReceiptFooter footer)
     {
         WriteNumbers(receipt, [footer.Directory, (ulong)footer.Number, footer.StateDigest, (ulong)footer.DivergedIndex]);
+        WriteNumbers(receipt, [(ulong)footer.Time.Ticks, footer.Branch]);
         ulong checksum = ChecksumOf(receipt.WrittenSpan);
         WriteNumbers(receipt, [checksum]);
         return checksum;
@@ -67,7 +70,7 @@ internal static class ReceiptFormat
         int end = bytes.Length - FooterBytes - sizeof(ulong);
         if (end < 0) return null;
         ReadOnlySpan<byte> footer = bytes.Span[end..];
-        ulong checksum = NumberAt(footer, 4);
+        ulong checksum = NumberAt(footer, 6);
         if (checksum != ChecksumOf(bytes.Span[..^sizeof(ulong)])) return null;
 
         List<RecordedStep> steps = [];
@@ -82,7 +85,10 @@ internal static class ReceiptFormat
             rest = rest[(StepBytes + Math.Max(length, 0))..];
         }
 
-        return new ParsedReceipt(steps, new(NumberAt(footer, 0), (long)NumberAt(footer, 1), NumberAt(footer, 2), (long)NumberAt(footer, 3)), checksum);
+        var parsed = new ReceiptFooter(
+            Directory: NumberAt(footer, 0), Number: (long)NumberAt(footer, 1), StateDigest: NumberAt(footer, 2), DivergedIndex: (long)NumberAt(footer, 3),
+            Time: new TimeSpan((long)NumberAt(footer, 4)), Branch: NumberAt(footer, 5));
+        return new ParsedReceipt(steps, parsed, checksum);
     }
 
     private static ulong NumberAt(ReadOnlySpan<byte> bytes, int place) => BinaryPrimitives.ReadUInt64LittleEndian(bytes[(place * sizeof(ulong))..]);

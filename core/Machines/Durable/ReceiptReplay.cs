@@ -1,5 +1,4 @@
 using DEngine.Core.StateMachine.Control;
-using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Durable;
 
@@ -26,8 +25,8 @@ internal sealed class ReceiptReplay
         Fill();
     }
 
-    /// <summary>The entry of the newest step in the files, which is committed because it was applied. The origin if it is not known.</summary>
-    public LogPosition Last { get; init; }
+    /// <summary>The entry of the newest step in the files, which is committed because it was applied. Null if it is not known.</summary>
+    public AppliedEntry? Last { get; init; }
 
     /// <summary>The oldest step that has not been matched yet, or null if there is none.</summary>
     public RecordedStep? Next => _steps.Count > 0 ? _steps.Peek() : null;

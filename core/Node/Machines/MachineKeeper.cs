@@ -223,7 +223,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     {
         foreach (Replica replica in set.Replicas)
         {
-            if (replica is { IsReplaying: true, Code.Durable.Replay: { } replay }) raft.OnAppliedBefore(replay.Last);
+            if (replica is { IsReplaying: true, Code.Durable.Replay.Last: { } last }) raft.OnAppliedBefore(last.Position, last.Time, last.Branch);
         }
     }
 

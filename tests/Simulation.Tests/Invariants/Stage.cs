@@ -22,15 +22,19 @@ internal sealed class Stage
     public static readonly NodeId N2 = new(2);
     public static readonly NodeId N3 = new(3);
 
+    private readonly ScenarioRun _run;
+    private string _text;
+
     /// <param name="lines">With ';' between them. Before them n1 is elected in term 1, and all commit entry 1.</param>
     /// <param name="settings">Of the scenario.</param>
     /// <param name="election">How n1 is elected. The usual way makes clocks jump.</param>
     public Stage(string lines = "", string settings = "", string election = "elect n1")
     {
-        Scenario scenario = ScenarioParser.Read("stage", $"{settings}; {election}; wait 50ms; {lines}".Replace(';', '\n'));
-        var run = new ScenarioRun(scenario, watcher: null);
-        run.Do();
-        (World, Plan) = (run.World, scenario.Plan);
+        _text = $"{settings}; {election}; wait 50ms; {lines}";
+        Scenario scenario = Parse();
+        _run = new ScenarioRun(scenario, watcher: null);
+        _run.Do();
+        (World, Plan) = (_run.World, scenario.Plan);
     }
 
     public SimulatedWorld World { get; }
@@ -71,6 +75,15 @@ internal sealed class Stage
         return batch;
     }
 
+    /// <summary>Continues the scenario with more lines, which are separated by ';'.</summary>
+    public void Then(string lines)
+    {
+        // The whole text is parsed again, because the parser makes each written value unique only within one text.
+        int done = Parse().Statements.Count;
+        _text += $"; {lines}";
+        Parse().Statements[done..].ForEach(_run.Carry);
+    }
+
     public Node Node(int number) => this[number].Node!;
 
     public RaftNode Raft(int number) => Node(number).Raft;
@@ -80,4 +93,6 @@ internal sealed class Stage
     /// <summary>A valid frame of a node.</summary>
     public Heard From<TMessage>(int number, in TMessage message)
         where TMessage : struct, IPeerMessage<TMessage> => new(this[number].Id, Frame(message), Raft(number).Stamp, IsValid: true);
+
+    private Scenario Parse() => ScenarioParser.Read("stage", _text.Replace(';', '\n'));
 }

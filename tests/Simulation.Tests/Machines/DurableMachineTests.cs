@@ -1,4 +1,8 @@
 using DEngine.Core.Persistence;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Durable;
+using DEngine.Protocol.Log;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Machines.Durable;
@@ -28,6 +32,24 @@ public sealed class DurableMachineTests
             $"wait 50ms; upgrade n1; wait 500ms; crash n3; wait 2s; {Checkpointed}; {Command}; crash n1; crash n2; restart n1; restart n3; wait 5s", Settings);
         Assert.Equal(stage.Node(1).AppliedIndex, stage.Node(3).AppliedIndex);
         Assert.Null(stage[3].OwnReplica!.Outage);
+    }
+
+    /// <summary>The files of n1 get a command of another history, at the position of an entry that only n1 has.</summary>
+    [Theory]
+    [InlineData(1, 0UL)]
+    [InlineData(0, 7UL)]
+    public void Files_from_another_history_commit_nothing(int laterMs, ulong branch)
+    {
+        var stage = new Stage($"{Checkpointed}; isolate n1; propose n1; wait 20ms", Settings);
+        Entry uncommitted = stage.Raft(1).Log[stage.Raft(1).Log.LastIndex];
+        var context = new ApplyContext(uncommitted.Index, uncommitted.Position.Term, uncommitted.Stamp.Time + Stage.Ms(laterMs)) { History = branch };
+        DurableState files = stage[1].OwnReplica!.Code!.Durable!;
+        files.Record(new MachineStep(StepKind.Command, context), replies: 0, reply: []);
+        Assert.True(files.TryPublish(context.Index));
+
+        stage.Then("crash n1; restart n1; wait 500ms");
+        Assert.True(stage[1].OwnReplica!.IsReplaying);
+        Assert.InRange(stage.Raft(1).CommitIndex, 1, uncommitted.Index - 1);
     }
 
     [Fact]
