@@ -313,12 +313,20 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
             throw new ViolationException($"MON {node.Id}: applied index fell from {seen.Applied} to {node.AppliedIndex}");
         if (node.AppliedIndex > raft.CommitIndex)
             throw new ViolationException($"SMS {node.Id}: applied {node.AppliedIndex} beyond commit index {raft.CommitIndex}");
-        if (raft.IsLeader && raft.CommitIndex > seen.Commit && raft.Log.TryTermAt(raft.CommitIndex, out long committed) && committed != term)
+        if (raft.IsLeader && raft.CommitIndex > seen.Commit && raft.Log.TryTermAt(raft.CommitIndex, out long committed) && committed != term
+            && !IsInDurableFiles(node, new LogPosition(committed, raft.CommitIndex)))
+        {
             throw new ViolationException($"CT {node.Id} leads term {term} and has committed up to {raft.CommitIndex}, an entry of term {committed}");
+        }
+
         if (raft.Log.Base.Index > seen.Commit) JudgeBase(node.Id, raft.Log.Base);
         for (long index = Math.Max(seen.Commit, raft.Log.Base.Index) + 1; index <= raft.CommitIndex; index++) OnCommitted(node, raft.Log[index]);
         seen = new Seen(Disks[position].HardState.Term, raft.CommitIndex, node.AppliedIndex);
     }
+
+    /// <summary>Whether an earlier process has applied an entry to the files of a durable state machine, which proves that it was committed (U15).</summary>
+    private static bool IsInDurableFiles(Node node, LogPosition position) =>
+        node.Machines?.Set.Replicas.ToArray().Any(replica => replica.Code?.Durable?.Replay?.Last?.Position == position) == true;
 
     /// <summary>The entry that a node holds to be committed at an index is the one that all nodes hold to be.</summary>
     private void OnCommitted(Node node, in Entry entry)

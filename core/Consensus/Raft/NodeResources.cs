@@ -26,7 +26,7 @@ internal readonly record struct NodeResources
     /// </summary>
     public bool IsStateDamaged { get; init; }
 
-    /// <summary>Whether the node cannot provide a snapshot, because a state machine that keeps its state in its own files has halted.</summary>
+    /// <summary>Whether the node cannot provide a snapshot, because a state machine that keeps its state in its own files is not running.</summary>
     public bool IsStateUnavailable { get; init; }
 
     /// <summary>The approximate number of bytes that a transfer of the state would send.</summary>

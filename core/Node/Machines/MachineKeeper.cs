@@ -137,7 +137,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         {
             foreach (Replica replica in set.Replicas)
             {
-                if (replica is { Fault: not null, Code.Durable: not null }) return true;
+                if (replica is { IsRunning: false, Code.Durable: not null }) return true;
             }
 
             return false;
@@ -215,16 +215,10 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         return true;
     }
 
-    /// <summary>
-    /// At startup, advances the commit index to what the files of durable state machines contain. Otherwise a leader could wait forever: it sends no snapshot
-    /// before it has reached its files, and it may need the follower that waits for that snapshot in order to commit (U15).
-    /// </summary>
+    /// <summary>Called before the node applies its log at startup, so that durable state machines have reached their files when it begins to serve.</summary>
     public void OnStarting()
     {
-        foreach (Replica replica in set.Replicas)
-        {
-            if (replica is { IsReplaying: true, Code.Durable.Replay.Last: { } last }) raft.OnAppliedBefore(last.Position, last.Time, last.Branch);
-        }
+        foreach (Replica replica in set.Replicas) CommitAppliedEntries(replica);
     }
 
     /// <summary>Whether a state may be what fills a heap of this size.</summary>
@@ -327,6 +321,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         foreach (Replica replica in set.Replicas)
         {
             replica.HaltIfHotReloaded(applied.Index);
+            CommitAppliedEntries(replica);
             Care care = CareOf(replica);
             RefusesGrowth |= care.Gate.Room.RefusalOfGrowth(now) is { Status: CommandStatus.StorageFull };
             care.Files?.Tick(applied, isFetching: care.Transfer.Progress is not null, now);
@@ -398,6 +393,16 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         new StateSource(replica, raft, sender, ports.Snapshots, options),
         new StateTransfer(replica, set.Images, raft, sender, ports, options),
         replica.Code?.Durable is { } durable ? new DirectoryKeeper(replica, durable.Directories, ports.Snapshots, Patience) : null);
+
+    /// <summary>
+    /// Advances the commit index to what the files of a durable state machine contain. Otherwise a leader could wait forever: it sends no snapshot before it
+    /// has reached its files, and it may need the follower that waits for that snapshot in order to commit (U15). Doing this at startup is not enough, because
+    /// a replica that was halted at its checkpoint opens its files later, and the log may receive their last entry later.
+    /// </summary>
+    private void CommitAppliedEntries(Replica replica)
+    {
+        if (replica.Code?.Durable?.Replay?.Last is { } last) raft.OnAppliedBefore(last.Position, last.Time, last.Branch);
+    }
 
     private bool IsUsed(MachineImage image)
     {

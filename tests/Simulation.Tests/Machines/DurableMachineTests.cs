@@ -2,6 +2,7 @@ using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Log;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Excuses;
@@ -34,6 +35,33 @@ public sealed class DurableMachineTests
         Assert.Null(stage[3].OwnReplica!.Outage);
     }
 
+    /// <summary>Only n1 can be elected, so stepping down does not help. It opens its files after startup, when it has read the checkpoint's steps.</summary>
+    [Fact]
+    public void A_restarted_leader_sends_that_snapshot_even_if_its_checkpoint_was_written_during_a_halt()
+    {
+        var stage = new Stage($"wait 50ms; upgrade n1; wait 500ms; crash n3; wait 2s; {Checkpointed}; {Command}", $"{Settings}; snapshots no");
+        Replica replica = stage[1].OwnReplica!;
+        StateDirectory directory = replica.Code!.Durable!.Directories.Current!;
+        stage[1].Durability!.Disk.IsHarmed = true;
+        directory.Corruption = new StorageDamagedException("A read has failed once.");
+        replica.CheckFiles(stage.Raft(1).Log.Last);
+        directory.Corruption = null;
+        replica.Rebuild();
+
+        stage.Then($"snapshot n1; wait 2s; {Command}; crash n1; crash n2; restart n1; restart n3; wait 5s");
+        Assert.Equal(stage.Node(1).AppliedIndex, stage.Node(3).AppliedIndex);
+        Assert.Null(stage[3].OwnReplica!.Outage);
+    }
+
+    /// <summary>A leader steps down if its state is unavailable and its quorum needs a snapshot.</summary>
+    [Fact]
+    public void A_state_whose_files_are_ahead_of_the_log_is_unavailable()
+    {
+        var stage = new Stage($"{Checkpointed}; isolate n1", Settings);
+        RestartWithCommandInFiles(stage, new ApplyContext(stage.Raft(1).Log.LastIndex + 10, stage.Raft(1).Term));
+        Assert.True(stage.Raft(1).Resources.IsStateUnavailable);
+    }
+
     /// <summary>The files of n1 get a command of another history, at the position of an entry that only n1 has.</summary>
     [Theory]
     [InlineData(1, 0UL)]
@@ -43,12 +71,7 @@ public sealed class DurableMachineTests
         var stage = new Stage($"{Checkpointed}; isolate n1; propose n1; wait 20ms", Settings);
         Entry uncommitted = stage.Raft(1).Log[stage.Raft(1).Log.LastIndex];
         var context = new ApplyContext(uncommitted.Index, uncommitted.Position.Term, uncommitted.Stamp.Time + Stage.Ms(laterMs)) { History = branch };
-        DurableState files = stage[1].OwnReplica!.Code!.Durable!;
-        files.Record(new MachineStep(StepKind.Command, context), replies: 0, reply: []);
-        Assert.True(files.TryPublish(context.Index));
-
-        stage.Then("crash n1; restart n1; wait 500ms");
-        Assert.True(stage[1].OwnReplica!.IsReplaying);
+        RestartWithCommandInFiles(stage, context);
         Assert.InRange(stage.Raft(1).CommitIndex, 1, uncommitted.Index - 1);
     }
 
@@ -72,5 +95,14 @@ public sealed class DurableMachineTests
         stage.World.RunUntil(stage.World.Queue.Now + Stage.Ms(1000));
         stage.World.Excuses.DeadEnds.Take(makesNoProgress: true);
         Assert.Equal(excuse, string.Join(' ', stage.World.Excuses.Taken));
+    }
+
+    private static void RestartWithCommandInFiles(Stage stage, ApplyContext context)
+    {
+        DurableState files = stage[1].OwnReplica!.Code!.Durable!;
+        files.Record(new MachineStep(StepKind.Command, context), replies: 0, reply: []);
+        Assert.True(files.TryPublish(context.Index));
+        stage.Then("crash n1; restart n1; wait 500ms");
+        Assert.True(stage[1].OwnReplica!.IsReplaying);
     }
 }
