@@ -54,15 +54,14 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
 
     /// <summary>Opens the directory that a checkpoint references.</summary>
     /// <param name="reference">From the checkpoint.</param>
-    /// <param name="isAdopted">An operator has chosen this node's state, so corruption that was found earlier does not count.</param>
+    /// <param name="isAdopted">An operator has chosen this node's state, so <see cref="Adopt"/> follows, and judges any known corruption.</param>
     /// <returns>The <see cref="ReceiptFooter.DivergedIndex"/> of the newest receipt.</returns>
     /// <exception cref="StorageDamagedException">The files are missing, corrupted, older than the checkpoint, or from another directory.</exception>
     public long Open(StateReference reference, bool isAdopted)
     {
         StateDirectory directory = Directories.Find(reference.Directory) ?? throw new StorageDamagedException(
             $"The directory whose name ends in {reference.Directory:x16} is missing from the folder \"machines\" in the data directory.");
-        if (isAdopted) Directories.Adopt(directory);
-        if (directory.Corruption is { } corruption) throw new StorageDamagedException(corruption.Message);
+        if (!isAdopted) ThrowIfCorrupted(directory);
 
         SwitchTo(directory, reference.Receipt);
         long number;
@@ -78,6 +77,21 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
             Last = newest.Steps is [.., var last] ? new AppliedEntry(new LogPosition(last.Term, last.Index), newest.Footer.Time, newest.Footer.Branch) : null,
         };
         return newest.Footer.DivergedIndex;
+    }
+
+    /// <summary>Accepts the files that have just been opened as they are, and forgets the corruption that was found before the adoption.</summary>
+    /// <param name="adoption">See <see cref="ReceiptReplay.Adopt"/>.</param>
+    /// <param name="isForced">An offline tool has no other copy of the state, so it also accepts corruption that was found after the adoption.</param>
+    /// <returns>See <see cref="ReceiptReplay.Adopt"/>.</returns>
+    /// <exception cref="StorageDamagedException">The files have been found corrupted since the adoption.</exception>
+    public ulong? Adopt(MachineStep? adoption, bool isForced)
+    {
+        ulong? replies = Replay!.Adopt(adoption);
+
+        // If the files contain the adoption, it is only being replayed, and it has already cleared all earlier corruption.
+        if (Replay.Next is not null && !isForced) ThrowIfCorrupted(Directories.Current!);
+        Directories.Adopt(Directories.Current!);
+        return replies;
     }
 
     /// <summary>Adds a step that the state machine has just taken to the receipt of the current batch.</summary>
@@ -134,7 +148,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     /// <summary>Returns the size of the state, or throws if a failure has been found since the last call.</summary>
     public long Poll()
     {
-        if (Directories.Current!.Corruption is { } corruption) throw new StorageDamagedException(corruption.Message);
+        ThrowIfCorrupted(Directories.Current!);
         using IDisposable? call = calls?.Enter(nameof(IDurableStateMachine.CheckHealth));
         machine.CheckHealth();
         return Math.Max(0, machine.SizeInBytes);
@@ -169,6 +183,11 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     /// <returns>Whether the failure concerns the files that are open now.</returns>
     public bool OnSaveFailed(StateReference unsaved, bool isReferenced) =>
         isReferenced ? Directories.OnSyncFailed() : unsaved.Directory == Directories.Current?.Id;
+
+    private static void ThrowIfCorrupted(StateDirectory directory)
+    {
+        if (directory.Corruption is { } corruption) throw new StorageDamagedException(corruption.Message);
+    }
 
     private void SwitchTo(StateDirectory directory, long savedReceipt)
     {

@@ -192,7 +192,7 @@ internal sealed partial class Replica
         {
             long divergedIndex = code!.Open(header.Files!.Value, isAdopted);
             if (divergedIndex > _adoptedAt) HaltDiverged(divergedIndex);
-            else if (isAdopted) _replies = code.Durable!.Replay!.Adopt(adoption) ?? _replies;
+            else if (isAdopted) _replies = code.Durable!.Adopt(adoption, isForced: _adoptsFiles) ?? _replies;
         }
         catch (Exception failure) when (set.IsIsolating)
         {

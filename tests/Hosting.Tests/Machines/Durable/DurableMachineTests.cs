@@ -82,6 +82,28 @@ public sealed class DurableMachineTests
     }
 
     [Fact]
+    public async Task An_adoption_does_not_excuse_a_sync_that_fails_after_it()
+    {
+        await using EngineCluster cluster = await TallyCluster.StartAsync(1);
+        FileTally tally = cluster.Any.Tally();
+        tally.SyncFailure = new IOException("The device has failed.");
+        await cluster.CheckpointAsync();
+        await cluster.HaltedEverywhereAsync();
+
+        tally.SyncFailure = new IOException("The device has failed again.");
+        await cluster.Any.AdoptStateAsync(TallyCluster.Name, 1);
+        await cluster.UntilLoggedAsync("The device has failed again");
+        await cluster.StopNodeAsync(1);
+        await cluster.StartAllAsync();
+        await cluster.UntilLoggedAsync("before the last restart");
+        await cluster.HaltedEverywhereAsync();
+        await Assert.ThrowsAsync<StateMachineHaltedException>(() => cluster.Any.CountsAsync());
+
+        await cluster.Any.AdoptStateAsync(TallyCluster.Name, 1);
+        await cluster.AssertCountsAsync("a=2 b=1");
+    }
+
+    [Fact]
     public async Task A_replica_whose_disk_was_full_continues_from_its_own_files_when_there_is_space()
     {
         await using EngineCluster cluster = await TallyCluster.StartAsync(1);
