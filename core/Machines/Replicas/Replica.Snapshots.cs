@@ -47,9 +47,11 @@ internal sealed partial class Replica
         if (part is null) return false;
         bool isReferenced = part.Header.Files is not null;
         if (part.Failure is not null && _savingFiles is { } unsaved && !code!.Durable!.OnSaveFailed(unsaved, isReferenced)) return false;
+
+        // A replica that has halted during the save still needs an older directory, unless its last good state is known to be elsewhere.
+        if (isSaved && _savingFiles is { } files && (IsRunning || _image is { Header.Files: null })) code!.Durable!.OnSaved(files, isReferenced);
         if (!IsRunning) return false;
         if (part.Failure is null && part.Index >= _image?.Index) _image = null;
-        if (isSaved && _savingFiles is { } files) code!.Durable!.OnSaved(files, isReferenced);
         if (part.IsWhole && _savingFiles is null) code!.Bytes = part.Bytes;
         if (part.LongestPieceBytes >= LongPieceBytes) set.Tell(MachineWarning.OfLongPiece(name, part.LongestPieceBytes));
         _saveFailures = part.Failure is null ? 0 : _saveFailures + 1;

@@ -89,6 +89,30 @@ public sealed class DurableReplicaTests : IDisposable
     }
 
     [Fact]
+    public void A_replica_that_halts_during_every_checkpoint_does_not_accumulate_directories()
+    {
+        for (int halt = 0; halt < 4; halt++)
+        {
+            using (var checkpoint = new MachineJob.Read(BeginCheckpoint())) checkpoint.Finish();
+            Tally.FoundByQuery = new StorageDamagedException("A page is corrupted.");
+            _replica.CheckFiles(default);
+            _replica.OnSaveEnded(isSaved: true);
+
+            _replica.Rebuild();
+            using MachineJob build = _replica.BeginJob(default)!;
+            build.Finish();
+            _replica.OnJobDone(build);
+            _replica.CatchUp();
+            Assert.True(_replica.IsRunning);
+            using MachineJob? deletion = _replica.Code!.Durable!.Directories.BeginDeletion();
+            deletion?.Finish();
+        }
+
+        // One directory is open, and the last checkpoint references the other.
+        Assert.Equal(2, ListDirectories().List().Count);
+    }
+
+    [Fact]
     public void A_reset_deletes_only_what_the_engine_has_created()
     {
         string other = Path.Combine(_directory.FullName, "other");
