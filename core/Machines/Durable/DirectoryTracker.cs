@@ -10,7 +10,7 @@ namespace DEngine.Core.StateMachine.Durable;
 internal sealed class DirectoryTracker(IStateDirectories directories)
 {
     private readonly List<TrackedCapture> _captures = [];
-    private Deletion? _deletion;
+    private DirectoryDeletion? _deletion;
     private SyncCapture? _sync;
 
     /// <summary>The directory that only the checkpoint in progress references, or null.</summary>
@@ -88,15 +88,15 @@ internal sealed class DirectoryTracker(IStateDirectories directories)
     }
 
     /// <summary>Returns a job that deletes an unused directory, or null if there is none or the previous job has not ended.</summary>
-    public MachineJob? BeginDeletion()
+    public DirectoryDeletion? BeginDeletion()
     {
         if (_deletion is { IsDone: false }) return null;
         _captures.RemoveAll(static tracked => tracked.IsDisposed);
 
         // A directory that could not be deleted goes last, so that it does not block the others.
-        if (directories.List().Where(IsUnused).MinBy(static directory => directory.IsDiscarded) is not { } unused) return null;
-        unused.IsDiscarded = true;
-        return _deletion = new Deletion(directories, unused);
+        if (directories.List().Where(IsUnused).MinBy(static directory => directory.DeletionAttempts) is not { } unused) return null;
+        unused.DeletionAttempts++;
+        return _deletion = new DirectoryDeletion(directories, unused);
     }
 
     private bool IsUnused(StateDirectory directory) =>
@@ -161,18 +161,5 @@ internal sealed class DirectoryTracker(IStateDirectories directories)
         /// <summary>Reopening may close or delete a file that the sync needs, as a database does with its write-ahead log. That loses no data.</summary>
         private bool IsCorruption(Exception failure) =>
             _isSuperseded ? failure is IOException and not (DiskFullException or FileNotFoundException) : failure is not DiskFullException;
-    }
-
-    private sealed class Deletion(IStateDirectories directories, StateDirectory directory) : MachineJob
-    {
-        public bool IsDone { get; private set; }
-
-        protected override void Release() => IsDone = true;
-
-        protected override bool StepOnce()
-        {
-            directories.Delete(directory);
-            return false;
-        }
     }
 }

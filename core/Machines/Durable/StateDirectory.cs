@@ -22,7 +22,8 @@ internal interface IStateDirectories
     /// </summary>
     void SetSyncFailed(StateDirectory directory, bool hasFailed);
 
-    /// <summary>Deletes a directory. If that fails, the directory stays listed.</summary>
+    /// <summary>Deletes a directory.</summary>
+    /// <exception cref="IOException">The directory cannot be deleted, and stays listed.</exception>
     void Delete(StateDirectory directory);
 }
 
@@ -47,8 +48,11 @@ internal sealed class StateDirectory(ulong id, string path)
     /// <summary>Whether the next startup may need the directory, because a checkpoint may reference it.</summary>
     public bool IsReferenced { get; set; }
 
+    /// <summary>How often this process has begun to delete the directory.</summary>
+    public long DeletionAttempts { get; set; }
+
     /// <summary>Whether the deletion of the directory has begun.</summary>
-    public bool IsDiscarded { get; set; }
+    public bool IsDiscarded => DeletionAttempts > 0;
 
     /// <summary>Returns the <see cref="Corruption"/> of a directory whose sync failed in an earlier process.</summary>
     public static StorageDamagedException EarlierSyncFailure(string directory) =>

@@ -28,6 +28,10 @@ internal sealed record MachineWarning(string Text) : NodeEvent
     /// <param name="failure">Why.</param>
     public static MachineWarning OfFailedRepair(string name, string work, Exception failure) =>
         new($"This node could not {work} the state of the state machine \"{name}\" ({MachineFault.Quote(failure)}). The halted replica will retry.");
+
+    public static MachineWarning OfFailedDeletion(string directory, Exception failure) => new(
+        $"The directory {directory} could not be deleted ({MachineFault.Quote(failure)}). It is no longer used, but still takes disk space. "
+        + "The node keeps trying. Check the directory's permissions, and whether another process has its files open.");
 }
 
 /// <summary>Told, on the loop, when a state machine stops serving reads and when it serves them again.</summary>

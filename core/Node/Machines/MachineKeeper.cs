@@ -3,6 +3,7 @@ using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Identity;
@@ -344,6 +345,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     public void OnJobDone(MachineJob job, TimeSpan now)
     {
         _scratch.OnJobDone(job);
+        if (job is DirectoryDeletion { Warning: { } warning }) set.Tell(warning);
         using (job)
         {
             foreach (Replica replica in set.Replicas) OnJobDone(replica, CareOf(replica), job, now);

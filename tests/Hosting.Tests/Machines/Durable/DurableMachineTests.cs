@@ -217,6 +217,22 @@ public sealed class DurableMachineTests
     }
 
     [Fact]
+    public async Task A_directory_that_cannot_be_deleted_is_logged_and_deleted_later()
+    {
+        await using EngineCluster cluster = await TallyCluster.StartAsync(1);
+        await cluster.StopNodeAsync(1);
+        string unused = Directory.CreateDirectory(Path.Combine(cluster.DirectoryOf(1), "machines", $"{TallyCluster.Name}-0000000000000001")).FullName;
+
+        // Permissions do not stop root, but no user can delete a folder as if it were the marker file.
+        DirectoryInfo obstacle = Directory.CreateDirectory($"{unused}.referenced");
+        await cluster.StartAllAsync();
+        await cluster.UntilLoggedAsync("0000000000000001 could not be deleted");
+        await cluster.AssertCountsAsync("a=2 b=1");
+        obstacle.Delete();
+        await EngineCluster.UntilAsync(() => !Directory.Exists(unused));
+    }
+
+    [Fact]
     public async Task Startup_rejects_custom_log_storage()
     {
         await using EngineCluster cluster = TallyCluster.Create(1);

@@ -73,7 +73,7 @@ internal sealed class MachineDirectories(string dataDirectory, string name) : IS
         else File.Delete(directory.Path + SyncFailedSuffix);
     });
 
-    public void Delete(StateDirectory directory) => Cleanup.Try(() =>
+    public void Delete(StateDirectory directory) => Run(() =>
     {
         File.Delete(directory.Path + MarkSuffix);
         if (Directory.Exists(directory.Path)) Directory.Delete(directory.Path, recursive: true);
@@ -141,6 +141,7 @@ internal sealed class MachineDirectories(string dataDirectory, string name) : IS
             (leftovers, _leftovers) = (_leftovers ?? [], null);
         }
 
-        foreach (StateDirectory leftover in leftovers.Where(static directory => !directory.IsReferenced)) Delete(leftover);
+        // A leftover that cannot be deleted stays listed, so the node tries again later, and logs the failure then.
+        foreach (StateDirectory leftover in leftovers.Where(static directory => !directory.IsReferenced)) Cleanup.Try(() => Delete(leftover));
     }
 }
