@@ -44,7 +44,8 @@ public interface IDurableStateMachine : IVersionedStateMachine
 {
     /// <summary>
     /// Gets the first <see cref="IVersionedStateMachine.Version"/> of this state machine that implements this interface, which is 1 for a new application.
-    /// While the cluster uses an older version, checkpoints contain the full state, so that the application can still be rolled back.
+    /// While the cluster uses an older version, checkpoints contain the full state, so that the application can still be rolled back. Startup rejects a
+    /// value that is greater than <see cref="IVersionedStateMachine.Version"/>.
     /// </summary>
     int FirstDurableVersion { get; }
 

@@ -232,6 +232,17 @@ public sealed class DurableMachineTests
         await EngineCluster.UntilAsync(() => !Directory.Exists(unused));
     }
 
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(0, 1)]
+    public async Task Startup_rejects_a_state_machine_whose_version_is_not_durable(int version, int firstDurableVersion)
+    {
+        await using EngineCluster cluster = TallyCluster.Create(1);
+        cluster.StateMachines[TallyCluster.Name] = () => new FileTally(version) { FirstDurableVersion = firstDurableVersion };
+        var rejected = await Assert.ThrowsAsync<ConfigurationException>(() => cluster.StartNodeAsync(1));
+        Assert.Contains($"FirstDurableVersion: found {firstDurableVersion}, and Version {version}", rejected.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Startup_rejects_custom_log_storage()
     {

@@ -9,6 +9,7 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Directories;
 using DEngine.Platform;
@@ -112,8 +113,8 @@ internal sealed class EngineStorage : IDisposable
         EngineStorage? storage = null;
         try
         {
-            if (machines.Named.FirstOrDefault(static named => named.Durable is not null) is { } durable)
-                ThrowUnlessFitForDurable(options, services, durable.Name);
+            foreach (NamedStateMachine named in machines.Named.Where(static named => named.Durable is not null))
+                ThrowUnlessFitForDurable(options, services, named);
             storage = options.Storage.Log == LogStorageKind.Memory ? InMemory(options, directory, services, machines) : OnDisk(options, directory, services, machines);
             var reader = new StartReader(storage.Log, storage.Snapshots, storage.StateMachine, EngineSettings.ToNode(options).Sessions)
             {
@@ -322,7 +323,7 @@ internal sealed class EngineStorage : IDisposable
         if (mistakes.Count > 0) throw new ConfigurationException(mistakes);
     }
 
-    private static void ThrowUnlessFitForDurable(DEngineOptions options, EngineServices services, string name)
+    private static void ThrowUnlessFitForDurable(DEngineOptions options, EngineServices services, NamedStateMachine durable)
     {
         const string checkpoints = "only the checkpoints of a paged store can reference its files";
         List<ConfigurationMistake> mistakes = [];
@@ -333,10 +334,16 @@ internal sealed class EngineStorage : IDisposable
         if (!options.Snapshot.Enable) Add("raft.snapshot.enable", "false", "true", checkpoints);
         if (services.LogStorage is not null)
             Add("EngineServices.LogStorage", "custom log storage", "null", "recovery from a lost majority must read the log from the data directory");
+        if (durable.Durable!.FirstVersion > durable.Version)
+        {
+            Add(nameof(IDurableStateMachine.FirstDurableVersion), $"{durable.Durable.FirstVersion}, and Version {durable.Version}", "1 to Version",
+                "checkpoints would otherwise always copy its state");
+        }
+
         if (mistakes.Count > 0) throw new ConfigurationException(mistakes);
 
         void Add(string field, string found, string allowed, string reason) =>
-            mistakes.Add(new("start", null, field, found, $"{allowed} with the durable state machine \"{name}\", because {reason}"));
+            mistakes.Add(new("start", null, field, found, $"{allowed} with the durable state machine \"{durable.Name}\", because {reason}"));
     }
 
     private static IStateMachine? MakeStore(DEngineOptions options, MemoryPlan memory, PageFiles pages)
