@@ -9,10 +9,10 @@ namespace DEngine;
 /// </summary>
 /// <remarks>
 /// <para>
-/// <b>Directories.</b> The engine creates, names and deletes the directories, inside the node's data directory. A new instance has the initial state, of at
-/// most 1 MiB, and no directory. Before the first command, the engine either opens a directory (<see cref="Open"/>), or restores a state into an empty one
-/// (<see cref="BeginRestore(string)"/>). The instances of tools and of nodes without a data directory never get one: they are used like any other
-/// <see cref="IStateMachine"/>, through <see cref="IStateMachine.BeginRestore"/>, and keep their state in memory or in scratch files.
+/// <b>Directories.</b> The engine creates, names and deletes the directories, inside the node's data directory. A new instance has the initial state, which
+/// the engine copies into memory, and no directory. Before the first command, the engine either opens a directory (<see cref="Open"/>), or restores a state
+/// into an empty one (<see cref="BeginRestore(string)"/>). The instances of tools and of nodes without a data directory never get one: they are used like any
+/// other <see cref="IStateMachine"/>, through <see cref="IStateMachine.BeginRestore"/>, and keep their state in memory or in scratch files.
 /// </para>
 /// <para>
 /// <b>Atomicity.</b> In a directory, every batch of changes ends with <see cref="Publish(long, in StateReceipt)"/>, which must store the changes and the

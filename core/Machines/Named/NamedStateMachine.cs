@@ -167,7 +167,8 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
             using IStateCapture capture = Capture();
             for (long bytes = 0; capture.WriteNext(piece); piece.ResetWrittenCount())
             {
-                if ((bytes += piece.WrittenCount + 1) > InitialBytesMax)
+                // A durable state machine cannot do without the copy, from which its first directory is filled.
+                if ((bytes += piece.WrittenCount + 1) > InitialBytesMax && machine is not IDurableStateMachine)
                 {
                     _whyInitialIsNotKept = $"it has more than {InitialBytesMax >> 20} MiB";
                     return;

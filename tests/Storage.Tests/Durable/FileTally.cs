@@ -77,6 +77,13 @@ internal sealed class FileTally(int version = 1) : IDurableStateMachine, IDispos
     /// <summary>The published counts, such as "a=2 b=1".</summary>
     public string Counts => string.Join(' ', _published.Select(count => $"{count.Key}={count.Value}"));
 
+    /// <summary>Gives the initial state one word.</summary>
+    public FileTally StartingWith(string word)
+    {
+        _published = _applied = Empty.Add(word, 1);
+        return this;
+    }
+
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
         Interlocked.Increment(ref _commands);

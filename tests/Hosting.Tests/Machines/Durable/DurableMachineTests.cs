@@ -32,6 +32,17 @@ public sealed class DurableMachineTests
         Assert.All(Directory.GetFiles(cluster.DirectoryOf(1), "*.snap"), file => Assert.InRange(new FileInfo(file).Length, 1, 20_000));
     }
 
+    [Fact]
+    public async Task A_large_initial_state_is_moved_into_the_first_directory()
+    {
+        string word = new('x', 2 << 20);
+        await using EngineCluster cluster = TallyCluster.Create(1);
+        cluster.StateMachines[TallyCluster.Name] = () => new FileTally().StartingWith(word);
+        await cluster.StartAllAsync();
+        Assert.Equal(1, await cluster.Any.CountAsync("a"));
+        await cluster.AssertCountsAsync($"a=1 {word}=1");
+    }
+
     [Theory]
     [InlineData("missing", "is missing")]
     [InlineData("stale", "older than the checkpoint")]
