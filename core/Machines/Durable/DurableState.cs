@@ -177,6 +177,9 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
         if (saved.Directory == Directories.Current?.Id) _saved = (_saved.Newer, saved.Receipt);
     }
 
+    /// <summary>Releases all receipts but the newest. Call it only while the feature level lets no checkpoint reference a directory.</summary>
+    public void ReleaseReceipts() => _saved = (_newest.Number, _newest.Number);
+
     /// <summary>The node has abandoned a save because the state could not be flushed or captured.</summary>
     /// <param name="unsaved">The state that was to be saved.</param>
     /// <param name="isReferenced">The save was a checkpoint that references the directory, and does not contain the state.</param>

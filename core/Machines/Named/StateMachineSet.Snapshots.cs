@@ -22,6 +22,7 @@ public sealed partial class StateMachineSet
         List<IStateCapture> parts = _store is null ? [] : [ICapturesForPurpose.Capture(_store, purpose)];
         if (!IsIsolating)
         {
+            foreach (NamedStateMachine named in _named) named.Durable?.ReleaseReceipts();
             parts.AddRange(_named.Where(named => named.IsInSnapshots).Select(named => new FirstLevelCapture(named.Prefix, named.Capture())));
         }
         else if (!Registry.IsBlank)
