@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Durable;
 
@@ -22,6 +23,7 @@ internal sealed class DirectoryTracker(IStateDirectories directories)
     /// <summary>Call it before the state machine opens a directory, even the current one, because that closes the files that a pending sync uses.</summary>
     public void SwitchTo(StateDirectory directory)
     {
+        Invariant.Holds(!directory.IsDiscarded, "a directory whose deletion has begun is never opened (U16)", directory.Path, directory.DeletionAttempts);
         _sync?.MarkSuperseded();
         Current = directory;
     }
@@ -85,6 +87,19 @@ internal sealed class DirectoryTracker(IStateDirectories directories)
     public void OnSaved(ulong? referenced)
     {
         foreach (StateDirectory directory in directories.List()) directory.IsReferenced = directory.Id == referenced;
+    }
+
+    /// <summary>Asserts that the open directory is kept, and so is the one with the replica's last good state.</summary>
+    /// <param name="lastGood">The ID of the directory from which the replica would recover, or null if it is not known or that state is elsewhere.</param>
+    public void CheckInvariants(ulong? lastGood)
+    {
+        foreach (StateDirectory directory in directories.List())
+        {
+            bool isNeeded = directory == Current || directory.IsReferenced;
+            Invariant.Holds(!(isNeeded && directory.IsDiscarded), "an open or referenced directory is never deleted (U16)", directory.Path, Current?.Path);
+            bool isProtected = directory.Id != lastGood || directory.IsReferenced;
+            Invariant.Holds(isProtected, "the directory of the last good state counts as referenced (U16)", directory.Path, Current?.Path);
+        }
     }
 
     /// <summary>Returns a job that deletes an unused directory, or null if there is none or the previous job has not ended.</summary>

@@ -98,6 +98,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     public void Record(in MachineStep step, ulong replies, ReadOnlySpan<byte> reply)
     {
         Invariant.Holds(Replay?.Next is null, "a step is applied only when the files have no later one (U15)", step.Index, _newest.Number);
+        Invariant.Holds(step.Index >= _recorded.Position.Index, "receipts are in the order of the log (U15)", step.Index, _recorded.Position);
         ReceiptFormat.WriteStep(_receipt, step, replies, reply);
         _appliedIndex = step.Index;
         _recorded = new AppliedEntry(new LogPosition(step.Context.Term, step.Index), step.Context.Time, step.Context.History);
@@ -158,6 +159,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     public StateReference Reference(long bytes)
     {
         Invariant.Holds(_receipt.WrittenCount == 0, "a checkpoint references a published state (U15)", _receipt.WrittenCount, _newest.Number);
+        Invariant.Holds(Replay?.Next is null, "a checkpoint references no step that comes after it (U15)", Replay?.Next?.Index, _newest.Number);
         return new StateReference(Directories.Current!.Id, _newest.Number, _newest.Checksum, bytes);
     }
 

@@ -141,6 +141,7 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
     public void CheckFiles(LogPosition applied)
     {
         if (code?.Durable is not { IsOpen: true } durable) return;
+        Invariant.Holds(!IsRunning || durable.Replay?.Next is null, "files that are ahead of the node are not served (U15)", name, applied);
         if (IsReplaying && durable.Replay?.Next is { } next && (next.Index <= applied.Index || next.Term < applied.Term)) HaltMismatched(next, next.Index);
         try
         {

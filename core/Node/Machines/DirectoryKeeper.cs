@@ -23,6 +23,7 @@ internal sealed class DirectoryKeeper(Replica replica, DirectoryTracker director
     /// <param name="now">The current time.</param>
     public void Tick(LogPosition applied, bool isFetching, TimeSpan now)
     {
+        directories.CheckInvariants(replica.LastGoodState?.Header.Files?.Directory);
         replica.CheckFiles(applied);
         if (replica.IsRunning && now - _retryAt > pause * (1 << PausesDoubledMax)) _retries = 0;
         if (replica.MayRetry && !isFetching && now >= _retryAt)
