@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Durable;
 
@@ -10,7 +11,7 @@ namespace DEngine.Core.StateMachine.Durable;
 internal sealed class DirectoryTracker(IStateDirectories directories)
 {
     private readonly List<TrackedCapture> _captures = [];
-    private Deletion? _deletion;
+    private DirectoryDeletion? _deletion;
     private SyncCapture? _sync;
 
     /// <summary>The directory that only the checkpoint in progress references, or null.</summary>
@@ -22,6 +23,7 @@ internal sealed class DirectoryTracker(IStateDirectories directories)
     /// <summary>Call it before the state machine opens a directory, even the current one, because that closes the files that a pending sync uses.</summary>
     public void SwitchTo(StateDirectory directory)
     {
+        Invariant.Holds(!directory.IsDiscarded, "a directory whose deletion has begun is never opened (U16)", directory.Path, directory.DeletionAttempts);
         _sync?.MarkSuperseded();
         Current = directory;
     }
@@ -87,16 +89,29 @@ internal sealed class DirectoryTracker(IStateDirectories directories)
         foreach (StateDirectory directory in directories.List()) directory.IsReferenced = directory.Id == referenced;
     }
 
+    /// <summary>Asserts that the open directory is kept, and so is the one with the replica's last good state.</summary>
+    /// <param name="lastGood">The ID of the directory from which the replica would recover, or null if it is not known or that state is elsewhere.</param>
+    public void CheckInvariants(ulong? lastGood)
+    {
+        foreach (StateDirectory directory in directories.List())
+        {
+            bool isNeeded = directory == Current || directory.IsReferenced;
+            Invariant.Holds(!(isNeeded && directory.IsDiscarded), "an open or referenced directory is never deleted (U16)", directory.Path, Current?.Path);
+            bool isProtected = directory.Id != lastGood || directory.IsReferenced;
+            Invariant.Holds(isProtected, "the directory of the last good state counts as referenced (U16)", directory.Path, Current?.Path);
+        }
+    }
+
     /// <summary>Returns a job that deletes an unused directory, or null if there is none or the previous job has not ended.</summary>
-    public MachineJob? BeginDeletion()
+    public DirectoryDeletion? BeginDeletion()
     {
         if (_deletion is { IsDone: false }) return null;
         _captures.RemoveAll(static tracked => tracked.IsDisposed);
 
         // A directory that could not be deleted goes last, so that it does not block the others.
-        if (directories.List().Where(IsUnused).MinBy(static directory => directory.IsDiscarded) is not { } unused) return null;
-        unused.IsDiscarded = true;
-        return _deletion = new Deletion(directories, unused);
+        if (directories.List().Where(IsUnused).MinBy(static directory => directory.DeletionAttempts) is not { } unused) return null;
+        unused.DeletionAttempts++;
+        return _deletion = new DirectoryDeletion(directories, unused);
     }
 
     private bool IsUnused(StateDirectory directory) =>
@@ -161,18 +176,5 @@ internal sealed class DirectoryTracker(IStateDirectories directories)
         /// <summary>Reopening may close or delete a file that the sync needs, as a database does with its write-ahead log. That loses no data.</summary>
         private bool IsCorruption(Exception failure) =>
             _isSuperseded ? failure is IOException and not (DiskFullException or FileNotFoundException) : failure is not DiskFullException;
-    }
-
-    private sealed class Deletion(IStateDirectories directories, StateDirectory directory) : MachineJob
-    {
-        public bool IsDone { get; private set; }
-
-        protected override void Release() => IsDone = true;
-
-        protected override bool StepOnce()
-        {
-            directories.Delete(directory);
-            return false;
-        }
     }
 }

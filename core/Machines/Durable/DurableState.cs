@@ -27,6 +27,9 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     private (long Older, long Newer) _saved;
     private long _appliedIndex;
 
+    /// <summary>The entry of the newest step that has been recorded since the directory was opened or filled.</summary>
+    private AppliedEntry _recorded;
+
     public DirectoryTracker Directories { get; } = new(directories);
 
     public int FirstVersion { get; } = Math.Max(1, machine.FirstDurableVersion);
@@ -51,15 +54,14 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
 
     /// <summary>Opens the directory that a checkpoint references.</summary>
     /// <param name="reference">From the checkpoint.</param>
-    /// <param name="isAdopted">An operator has chosen this node's state, so corruption that was found earlier does not count.</param>
+    /// <param name="isAdopted">An operator has chosen this node's state, so <see cref="Adopt"/> follows, and judges any known corruption.</param>
     /// <returns>The <see cref="ReceiptFooter.DivergedIndex"/> of the newest receipt.</returns>
     /// <exception cref="StorageDamagedException">The files are missing, corrupted, older than the checkpoint, or from another directory.</exception>
     public long Open(StateReference reference, bool isAdopted)
     {
         StateDirectory directory = Directories.Find(reference.Directory) ?? throw new StorageDamagedException(
             $"The directory whose name ends in {reference.Directory:x16} is missing from the folder \"machines\" in the data directory.");
-        if (isAdopted) Directories.Adopt(directory);
-        if (directory.Corruption is { } corruption) throw new StorageDamagedException(corruption.Message);
+        if (!isAdopted) ThrowIfCorrupted(directory);
 
         SwitchTo(directory, reference.Receipt);
         long number;
@@ -72,17 +74,34 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
         _newest = (number, newest.Checksum);
         Replay = new ReceiptReplay(Read, reference.Receipt, number)
         {
-            Last = newest.Steps is [.., var last] ? new LogPosition(last.Term, last.Index) : LogPosition.Origin,
+            Last = newest.Steps is [.., var last] ? new AppliedEntry(new LogPosition(last.Term, last.Index), newest.Footer.Time, newest.Footer.Branch) : null,
         };
         return newest.Footer.DivergedIndex;
+    }
+
+    /// <summary>Accepts the files that have just been opened as they are, and forgets the corruption that was found before the adoption.</summary>
+    /// <param name="adoption">See <see cref="ReceiptReplay.Adopt"/>.</param>
+    /// <param name="isForced">An offline tool has no other copy of the state, so it also accepts corruption that was found after the adoption.</param>
+    /// <returns>See <see cref="ReceiptReplay.Adopt"/>.</returns>
+    /// <exception cref="StorageDamagedException">The files have been found corrupted since the adoption.</exception>
+    public ulong? Adopt(MachineStep? adoption, bool isForced)
+    {
+        ulong? replies = Replay!.Adopt(adoption);
+
+        // If the files contain the adoption, it is only being replayed, and it has already cleared all earlier corruption.
+        if (Replay.Next is not null && !isForced) ThrowIfCorrupted(Directories.Current!);
+        Directories.Adopt(Directories.Current!);
+        return replies;
     }
 
     /// <summary>Adds a step that the state machine has just taken to the receipt of the current batch.</summary>
     public void Record(in MachineStep step, ulong replies, ReadOnlySpan<byte> reply)
     {
         Invariant.Holds(Replay?.Next is null, "a step is applied only when the files have no later one (U15)", step.Index, _newest.Number);
+        Invariant.Holds(step.Index >= _recorded.Position.Index, "receipts are in the order of the log (U15)", step.Index, _recorded.Position);
         ReceiptFormat.WriteStep(_receipt, step, replies, reply);
         _appliedIndex = step.Index;
+        _recorded = new AppliedEntry(new LogPosition(step.Context.Term, step.Index), step.Context.Time, step.Context.History);
         if (_receipt.WrittenCount >= ReceiptBytesMax) PublishReceipt(step.Index);
     }
 
@@ -130,7 +149,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     /// <summary>Returns the size of the state, or throws if a failure has been found since the last call.</summary>
     public long Poll()
     {
-        if (Directories.Current!.Corruption is { } corruption) throw new StorageDamagedException(corruption.Message);
+        ThrowIfCorrupted(Directories.Current!);
         using IDisposable? call = calls?.Enter(nameof(IDurableStateMachine.CheckHealth));
         machine.CheckHealth();
         return Math.Max(0, machine.SizeInBytes);
@@ -140,6 +159,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     public StateReference Reference(long bytes)
     {
         Invariant.Holds(_receipt.WrittenCount == 0, "a checkpoint references a published state (U15)", _receipt.WrittenCount, _newest.Number);
+        Invariant.Holds(Replay?.Next is null, "a checkpoint references no step that comes after it (U15)", Replay?.Next?.Index, _newest.Number);
         return new StateReference(Directories.Current!.Id, _newest.Number, _newest.Checksum, bytes);
     }
 
@@ -159,6 +179,9 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
         if (saved.Directory == Directories.Current?.Id) _saved = (_saved.Newer, saved.Receipt);
     }
 
+    /// <summary>Releases all receipts but the newest. Call it only while the feature level lets no checkpoint reference a directory.</summary>
+    public void ReleaseReceipts() => _saved = (_newest.Number, _newest.Number);
+
     /// <summary>The node has abandoned a save because the state could not be flushed or captured.</summary>
     /// <param name="unsaved">The state that was to be saved.</param>
     /// <param name="isReferenced">The save was a checkpoint that references the directory, and does not contain the state.</param>
@@ -166,17 +189,23 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     public bool OnSaveFailed(StateReference unsaved, bool isReferenced) =>
         isReferenced ? Directories.OnSyncFailed() : unsaved.Directory == Directories.Current?.Id;
 
+    private static void ThrowIfCorrupted(StateDirectory directory)
+    {
+        if (directory.Corruption is { } corruption) throw new StorageDamagedException(corruption.Message);
+    }
+
     private void SwitchTo(StateDirectory directory, long savedReceipt)
     {
         Directories.SwitchTo(directory);
-        (Replay, _newest, _saved) = (null, default, (0, savedReceipt));
+        (Replay, _newest, _saved, _recorded) = (null, default, (0, savedReceipt), default);
         _receipt.ResetWrittenCount();
     }
 
     private void PublishReceipt(long appliedIndex, long divergedIndex = 0)
     {
         long number = _newest.Number + 1;
-        ulong checksum = ReceiptFormat.WriteFooter(_receipt, new ReceiptFooter(Directories.Current!.Id, number, machine.StateDigest, divergedIndex));
+        var footer = new ReceiptFooter(Directories.Current!.Id, number, machine.StateDigest, divergedIndex, _recorded.Time, _recorded.Branch);
+        ulong checksum = ReceiptFormat.WriteFooter(_receipt, footer);
         machine.Publish(appliedIndex, new StateReceipt(number, _receipt.WrittenMemory, _saved.Older));
         (_newest, _appliedIndex) = ((number, checksum), appliedIndex);
         _receipt.ResetWrittenCount();

@@ -32,6 +32,17 @@ public sealed class DurableMachineTests
         Assert.All(Directory.GetFiles(cluster.DirectoryOf(1), "*.snap"), file => Assert.InRange(new FileInfo(file).Length, 1, 20_000));
     }
 
+    [Fact]
+    public async Task A_large_initial_state_is_moved_into_the_first_directory()
+    {
+        string word = new('x', 2 << 20);
+        await using EngineCluster cluster = TallyCluster.Create(1);
+        cluster.StateMachines[TallyCluster.Name] = () => new FileTally().StartingWith(word);
+        await cluster.StartAllAsync();
+        Assert.Equal(1, await cluster.Any.CountAsync("a"));
+        await cluster.AssertCountsAsync($"a=1 {word}=1");
+    }
+
     [Theory]
     [InlineData("missing", "is missing")]
     [InlineData("stale", "older than the checkpoint")]
@@ -79,6 +90,28 @@ public sealed class DurableMachineTests
         await cluster.UntilLoggedAsync($"runs again on node {node}");
         await cluster.AssertCountsAsync("a=2 b=1 c=1");
         Assert.True(tally.Restores > restores);
+    }
+
+    [Fact]
+    public async Task An_adoption_does_not_excuse_a_sync_that_fails_after_it()
+    {
+        await using EngineCluster cluster = await TallyCluster.StartAsync(1);
+        FileTally tally = cluster.Any.Tally();
+        tally.SyncFailure = new IOException("The device has failed.");
+        await cluster.CheckpointAsync();
+        await cluster.HaltedEverywhereAsync();
+
+        tally.SyncFailure = new IOException("The device has failed again.");
+        await cluster.Any.AdoptStateAsync(TallyCluster.Name, 1);
+        await cluster.UntilLoggedAsync("The device has failed again");
+        await cluster.StopNodeAsync(1);
+        await cluster.StartAllAsync();
+        await cluster.UntilLoggedAsync("before the last restart");
+        await cluster.HaltedEverywhereAsync();
+        await Assert.ThrowsAsync<StateMachineHaltedException>(() => cluster.Any.CountsAsync());
+
+        await cluster.Any.AdoptStateAsync(TallyCluster.Name, 1);
+        await cluster.AssertCountsAsync("a=2 b=1");
     }
 
     [Fact]
@@ -192,6 +225,33 @@ public sealed class DurableMachineTests
             await cluster.AssertCountsAsync(counts);
             await EngineCluster.UntilAsync(async () => (await cluster.Any.GetStateMachinesAsync()).Single().Members.Single().Version == 2);
         }
+    }
+
+    [Fact]
+    public async Task A_directory_that_cannot_be_deleted_is_logged_and_deleted_later()
+    {
+        await using EngineCluster cluster = await TallyCluster.StartAsync(1);
+        await cluster.StopNodeAsync(1);
+        string unused = Directory.CreateDirectory(Path.Combine(cluster.DirectoryOf(1), "machines", $"{TallyCluster.Name}-0000000000000001")).FullName;
+
+        // Permissions do not stop root, but no user can delete a folder as if it were the marker file.
+        DirectoryInfo obstacle = Directory.CreateDirectory($"{unused}.referenced");
+        await cluster.StartAllAsync();
+        await cluster.UntilLoggedAsync("0000000000000001 could not be deleted");
+        await cluster.AssertCountsAsync("a=2 b=1");
+        obstacle.Delete();
+        await EngineCluster.UntilAsync(() => !Directory.Exists(unused));
+    }
+
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(0, 1)]
+    public async Task Startup_rejects_a_state_machine_whose_version_is_not_durable(int version, int firstDurableVersion)
+    {
+        await using EngineCluster cluster = TallyCluster.Create(1);
+        cluster.StateMachines[TallyCluster.Name] = () => new FileTally(version) { FirstDurableVersion = firstDurableVersion };
+        var rejected = await Assert.ThrowsAsync<ConfigurationException>(() => cluster.StartNodeAsync(1));
+        Assert.Contains($"FirstDurableVersion: found {firstDurableVersion}, and Version {version}", rejected.Message, StringComparison.Ordinal);
     }
 
     [Fact]
