@@ -24,16 +24,7 @@ internal static class DotNextNode
     {
         // Its leader cannot name a successor, so the first node is quicker to campaign.
         int timeout = own == members[0] ? 500 : 1500;
-        var configuration = new RaftCluster.TcpConfiguration(IPEndPoint.Parse(own))
-        {
-            ColdStart = false,
-            LowerElectionTimeout = timeout,
-            UpperElectionTimeout = timeout + 500,
-            ConfigurationStorage = null,
-        };
-        InMemoryClusterConfigurationStorage<EndPoint>.Builder initial = ((InMemoryClusterConfigurationStorage<EndPoint>)configuration.ConfigurationStorage!).CreateInitialConfigurationBuilder();
-        foreach (string member in members) initial.Add(IPEndPoint.Parse(member));
-        initial.Build();
+        RaftCluster.TcpConfiguration configuration = Configure(own, own, members, timeout);
 
         // Its default chunk has 4 KiB, which costs a new file for every few puts. Its log in private memory is no faster than this mapped one.
         var options = new WriteAheadLog.Options { Location = Path.Combine(directory, "log"), ConcurrencyLevel = CallersMax, ChunkSize = 1 << 20 };
@@ -50,6 +41,24 @@ internal static class DotNextNode
         });
 
         async Task PutAsync(int key) => await cluster.ReplicateAsync((ReadOnlyMemory<byte>)(byte[])[.. Callers.Keys.Bytes[key], .. Callers.Keys.Value]);
+    }
+
+    /// <summary>Returns the transport settings of a node in a cluster with fixed members. The other nodes reach it at its public address.</summary>
+    public static RaftCluster.TcpConfiguration Configure(string listenAddress, string publicAddress, string[] members, int electionTimeoutMs)
+    {
+        var configuration = new RaftCluster.TcpConfiguration(IPEndPoint.Parse(listenAddress))
+        {
+            PublicEndPoint = IPEndPoint.Parse(publicAddress),
+            ColdStart = false,
+            LowerElectionTimeout = electionTimeoutMs,
+            UpperElectionTimeout = electionTimeoutMs + 500,
+            ConfigurationStorage = null,
+        };
+        var storage = (InMemoryClusterConfigurationStorage<EndPoint>)configuration.ConfigurationStorage!;
+        InMemoryClusterConfigurationStorage<EndPoint>.Builder initial = storage.CreateInitialConfigurationBuilder();
+        foreach (string member in members) initial.Add(IPEndPoint.Parse(member));
+        initial.Build();
+        return configuration;
     }
 
     private sealed class Store(DirectoryInfo snapshots) : SimpleStateMachine(snapshots)
