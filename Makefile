@@ -33,7 +33,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 .DEFAULT_GOAL := build
 # Two targets would compile the same libraries at once.
 .NOTPARALLEL:
-.PHONY: build server simulator dist packages docs demo test test-all test-unit release-check coverage tidy api format bench bench-etcd bench-distance bench-check bench-services bench-sqlite bench-calls bench-archive bench-large bench-flat bench-tenants sweep bit-flips search mutants torture limits soak fuzz clean help
+.PHONY: build server simulator dist packages docs demo test test-all test-unit release-check coverage tidy api format bench bench-etcd bench-distance bench-library bench-check bench-check-store bench-check-library bench-services bench-sqlite bench-calls bench-archive bench-large bench-flat bench-tenants sweep bit-flips search mutants torture limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
@@ -130,8 +130,20 @@ bench-etcd: server ## three nodes compared with etcd, in interleaved runs: artif
 bench-distance: server ## three nodes 10 ms apart compared with etcd, and a client 70 ms away; three minutes; DISTANCE="--cases follower"
 	@$(call beside_release,distance,) $(DISTANCE)
 
-bench-check: server ## fails if a figure is worse than that of RELEASE=0.6.0 by more than 5% plus the noise
+# The release's libraries are not precompiled here, because today's are not either: $(call library_bench,RELEASE)
+library_bench = $(if $(1),releases=$$(.ci/build-released.sh $(1)) &&) \
+	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- library artifacts/bench $(if $(1),--release "$$releases/$(1)")
+
+bench-library: ## a custom state machine compared with dotNext, on loopback and 10 ms apart; RELEASE=0.6.0 also compares with that release; LIBRARY_BENCH="--cases 2000"
+	@$(call library_bench,$(RELEASE)) $(LIBRARY_BENCH)
+
+bench-check: bench-check-store bench-check-library ## fails if a figure is worse than that of RELEASE=0.6.0 by more than 5% plus the noise
+
+bench-check-store: server ## only the cases of bench-etcd in that check
 	@$(call beside_release,etcd,$(or $(RELEASE),0.6.0)) --cases check --etcd none --window 0.9 --warm-up 7 $(ETCD_BENCH)
+
+bench-check-library: ## only the cases of bench-library in that check
+	@$(call library_bench,$(or $(RELEASE),0.6.0)) --cases check --systems today,release,twin $(LIBRARY_BENCH)
 
 bench-services: ## a service's commands compared with puts, 100,000 timers, and a JsonStateMachine compared with RELEASE=0.6.0; four minutes
 	@releases=$$(.ci/build-released.sh $(or $(RELEASE),0.6.0)) && \

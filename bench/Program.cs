@@ -7,6 +7,8 @@ using DEngine.Bench.Distance;
 using DEngine.Bench.Etcd;
 using DEngine.Bench.Etcd.Systems;
 using DEngine.Bench.Large;
+using DEngine.Bench.Library;
+using DEngine.Bench.Library.Nodes;
 using DEngine.Bench.Micro;
 using DEngine.Bench.Services;
 using DEngine.Bench.Sqlite;
@@ -32,6 +34,10 @@ switch (args)
         return await ClusterCommand.UntilInterruptedAsync(stop => DistanceCommand.RunAsync(executable, directory, options, stop));
     case ["large", string executable, string directory, .. string[] options]:
         return await ClusterCommand.UntilInterruptedAsync(stop => LargeCommand.RunAsync(executable, directory, options, stop));
+    case ["library", string directory, .. string[] options]:
+        return await ClusterCommand.UntilInterruptedAsync(stop => LibraryCommand.RunAsync(directory, options, stop));
+    case [NodeHost.Command, string libraries, string liveMegabytes]:
+        return NodeHost.ServeOn(libraries, int.Parse(liveMegabytes, CultureInfo.InvariantCulture));
     case [Worker.Command, string libraries, .. string[] node] when node.Length <= 2:
         return Worker.ServeOn(libraries, configPath: node.FirstOrDefault(), hasShop: node.Length == 2);
     case [DotNextNode.Command, string place, string own, .. string[] members]:
@@ -79,6 +85,9 @@ switch (args)
                                           single nodes are filled, overwritten, killed and verified by turns: memory, bytes written, disk, start and put rates
             large EXECUTABLE DIRECTORY --cluster [--data-mb N] [--heap-mib N|none] [--set FIELD=VALUE]... [--puts-per-second N] [--down-seconds N]
                                           three nodes under steady writes: a follower is killed, one is replaced, a backup is restored
+            library DIRECTORY [--release DIRECTORY] [--cases A,B] [--systems A,B] [--rounds N] [--window SECONDS] [--warm-up SECONDS]
+                    [--live-mb N] [--heap-mib N] [--data DIRECTORY]
+                                          a custom state machine in three processes, compared with a release and with dotNext: rate, latency and CPU
             flat EXECUTABLE SECONDS       puts at full speed over 20,000 keys, for 3 s or more; fails if memory or disk of a node grows
             profile EXECUTABLE DIRECTORY SECONDS
                                           records three servers under load with dotnet-trace, as speedscope files

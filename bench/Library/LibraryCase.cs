@@ -1,0 +1,48 @@
+using DEngine.Bench.Distance;
+
+namespace DEngine.Bench.Library;
+
+/// <summary>One load of the library benchmark.</summary>
+/// <param name="Key">The name that <c>--cases</c> takes.</param>
+/// <param name="Title">The name in the tables.</param>
+/// <param name="InFlight">The number of commands that are outstanding at any time.</param>
+internal sealed record LibraryCase(string Key, string Title, int InFlight)
+{
+    private const int Distant = DistantCluster.PeersMs;
+
+    /// <summary>The cases in the order in which they run. Those that need the same kind of cluster are adjacent.</summary>
+    public static IReadOnlyList<LibraryCase> All { get; } =
+    [
+        new("loopback-1", "1 in flight, loopback", 1) { IsChecked = true },
+        new("loopback-100", "100 in flight, loopback", 100) { IsChecked = true },
+        new("loopback-2000", "2,000 in flight, loopback", 2000) { IsChecked = true },
+        new("distant-1", $"1 in flight, {Distant} ms apart", 1) { RoundTripMs = Distant },
+        new("distant-100", $"100 in flight, {Distant} ms apart", 100) { RoundTripMs = Distant },
+        new("distant-2000", $"2,000 in flight, {Distant} ms apart", 2000) { RoundTripMs = Distant, IsChecked = true },
+        new("follower-2000", $"2,000 in flight at a follower, {Distant} ms apart", 2000) { RoundTripMs = Distant, IsAtFollower = true },
+        new("service-2000", "2,000 in flight, a service, loopback", 2000) { IsService = true },
+    ];
+
+    /// <summary>The round-trip time that relays add between the nodes, or 0 for no relays.</summary>
+    public int RoundTripMs { get; private init; }
+
+    public bool IsAtFollower { get; private init; }
+
+    public bool IsService { get; private init; }
+
+    /// <summary>The number of commands in one proposal of the current build. A release proposes single commands.</summary>
+    public int BatchSize { get; private init; } = 1;
+
+    /// <summary>Whether <c>make bench-check</c> runs the case.</summary>
+    private bool IsChecked { get; init; }
+
+    /// <summary>Returns the cases that a key, a word of a key, or "check" selects.</summary>
+    /// <exception cref="ArgumentException">A filter selects no case.</exception>
+    public static IReadOnlyList<LibraryCase> Select(string[] filters) =>
+        filters.FirstOrDefault(filter => !All.Any(line => line.Matches(filter))) is { } unknown
+            ? throw new ArgumentException(
+                $"\"{unknown}\" selects no case. Use \"check\", or one of these names or a word of it: {string.Join(", ", All.Select(line => line.Key))}.")
+            : [.. All.Where(line => filters.Any(line.Matches))];
+
+    private bool Matches(string filter) => filter == "check" ? IsChecked : filter == Key || Key.Split('-').Contains(filter);
+}

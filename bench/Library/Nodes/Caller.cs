@@ -1,0 +1,39 @@
+using System.Diagnostics;
+using DEngine.Bench.Statistics;
+
+namespace DEngine.Bench.Library.Nodes;
+
+/// <summary>Times the proposals of one caller. Each node has its own loop around <see cref="Next"/>, so that no adapter allocates for each command.</summary>
+internal sealed class Caller(int batchSize, long endsAt, LatencyCounts latencies)
+{
+    private long? _proposedAt;
+    private long _commands;
+
+    public int BatchSize => batchSize;
+
+    /// <summary>Runs one turn, and throws the exception of the first proposal that failed.</summary>
+    public static async Task<TurnResult> RunTurnAsync(ICounterNode node, NodeLoad load)
+    {
+        var latencies = new LatencyCounts();
+        long startedAt = Stopwatch.GetTimestamp(), endsAt = startedAt + (long)(load.Seconds * Stopwatch.Frequency);
+        Caller[] callers = [.. Enumerable.Range(0, load.InFlight / load.BatchSize).Select(_ => new Caller(load.BatchSize, endsAt, latencies))];
+        await Task.WhenAll(callers.Select(caller => Task.Run(() => node.ProposeAsync(caller))));
+        double seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
+        return new TurnResult(callers.Sum(caller => caller._commands), seconds, latencies.Take());
+    }
+
+    /// <summary>Records that the previous proposal was acknowledged, and returns whether to make another. The first call always returns true.</summary>
+    public bool Next()
+    {
+        long now = Stopwatch.GetTimestamp();
+        if (_proposedAt is { } proposedAt)
+        {
+            latencies.Add(proposedAt, now);
+            _commands += batchSize;
+            if (now >= endsAt) return false;
+        }
+
+        _proposedAt = now;
+        return true;
+    }
+}

@@ -1,0 +1,61 @@
+using DEngine.Configuration;
+
+namespace DEngine.Bench.Library.Nodes;
+
+/// <summary>An embedded DEngine node with default settings. It also runs on a release's libraries, so it may use only released API.</summary>
+internal sealed class EngineNode(EmbeddedEngine engine, bool isService) : ICounterNode
+{
+    private const string Name = "counter";
+
+    private readonly ReadOnlyMemory<byte> _command = new byte[ICounterNode.CommandBytes];
+    private readonly Increment _increment = Increment.Padded();
+
+    public bool IsLeader => engine.IsLeader;
+
+    public long Applied => isService ? engine.StateMachine<CounterService>().Local.State.Count : engine.StateMachine<CounterMachine>().Local.Count;
+
+    public static async Task<ICounterNode> StartAsync(NodeSetup setup)
+    {
+        bool isService = setup.Kind == NodeKind.Service;
+        var services = new EngineServices { StateMachines = { [Name] = isService ? () => new CounterService() : () => new CounterMachine() } };
+        var cluster = new ClusterOptions
+        {
+            NodeId = (uint)setup.Index + 1,
+            ListenAddress = setup.ListenAddress,
+            InitialCluster = [.. setup.Members.Select((address, index) => new ClusterMember { Id = (uint)index + 1, Address = address })],
+            DbRootDir = Path.Combine(setup.Directory, "db"),
+            LogDir = Path.Combine(setup.Directory, "logs"),
+        };
+        EmbeddedEngine engine = await EmbeddedEngine.StartAsync(new DEngineOptions { Cluster = cluster }, services);
+        await engine.WaitReadyAsync();
+        return new EngineNode(engine, isService);
+    }
+
+    public Task ProposeAsync(Caller caller) => isService ? SendToServiceAsync(caller) : ProposeCommandsAsync(caller);
+
+    public async Task HandOverAsync()
+    {
+        try
+        {
+            await engine.TransferLeadershipAsync(target: 1);
+        }
+        catch (DEngineException)
+        {
+            // The first node has not caught up yet, or the leader has changed. The benchmark asks again.
+        }
+    }
+
+    public ValueTask DisposeAsync() => engine.DisposeAsync();
+
+    private async Task SendToServiceAsync(Caller caller)
+    {
+        IServiceClient service = engine.Service(Name);
+        while (caller.Next()) await service.SendAsync(_increment);
+    }
+
+    private async Task ProposeCommandsAsync(Caller caller)
+    {
+        IReplicated<CounterMachine> counter = engine.StateMachine<CounterMachine>();
+        while (caller.Next()) await counter.ProposeBytesAsync(_command);
+    }
+}

@@ -1,0 +1,63 @@
+using System.Runtime;
+using System.Text.Json;
+using DEngine.Bench.Etcd;
+using DEngine.Bench.Etcd.Systems;
+
+namespace DEngine.Bench.Library.Nodes;
+
+/// <summary>
+/// A child process that hosts one node at a time, together with the node's callers. It responds to each <see cref="NodeOrder"/> on its standard input with a
+/// <see cref="NodeReply"/>. Any failure, including that of a single command, ends the process with a message.
+/// </summary>
+internal static class NodeHost
+{
+    public const string Command = "library-worker";
+
+    public static int ServeOn(string libraries, int liveMegabytes) =>
+        Worker.Guarded(() => BuildLibraries.Call<int>(libraries, typeof(NodeHost), nameof(Serve), liveMegabytes));
+
+    /// <summary>Blocks the main thread, because waiting for input on the thread pool would take a thread from the callers.</summary>
+    public static int Serve(int liveMegabytes)
+    {
+        object[][] applicationObjects = [.. Enumerable.Range(0, liveMegabytes).Select(_ => AllocateMegabyte())];
+        ICounterNode? node = null;
+        while (Console.ReadLine() is { } line)
+        {
+            NodeOrder order = JsonSerializer.Deserialize<NodeOrder>(line)!;
+            Console.WriteLine(JsonSerializer.Serialize(ExecuteAsync(order).GetAwaiter().GetResult()));
+        }
+
+        GC.KeepAlive(applicationObjects);
+        return 0;
+
+        async Task<NodeReply> ExecuteAsync(NodeOrder order)
+        {
+            if (order.Start is { } setup) node = await (setup.Kind == NodeKind.DotNext ? DotNextCounterNode.StartAsync(setup) : EngineNode.StartAsync(setup));
+            if (order.HandOver) await node!.HandOverAsync();
+            TurnResult? turn = order.Load is { } load ? await Caller.RunTurnAsync(node!, load) : null;
+            if (order.Stop)
+            {
+                await node!.DisposeAsync();
+                node = null;
+            }
+
+            return new NodeReply(node?.IsLeader ?? false, node?.Applied ?? 0, JitInfo.GetCompilationTime().TotalSeconds, turn);
+        }
+    }
+
+    /// <summary>Allocates small objects with references, because the cost of a full collection depends on those and not on the number of bytes.</summary>
+    private static object[] AllocateMegabyte()
+    {
+        // An array of six references takes 72 bytes, and the reference to it takes 8.
+        const int References = 6, BytesEach = 80;
+        object[] objects = new object[1_000_000 / BytesEach];
+        for (int i = 0; i < objects.Length; i++)
+        {
+            object?[] fields = new object?[References];
+            fields[0] = objects[i / 2];
+            objects[i] = fields;
+        }
+
+        return objects;
+    }
+}
