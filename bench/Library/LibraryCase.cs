@@ -16,6 +16,7 @@ internal sealed record LibraryCase(string Key, string Title, int InFlight)
         new("loopback-1", "1 in flight, loopback", 1) { IsChecked = true },
         new("loopback-100", "100 in flight, loopback", 100) { IsChecked = true },
         new("loopback-2000", "2,000 in flight, loopback", 2000) { IsChecked = true },
+        new("batch-2000", "2,000 in flight in batches of 16, loopback", 2000) { BatchSize = 16 },
         new("distant-1", $"1 in flight, {Distant} ms apart", 1) { RoundTripMs = Distant },
         new("distant-100", $"100 in flight, {Distant} ms apart", 100) { RoundTripMs = Distant },
         new("distant-2000", $"2,000 in flight, {Distant} ms apart", 2000) { RoundTripMs = Distant, IsChecked = true },

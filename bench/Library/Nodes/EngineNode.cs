@@ -2,7 +2,7 @@ using DEngine.Configuration;
 
 namespace DEngine.Bench.Library.Nodes;
 
-/// <summary>An embedded DEngine node with default settings. It also runs on a release's libraries, so it may use only released API.</summary>
+/// <summary>An embedded DEngine node with default settings. It also runs on a release's libraries, so newer API needs a separate method.</summary>
 internal sealed class EngineNode(EmbeddedEngine engine, bool isService) : ICounterNode
 {
     private const string Name = "counter";
@@ -31,7 +31,8 @@ internal sealed class EngineNode(EmbeddedEngine engine, bool isService) : ICount
         return new EngineNode(engine, isService);
     }
 
-    public Task ProposeAsync(Caller caller) => isService ? SendToServiceAsync(caller) : ProposeCommandsAsync(caller);
+    public Task ProposeAsync(Caller caller) =>
+        isService ? SendToServiceAsync(caller) : caller.BatchSize > 1 ? ProposeBatchesAsync(caller) : ProposeCommandsAsync(caller);
 
     public async Task HandOverAsync()
     {
@@ -57,5 +58,13 @@ internal sealed class EngineNode(EmbeddedEngine engine, bool isService) : ICount
     {
         IReplicated<CounterMachine> counter = engine.StateMachine<CounterMachine>();
         while (caller.Next()) await counter.ProposeBytesAsync(_command);
+    }
+
+    /// <summary>A release's process never calls this method, so it never compiles the call that its libraries may lack.</summary>
+    private async Task ProposeBatchesAsync(Caller caller)
+    {
+        IReplicated<CounterMachine> counter = engine.StateMachine<CounterMachine>();
+        ReadOnlyMemory<byte>[] batch = [.. Enumerable.Repeat(_command, caller.BatchSize)];
+        while (caller.Next()) await counter.ProposeBatchAsync(batch);
     }
 }
