@@ -22,7 +22,7 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Etcd"] =
             ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Runtime", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore"],
         ["DEngine.S3"] = ["DEngine.Client", "DEngine.Storage", "DEngine.Hosting"],
-        ["DEngine.Sqlite"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Hosting"],
+        ["DEngine.Sqlite"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Hosting"],
         ["DEngine.Extensions.Caching"] = ["DEngine.Protocol", "DEngine.Client"],
         ["DEngine.Extensions.Configuration"] = ["DEngine.Protocol", "DEngine.Client"],
         ["DEngine.Extensions.DataProtection"] = ["DEngine.Protocol", "DEngine.Client"],
