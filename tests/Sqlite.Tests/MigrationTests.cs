@@ -22,6 +22,7 @@ public sealed class MigrationTests
     [Theory]
     [InlineData("CREATE UNIQUE INDEX one ON parent (body)")]
     [InlineData("DELETE FROM parent")]
+    [InlineData("INSERT OR REPLACE INTO parent VALUES (9223372036854775807, 1), (NULL, 2)")]
     [InlineData("ALTER TABLE parent ADD COLUMN owner AS (body ->> 'owner')")]
     [InlineData("CREATE VIRTUAL TABLE search USING fts5(a); INSERT INTO search VALUES ('a'); not sql")]
     [InlineData("CREATE VIRTUAL TABLE search USING fts5(body, content = parent, content_rowid = id)")]
@@ -34,6 +35,21 @@ public sealed class MigrationTests
         Assert.Equal(before, replica.Digest());
         Assert.True(replica.Reject("INSERT INTO child VALUES (9)").IsConstraintViolation);
         replica.Reject("INSERT OR REPLACE INTO parent VALUES (9223372036854775807, 1), (NULL, 2)");
+    }
+
+    [Fact]
+    public void A_migration_can_alter_and_replace_a_table_with_AUTOINCREMENT()
+    {
+        using var replica = new Replica(Schema, """
+            ALTER TABLE parent RENAME COLUMN id TO number; ALTER TABLE parent DROP COLUMN body; ALTER TABLE parent RENAME TO old; -- not; a statement
+            CREATE TABLE parent (id INTEGER PRIMARY KEY AUTOINCREMENT, body DEFAULT 'a;b');; INSERT INTO parent (id) SELECT number FROM old;
+            ALTER TABLE parent ADD COLUMN _rowid_; /* the end; */
+            """);
+        replica.Run("SELECT 1");
+        replica.Raise();
+        Assert.Equal("3,a;b", replica.Run("INSERT INTO parent (_rowid_) VALUES ('text') RETURNING id, body"));
+        replica.Reject("INSERT OR REPLACE INTO parent (id) VALUES (9223372036854775807), (NULL)");
+        replica.Reject("INSERT OR REPLACE INTO old VALUES (9223372036854775807), (NULL)");
     }
 
     [Fact]

@@ -29,6 +29,10 @@ public sealed class SqlRuleTests
         "INSERT INTO t VALUES (9223372036854775807, 1), (NULL, 2)", "INSERT INTO t VALUES (1, 1); UPDATE t SET id = 9223372036854775807",
         "INSERT INTO counted VALUES (1, 1); INSERT OR IGNORE INTO counted VALUES (9223372036854775807, 1)",
         "INSERT INTO counted VALUES (1, 1); UPDATE sqlite_sequence SET seq = 9223372036854775807",
+        "INSERT INTO counted VALUES (1, 1); UPDATE sqlite_sequence SET seq = 9223372036854775807; INSERT INTO counted VALUES (NULL, 2)",
+        "INSERT INTO counted VALUES (1, 1); UPDATE counted SET id = 9223372036854775807; INSERT INTO counted VALUES (NULL, 2)",
+        "INSERT OR IGNORE INTO counted VALUES (1, 1), (9223372036854775807, 1), (NULL, 2)",
+        "INSERT OR REPLACE INTO counted VALUES (9223372036854775807, 1), (NULL, 2)",
     ];
 
     [Theory]
@@ -37,7 +41,6 @@ public sealed class SqlRuleTests
     [InlineData("DROP TABLE t")]
     [InlineData("ALTER TABLE t ADD COLUMN w")]
     [InlineData("SELECT rootpage FROM sqlite_schema")]
-    [InlineData("INSERT OR REPLACE INTO counted VALUES (9223372036854775807, 1), (NULL, 2)")]
     public void A_command_that_would_break_replication_is_rejected(string sql)
     {
         using var replica = new Replica(Schema);

@@ -11,13 +11,15 @@ namespace DEngine;
 /// <remarks>Parameters are named <c>?1</c>, <c>?2</c> and so on, and accept the types that Microsoft.Data.Sqlite does.</remarks>
 public sealed class DatabaseWriter
 {
+    private readonly SqliteConnection _connection;
     private readonly StatementCache _statements;
     private readonly WriteRules _rules;
     private readonly SqlScope _scope;
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private bool _isRunning, _hasEnded;
 
-    internal DatabaseWriter(StatementCache statements, WriteRules rules, SqlScope scope) => (_statements, _rules, _scope) = (statements, rules, scope);
+    internal DatabaseWriter(SqliteConnection connection, StatementCache statements, WriteRules rules, SqlScope scope) =>
+        (_connection, _statements, _rules, _scope) = (connection, statements, rules, scope);
 
     /// <summary>The first exception that a statement threw. A failed statement may have left partial changes, so it cannot be ignored.</summary>
     internal Exception? Failure { get; private set; }
@@ -67,6 +69,31 @@ public sealed class DatabaseWriter
         if (string.IsNullOrWhiteSpace(sql)) return 0;
 
         _isRunning = true;
+        try
+        {
+            if (_scope == SqlScope.Command) return RunUnderRules(sql, parameters, onRow);
+            int changes = 0;
+            foreach (string statement in SqlText.SplitStatements(sql))
+            {
+                changes += RunUnderRules(statement, parameters, onRow);
+                RowidLimit.Enforce(_connection);
+            }
+
+            return changes;
+        }
+        catch (Exception failure)
+        {
+            Failure = failure;
+            throw;
+        }
+        finally
+        {
+            _isRunning = false;
+        }
+    }
+
+    private int RunUnderRules(string sql, object?[]? parameters, Action<SqliteDataReader> onRow)
+    {
         _rules.Enter(_scope);
         try
         {
@@ -77,14 +104,12 @@ public sealed class DatabaseWriter
         catch (Exception failure)
         {
             _statements.Remove(sql);
-            if (failure is SqliteException && _rules.Violation is { } violation) throw Failure = WriteRules.Reject(violation);
-            Failure = failure;
+            if (failure is SqliteException && _rules.Violation is { } violation) throw WriteRules.Reject(violation);
             throw;
         }
         finally
         {
             _rules.Enter(SqlScope.Package);
-            _isRunning = false;
         }
     }
 

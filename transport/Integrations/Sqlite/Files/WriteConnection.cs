@@ -81,13 +81,12 @@ internal sealed class WriteConnection : IDisposable
         _connection.Configure(raw.SQLITE_DBCONFIG_ENABLE_FKEY, false);
         Exception? failure = RunInSavepoint(context, SqlScope.Migration, database =>
         {
-            RowidLimit.DropTriggers(_connection);
             migrate(database);
             if (database.Failure is not null) return;
             SchemaCheck.Verify(_connection);
             FullTextIndexes.Verify(_connection);
             FullTextIndexes.StoreDefaultOptions(_connection);
-            RowidLimit.AddTriggers(_connection);
+            RowidLimit.RenewTriggers(_connection);
             _connection.Run($"PRAGMA user_version = {version}");
         });
         _connection.Configure(raw.SQLITE_DBCONFIG_ENABLE_FKEY, true);
@@ -153,7 +152,7 @@ internal sealed class WriteConnection : IDisposable
         Begin();
         _connection.Run(Own("SAVEPOINT command"));
         _functions.Enter(context);
-        var database = new DatabaseWriter(_statements, _rules, scope);
+        var database = new DatabaseWriter(_connection, _statements, _rules, scope);
         Exception? failure = null;
         try
         {

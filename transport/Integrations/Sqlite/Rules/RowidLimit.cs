@@ -15,25 +15,42 @@ internal static class RowidLimit
 
     public static readonly string Message = $"A rowid or INTEGER PRIMARY KEY must not exceed {Max}. Use a WITHOUT ROWID table for such keys.";
 
+    /// <summary>Called after each statement of a migration, which may have set a counter, or created a table that the next statement fills.</summary>
+    /// <exception cref="SqliteException">The migration must be rolled back.</exception>
+    public static void Enforce(SqliteConnection connection)
+    {
+        if (connection.SelectNumber($"SELECT count(*) FROM sqlite_sequence WHERE CAST(seq AS INTEGER) > {Max}") > 0) throw WriteRules.Reject(Message);
+        AddTriggers(connection);
+    }
+
     /// <summary>
-    /// Adds a temporary trigger to each AUTOINCREMENT table. SQLite advances the counter before it writes the row, and even if a conflict then skips the row.
+    /// Adds a temporary trigger to each AUTOINCREMENT table that has none. SQLite advances the counter before it writes the row, and even if a conflict then
+    /// skips the row.
     /// </summary>
     public static void AddTriggers(SqliteConnection connection)
     {
-        const string Sql = "SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0 AND sql LIKE '%AUTOINCREMENT%'";
+        const string Sql = """
+            SELECT name FROM main.sqlite_schema
+            WHERE type = 'table' AND rootpage > 0 AND name NOT IN (SELECT tbl_name FROM temp.sqlite_schema) AND sql LIKE '%AUTOINCREMENT%'
+            """;
         foreach (string table in connection.Select(Sql, static row => row.GetString(0)))
         {
             if (TableLayout.Read(connection, table).Rowid is not { } rowid) continue;
+
+            // A trigger keeps its name when its table is renamed, so the table's name would not be unique.
+            long number = connection.SelectNumber("SELECT coalesce(max(rowid), 0) + 1 FROM temp.sqlite_schema");
             connection.Run($"""
-                CREATE TEMP TRIGGER {Connections.Quote($"dengine_rowid_{table}")} BEFORE INSERT ON main.{Connections.Quote(table)}
+                CREATE TEMP TRIGGER dengine_rowid_{number} BEFORE INSERT ON main.{Connections.Quote(table)}
                 WHEN new.{rowid} > {Max} BEGIN SELECT {Function}(); END
                 """);
         }
     }
 
-    public static void DropTriggers(SqliteConnection connection)
+    /// <summary>Gives a connection that has run a migration the same triggers as a new one. A new column may have hidden the name of the rowid.</summary>
+    public static void RenewTriggers(SqliteConnection connection)
     {
         foreach (string trigger in connection.Select("SELECT name FROM temp.sqlite_schema", static row => row.GetString(0)))
             connection.Run($"DROP TRIGGER temp.{Connections.Quote(trigger)}");
+        AddTriggers(connection);
     }
 }

@@ -11,8 +11,6 @@ internal static class SchemaCheck
     {
         if (connection.Select("SELECT \"table\" FROM pragma_foreign_key_check LIMIT 1", static row => row.GetString(0)) is [var broken])
             throw new SqliteException($"The migration violates a foreign key of the table {broken}.", raw.SQLITE_CONSTRAINT, raw.SQLITE_CONSTRAINT_FOREIGNKEY);
-        if (connection.SelectNumber($"SELECT count(*) FROM sqlite_sequence WHERE CAST(seq AS INTEGER) > {RowidLimit.Max}") > 0)
-            throw WriteRules.Reject(RowidLimit.Message);
 
         foreach (TableLayout table in TableLayout.ReadAll(connection))
         {
