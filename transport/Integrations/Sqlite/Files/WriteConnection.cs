@@ -136,7 +136,14 @@ internal sealed class WriteConnection : IDisposable
     public long ReadNewestReceiptNumber() => Locally(() => _connection.SelectNumber($"SELECT coalesce(max(number), 0) FROM {ReceiptTable}"));
 
     public byte[]? ReadReceipt(long number) => Locally(() =>
-        _connection.Select($"SELECT bytes FROM {ReceiptTable} WHERE number = ?1", static row => row.GetValue(0) as byte[], number).FirstOrDefault());
+    {
+        // A restart reads thousands of receipts, so the statement is prepared only once.
+        sqlite3_stmt select = Own($"SELECT bytes FROM {ReceiptTable} WHERE number = ?1");
+        _connection.Check(raw.sqlite3_bind_int64(select, 1, number));
+        byte[]? bytes = raw.sqlite3_step(select) == raw.SQLITE_ROW ? raw.sqlite3_column_blob(select, 0).ToArray() : null;
+        _connection.Check(raw.sqlite3_reset(select));
+        return bytes;
+    });
 
     public void Dispose()
     {
