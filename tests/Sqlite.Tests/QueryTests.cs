@@ -191,6 +191,15 @@ public sealed class QueryTests : IAsyncLifetime
         await Waiting.UntilAsync(async () => (await _cluster[1].GetStateMachinesAsync())[0].Problem?.Contains("corrupted", StringComparison.Ordinal) == true);
     }
 
+    [Fact]
+    public async Task A_query_that_finds_a_corrupted_FTS5_index_halts_the_replica()
+    {
+        await Database.SendAsync(new Sql("INSERT INTO search VALUES ('a pond')"));
+        using (SqliteConnection file = Connections.Open(Database.Local.Files.Existing!.Directory.DatabasePath, SqliteOpenMode.ReadWrite))
+            file.Select("UPDATE search_data SET block = x'ffffffffff' WHERE id > 10", static _ => 0);
+        await Assert.ThrowsAsync<StateMachineHaltedException>(() => ReadAsync("SELECT rowid FROM search('pond')"));
+    }
+
     private Task<string> ReadAsync(string sql) => Database.QueryAsync(db => AnySql.Read(db, sql)).AsTask();
 
     /// <returns>The largest size that the WAL had.</returns>

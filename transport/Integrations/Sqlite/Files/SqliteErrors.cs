@@ -10,16 +10,17 @@ internal static class SqliteErrors
 {
     public static bool IsSameOnEveryNode(Exception failure) => failure switch
     {
-        // FTS5 reports SQLITE_CORRUPT_VTAB when a command deletes values that were never indexed. If the cause is the disk, the replica comparison finds it.
         // An R*Tree reports SQLITE_LOCKED when a statement changes it while reading it. Locks of other connections cause SQLITE_BUSY instead.
-        SqliteException sql => sql.SqliteExtendedErrorCode == raw.SQLITE_CORRUPT_VTAB || PrimaryCode(sql)
+        SqliteException sql => PrimaryCode(sql)
             is raw.SQLITE_ERROR or raw.SQLITE_CONSTRAINT or raw.SQLITE_MISMATCH or raw.SQLITE_TOOBIG or raw.SQLITE_RANGE or raw.SQLITE_AUTH
             or raw.SQLITE_LOCKED,
         _ => CommandFailures.IsSameEverywhere(failure),
     };
 
-    public static bool IsCorruption(SqliteException failure) =>
-        PrimaryCode(failure) is raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB && failure.SqliteExtendedErrorCode != raw.SQLITE_CORRUPT_VTAB;
+    public static bool IsCorruption(SqliteException failure) => PrimaryCode(failure) is raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB;
+
+    /// <summary>Returns whether a failure of the write connection can have either cause that <see cref="CorruptionCheck"/> tells apart.</summary>
+    public static bool MayBeOutdatedIndex(Exception failure) => failure is SqliteException { SqliteExtendedErrorCode: raw.SQLITE_CORRUPT_VTAB };
 
     /// <summary>Converts a failure of this node to the exception that tells the engine how to recover.</summary>
     public static IOException ToLocalFailure(SqliteException failure, string path) =>

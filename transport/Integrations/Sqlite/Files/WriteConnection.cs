@@ -53,7 +53,8 @@ internal sealed class WriteConnection : IDisposable
             _rules.Register(_connection);
             RowidLimit.AddTriggers(_connection);
 
-            // Microsoft.Data.Sqlite retries SQLITE_LOCKED for 30 seconds, but not the extended code that an R*Tree reports.
+            // Microsoft.Data.Sqlite retries SQLITE_LOCKED for 30 seconds, but not the extended code that an R*Tree reports. Without extended codes, a ranked
+            // search in an outdated FTS5 index would also report plain SQLITE_CORRUPT, after which SQLite does not commit the transaction.
             _connection.Check(raw.sqlite3_extended_result_codes(_connection.Handle, 1));
         }
         catch (Exception failure)
@@ -176,13 +177,17 @@ internal sealed class WriteConnection : IDisposable
         failure ??= flushFailure ?? FindDeferredViolation();
         if (failure is not null) _connection.Run(Own("ROLLBACK TO command"));
         _connection.Run(Own("RELEASE command"));
+        if (failure is not null && SqliteErrors.MayBeOutdatedIndex(failure) && CorruptionCheck.Confirms(_connection))
+            throw SqliteErrors.Corrupted(_path, failure.Message);
         return failure;
     }
 
     /// <summary>Halts the replica on a failure of this node, and if SQLite has rolled back the whole transaction, with the batch's earlier commands.</summary>
     private Exception? ThrowIfLocal(Exception? failure)
     {
-        if (failure is null || (SqliteErrors.IsSameOnEveryNode(failure) && raw.sqlite3_get_autocommit(_connection.Handle) == 0)) return failure;
+        if (failure is null) return null;
+        bool canBeReply = SqliteErrors.IsSameOnEveryNode(failure) || SqliteErrors.MayBeOutdatedIndex(failure);
+        if (canBeReply && raw.sqlite3_get_autocommit(_connection.Handle) == 0) return failure;
         ExceptionDispatchInfo.Throw(failure);
         return null;
     }

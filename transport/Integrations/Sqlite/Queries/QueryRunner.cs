@@ -27,7 +27,7 @@ internal static class QueryRunner
         }
         catch (SqliteException failure) when (SqliteErrors.IsCorruption(failure))
         {
-            if (!await RunOnOwnThreadAsync(() => CorruptionCheck.Confirms(failure, connection.File), cancellationToken).ConfigureAwait(false)) throw;
+            if (!await RunOnOwnThreadAsync(() => IsCorrupted(connection.File), cancellationToken).ConfigureAwait(false)) throw;
             connection.File.Fail(failure);
             throw Halted(connection.File);
         }
@@ -39,6 +39,20 @@ internal static class QueryRunner
         throw new OverloadedException(
             "The query was aborted, because it kept SQLite's write-ahead log from being truncated. "
                 + "Retry it, split it into shorter queries, or increase MaxWalBytes.");
+    }
+
+    private static bool IsCorrupted(DatabaseFile file)
+    {
+        const string FullTextTables = "SELECT count(*) FROM sqlite_schema WHERE type = 'table' AND rootpage = 0 AND sql LIKE '%fts5%'";
+        try
+        {
+            using SqliteConnection connection = Connections.Open(file.Directory.DatabasePath, SqliteOpenMode.ReadOnly);
+            return connection.SelectNumber(FullTextTables) == 0 || CorruptionCheck.Confirms(connection);
+        }
+        catch (SqliteException failure) when (SqliteErrors.IsCorruption(failure))
+        {
+            return true;
+        }
     }
 
     /// <summary>SQLite blocks its thread even in asynchronous methods, and the node needs the thread pool.</summary>
