@@ -1,3 +1,4 @@
+using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -10,6 +11,8 @@ public sealed class ClusterTests
         CREATE TABLE docs (id INTEGER PRIMARY KEY, body TEXT, at DEFAULT CURRENT_TIMESTAMP, salt DEFAULT (random()));
         CREATE INDEX by_owner ON docs (body ->> 'owner')
         """;
+
+    private const int EntriesPerCheckpoint = 20;
 
     private static readonly uint[] Nodes = [1, 2, 3];
 
@@ -71,6 +74,51 @@ public sealed class ClusterTests
         }
     }
 
+    [Theory]
+    [InlineData("sqlite_schema")]
+    [InlineData("docs")]
+    public async Task A_salvage_reports_a_corrupted_database_as_lost_and_saves_the_key_value_store(string table)
+    {
+        DirectoryInfo directory = Directory.CreateTempSubdirectory("dengine-sqlite-");
+        EngineServices services = AnySql.Services(() => new FirstRelease());
+        try
+        {
+            DirectoryInfo old = directory.CreateSubdirectory("old"), restored = directory.CreateSubdirectory("restored");
+            string data = Path.Combine(old.FullName, "1");
+            using (IHost host = await StartHostAsync<FirstRelease>(old, new RecordingLoggers()))
+            {
+                await host.Services.GetRequiredService<IReplicated<FirstRelease>>().SendAsync(new Sql("INSERT INTO docs (body) VALUES ('1')"));
+                EmbeddedEngine engine = host.Services.GetRequiredService<EmbeddedEngine>();
+                long index = await engine.Client.PutAsync("kept", "value");
+
+                // Without a checkpoint, the log alone would rebuild the database.
+                await Waiting.UntilAsync(async () =>
+                {
+                    await Task.WhenAll(Enumerable.Range(0, EntriesPerCheckpoint).Select(_ => engine.Client.PutAsync("filler", "").AsTask()));
+                    return engine.Metrics.SnapshotIndex >= index;
+                });
+                await host.StopAsync();
+            }
+
+            foreach (string database in Directory.GetFiles(data, "database.db", SearchOption.AllDirectories)) EraseRootPage(database, table);
+            await Assert.ThrowsAnyAsync<IOException>(() => EmbeddedEngine.SaveDirectoryAsync(data, Stream.Null, services));
+            using var backup = new MemoryStream();
+            IReadOnlyList<string> losses = await EmbeddedEngine.SalvageDirectoryAsync(data, backup, services);
+            Assert.Contains(losses, loss => loss.Contains("\"db\" is lost", StringComparison.Ordinal));
+
+            backup.Position = 0;
+            await EmbeddedEngine.RestoreSnapshotAsync(backup, restored.FullName, nodeId: 1, services);
+            using IHost next = await StartHostAsync<FirstRelease>(restored, new RecordingLoggers());
+            Assert.Equal("value", (await next.Services.GetRequiredService<IKeyValueClient>().GetAsync("kept"))?.ValueText);
+            Assert.Equal("0", await next.Services.GetRequiredService<IReplicated<FirstRelease>>().SendAsync(new Sql("SELECT count(*) FROM docs")));
+            await next.StopAsync();
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
     [Fact]
     public async Task A_handler_gets_the_same_time_and_IDs_on_every_node()
     {
@@ -86,16 +134,35 @@ public sealed class ClusterTests
 
     private static async Task<uint> FollowerAsync(EmbeddedTestCluster cluster) => ((await cluster.WaitForLeaderAsync()).NodeId % 3) + 1;
 
+    private static void EraseRootPage(string database, string table)
+    {
+        long page;
+        using (SqliteConnection connection = Connections.Open(database, SqliteOpenMode.ReadWrite))
+        {
+            connection.Run("PRAGMA wal_checkpoint(TRUNCATE)");
+            page = connection.SelectNumber($"SELECT coalesce(max(rootpage), 1) FROM sqlite_schema WHERE name = '{table}'");
+        }
+
+        using var file = new FileStream(database, FileMode.Open, FileAccess.Write);
+        file.Position = (page - 1) * WriteConnection.PageBytes;
+        file.Write(new byte[WriteConnection.PageBytes]);
+    }
+
     private static async Task<IHost> StartHostAsync<TDatabase>(DirectoryInfo directory, RecordingLoggers logs)
         where TDatabase : ReplicatedDatabase
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton<ILoggerFactory>(logs).AddDEngineSqlite<TDatabase>("db").AddDEngine(options => options.Cluster = new()
+        builder.Services.AddSingleton<ILoggerFactory>(logs).AddDEngineSqlite<TDatabase>("db").AddDEngine(options =>
         {
-            NodeId = 1,
-            ListenAddress = "127.0.0.1:0",
-            InitialCluster = [new() { Id = 1, Address = "127.0.0.1:0" }],
-            DbRootDir = directory.FullName,
+            options.Snapshot.MaxLogEntriesBeforeSnapshot = EntriesPerCheckpoint;
+            options.Snapshot.RetainedLogEntries = 0;
+            options.Cluster = new()
+            {
+                NodeId = 1,
+                ListenAddress = "127.0.0.1:0",
+                InitialCluster = [new() { Id = 1, Address = "127.0.0.1:0" }],
+                DbRootDir = directory.FullName,
+            };
         });
         IHost host = builder.Build();
         await host.StartAsync();

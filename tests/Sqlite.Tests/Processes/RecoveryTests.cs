@@ -95,19 +95,40 @@ public sealed class RecoveryTests : IDisposable
         await _shop.AssertAllRowsAsync();
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Trait("Size", "Long")]
-    public async Task Rows_survive_a_lost_majority()
+    public async Task Rows_survive_a_lost_majority(bool isLogCorrupted)
     {
+        var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() } };
         await _shop.OpenAsync();
-        await _shop.AssertAllRowsAsync();
-        int survivor = await _shop.FollowerAsync();
-        await Task.WhenAll(Nodes.Select(node => _shop[node].KillAsync()));
-        await using (FileStream backup = File.Create(_shop.PathOf("survivor.snap")))
-            await EmbeddedEngine.SaveDirectoryAsync(_shop.DataOf(survivor), backup, new EngineServices { StateMachines = { ["shop"] = () => new Shop() } });
 
-        await RestoreAllAsync(_shop.PathOf("survivor.snap"));
-        await _shop.PlaceAsync(10, at: 1);
+        // A salvage finds the database through a checkpoint. A follower may have only a snapshot from the leader, which lacks the last orders.
+        int survivor = await (isLogCorrupted ? _shop.LeaderAsync() : _shop.FollowerAsync());
+        string directory = _shop.DataOf(survivor);
+        await _shop.UnderLoadAsync(() => Waiting.UntilAsync(() => Directory.GetFiles(directory, "*.snap").Length > 0));
+        await _shop.PlaceAsync(3, at: survivor);
+        await _shop.AssertAllRowsAsync();
+        await Task.WhenAll(Nodes.Select(node => _shop[node].KillAsync()));
+
+        using var backup = new MemoryStream();
+        if (isLogCorrupted)
+        {
+            foreach (string segment in Directory.GetFiles(directory, "wal-*")) await File.WriteAllTextAsync(segment, new string('x', 10_000));
+            Assert.NotEmpty(await EmbeddedEngine.SalvageDirectoryAsync(directory, backup, services));
+        }
+        else
+        {
+            await EmbeddedEngine.SaveDirectoryAsync(directory, backup, services);
+        }
+
+        foreach (int node in Nodes) Directory.Delete(_shop.DataOf(node), recursive: true);
+        backup.Position = 0;
+        await EmbeddedEngine.RestoreSnapshotAsync(backup, _shop.RootOf(survivor), (uint)survivor, services);
+        _shop.Founder = survivor;
+        foreach (int node in Nodes) _shop.Start(node);
+        await _shop.PlaceAsync(10, at: survivor);
         await _shop.AssertAllRowsAsync();
     }
 
@@ -159,20 +180,16 @@ public sealed class RecoveryTests : IDisposable
         await Task.WhenAll(Nodes.Select(node => _shop[node].KillAsync()));
 
         _shop.Settings = "";
-        await RestoreAllAsync("--from", _shop.PathOf("archive"), "--revision", $"{revision}");
-        foreach (long later in _shop.Acknowledged.Keys.Except(before)) _shop.Acknowledged.TryRemove(later, out _);
-        await _shop.AssertAllRowsAsync();
-        Assert.Equal(rows, (await _shop.QueryAsync(2, "SELECT id FROM orders")).Length);
-    }
-
-    private async Task RestoreAllAsync(params string[] source)
-    {
         foreach (int node in Nodes)
         {
             Directory.Delete(_shop.DataOf(node), recursive: true);
-            await _shop.CommandLineAsync(["snapshot", "restore", .. source, "--config", _shop.Configure(node)]);
+            await _shop.CommandLineAsync(
+                "snapshot", "restore", "--from", _shop.PathOf("archive"), "--revision", $"{revision}", "--config", _shop.Configure(node));
         }
 
         foreach (int node in Nodes) _shop.Start(node);
+        foreach (long later in _shop.Acknowledged.Keys.Except(before)) _shop.Acknowledged.TryRemove(later, out _);
+        await _shop.AssertAllRowsAsync();
+        Assert.Equal(rows, (await _shop.QueryAsync(2, "SELECT id FROM orders")).Length);
     }
 }

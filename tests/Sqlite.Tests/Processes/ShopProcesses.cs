@@ -27,6 +27,9 @@ internal sealed class ShopProcesses : IDisposable
     /// <summary>Further sections for the configuration files.</summary>
     public string Settings { get; set; } = "";
 
+    /// <summary>The only voter of a cluster that the other nodes join, or null if all nodes start as voters.</summary>
+    public int? Founder { get; set; }
+
     public RealNode this[int node] => _instances[node];
 
     public string PathOf(string name) => Path.Combine(_folder, name);
@@ -43,7 +46,7 @@ internal sealed class ShopProcesses : IDisposable
             node_id = {node}
             listen_address = "127.0.0.1:{_ports[node + 2]}"
             db_root_dir = '{RootOf(node)}'
-            initial_cluster = [{string.Join(", ", Nodes.Select(id => $"{{ id = {id}, address = \"127.0.0.1:{_ports[id + 2]}\" }}"))}]
+            initial_cluster = [{string.Join(", ", MembersKnownTo(node))}]
             [raft.snapshot]
             max_log_entries_before_snapshot = 20
             retained_log_entries = 0
@@ -154,6 +157,12 @@ internal sealed class ShopProcesses : IDisposable
         _http.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
+
+    private IEnumerable<string> MembersKnownTo(int node) =>
+        from id in Nodes
+        let isVoter = Founder is null || id == Founder
+        where isVoter || id == node
+        select $"{{ id = {id}, address = '{EndpointOf(id)}'{(isVoter ? "" : ", role = 'learner', status = 'promotable'")} }}";
 
     private Uri Web(int node, string path) => new($"http://127.0.0.1:{_ports[node - 1]}/{path}");
 
