@@ -120,6 +120,16 @@ public sealed class ClusterTests
     }
 
     [Fact]
+    public async Task By_default_a_node_with_a_database_writes_a_checkpoint_after_ten_thousand_entries()
+    {
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, AnySql.Services(() => new AnySql(Schema)));
+        await At(cluster, 1).MigrateAsync();
+        for (int round = 0; round < 50; round++)
+            await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => cluster[1].Client.PutAsync("filler", "").AsTask()));
+        await Waiting.UntilAsync(() => cluster[1].Metrics.SnapshotIndex > 0);
+    }
+
+    [Fact]
     public async Task A_handler_gets_the_same_time_and_IDs_on_every_node()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, AnySql.Services(() => new Stamping()));

@@ -31,6 +31,12 @@ namespace DEngine.Engine;
 [SuppressMessage("Design", "CA1001", Justification = "The loggers are the application's, and outlive the builder.")]
 internal sealed class NodeBuilder
 {
+    /// <summary>
+    /// The automatic checkpoint interval of a node with a durable state machine. Its checkpoints copy no state, and the entries after the last one account for
+    /// most of the work of a restart.
+    /// </summary>
+    private const int DurableCheckpointEntries = 10_000;
+
     // The loop calls the network and the port, and both call the loop.
     private readonly Late<NodeLoop> _loop = new();
     private readonly Late<PeerNetwork> _network = new();
@@ -167,6 +173,8 @@ internal sealed class NodeBuilder
         var memory = new MemoryPlan(Options, Services.OwnsProcess);
         NodeOptions node = EngineSettings.ToNode(Options, memory.Budget);
         node = node with { Raft = node.Raft with { KnownLevel = Services.KnownLevel } };
+        if (node.Snapshots.ScalesWithState && _storage.Machines.Named.Any(static named => named.Durable is not null))
+            node = node with { Snapshots = node.Snapshots with { EntriesMax = DurableCheckpointEntries } };
         NodeStart start = _storage.Recovery.Begin(id, listed, node, _storage.StateMachine, _storage.Life.Stamp) with { OnApplying = Services.Progress!.OnApplying };
         var disk = new DiskReports(_context, _slowDisk);
         var ports = new NodeLoopPorts(

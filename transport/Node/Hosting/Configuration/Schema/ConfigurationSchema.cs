@@ -145,7 +145,7 @@ internal static class ConfigurationSchema
         Integer("raft.snapshot.max_log_entries_before_snapshot", 1, 100_000_000, "entries",
             o => o.Snapshot.MaxLogEntriesBeforeSnapshot, (o, v) => o.Snapshot.MaxLogEntriesBeforeSnapshot = v,
             "The number of log entries after which the next snapshot is written. "
-            + "The automatic value is 100,000, or [more for a large state](../operating/storage.md#snapshots).",
+            + "The automatic value is 100,000 (10,000 with a durable state machine), or [more for a large state](../operating/storage.md#snapshots).",
             isAutomatic: true),
         new ConfigurationField<DEngineOptions, long>("raft.snapshot.max_log_bytes_before_snapshot", new IntegerType<long>(1 << 20, 1L << 40, "bytes"),
             o => o.Snapshot.MaxLogBytesBeforeSnapshot, (o, v) => o.Snapshot.MaxLogBytesBeforeSnapshot = v,
