@@ -53,7 +53,8 @@ internal sealed class WriteConnection : IDisposable
             _rules.Register(_connection);
             RowidLimit.AddTriggers(_connection);
 
-            // Microsoft.Data.Sqlite retries SQLITE_LOCKED for 30 seconds, but not the extended code that an R*Tree reports.
+            // Microsoft.Data.Sqlite retries SQLITE_LOCKED for 30 seconds, but not the extended code that an R*Tree reports. Without extended codes, a ranked
+            // search in an outdated FTS5 index would also report plain SQLITE_CORRUPT, after which SQLite does not commit the transaction.
             _connection.Check(raw.sqlite3_extended_result_codes(_connection.Handle, 1));
         }
         catch (Exception failure)
@@ -81,13 +82,12 @@ internal sealed class WriteConnection : IDisposable
         _connection.Configure(raw.SQLITE_DBCONFIG_ENABLE_FKEY, false);
         Exception? failure = RunInSavepoint(context, SqlScope.Migration, database =>
         {
-            RowidLimit.DropTriggers(_connection);
             migrate(database);
             if (database.Failure is not null) return;
             SchemaCheck.Verify(_connection);
             FullTextIndexes.Verify(_connection);
             FullTextIndexes.StoreDefaultOptions(_connection);
-            RowidLimit.AddTriggers(_connection);
+            RowidLimit.RenewTriggers(_connection);
             _connection.Run($"PRAGMA user_version = {version}");
         });
         _connection.Configure(raw.SQLITE_DBCONFIG_ENABLE_FKEY, true);
@@ -137,7 +137,14 @@ internal sealed class WriteConnection : IDisposable
     public long ReadNewestReceiptNumber() => Locally(() => _connection.SelectNumber($"SELECT coalesce(max(number), 0) FROM {ReceiptTable}"));
 
     public byte[]? ReadReceipt(long number) => Locally(() =>
-        _connection.Select($"SELECT bytes FROM {ReceiptTable} WHERE number = ?1", static row => row.GetValue(0) as byte[], number).FirstOrDefault());
+    {
+        // A restart reads thousands of receipts, so the statement is prepared only once.
+        sqlite3_stmt select = Own($"SELECT bytes FROM {ReceiptTable} WHERE number = ?1");
+        _connection.Check(raw.sqlite3_bind_int64(select, 1, number));
+        byte[]? bytes = raw.sqlite3_step(select) == raw.SQLITE_ROW ? raw.sqlite3_column_blob(select, 0).ToArray() : null;
+        _connection.Check(raw.sqlite3_reset(select));
+        return bytes;
+    });
 
     public void Dispose()
     {
@@ -153,7 +160,7 @@ internal sealed class WriteConnection : IDisposable
         Begin();
         _connection.Run(Own("SAVEPOINT command"));
         _functions.Enter(context);
-        var database = new DatabaseWriter(_statements, _rules, scope);
+        var database = new DatabaseWriter(_connection, _statements, _rules, scope);
         Exception? failure = null;
         try
         {
@@ -170,13 +177,17 @@ internal sealed class WriteConnection : IDisposable
         failure ??= flushFailure ?? FindDeferredViolation();
         if (failure is not null) _connection.Run(Own("ROLLBACK TO command"));
         _connection.Run(Own("RELEASE command"));
+        if (failure is not null && SqliteErrors.MayBeOutdatedIndex(failure) && CorruptionCheck.Confirms(_connection))
+            throw SqliteErrors.Corrupted(_path, failure.Message);
         return failure;
     }
 
     /// <summary>Halts the replica on a failure of this node, and if SQLite has rolled back the whole transaction, with the batch's earlier commands.</summary>
     private Exception? ThrowIfLocal(Exception? failure)
     {
-        if (failure is null || (SqliteErrors.IsSameOnEveryNode(failure) && raw.sqlite3_get_autocommit(_connection.Handle) == 0)) return failure;
+        if (failure is null) return null;
+        bool canBeReply = SqliteErrors.IsSameOnEveryNode(failure) || SqliteErrors.MayBeOutdatedIndex(failure);
+        if (canBeReply && raw.sqlite3_get_autocommit(_connection.Handle) == 0) return failure;
         ExceptionDispatchInfo.Throw(failure);
         return null;
     }
