@@ -197,6 +197,7 @@ public sealed partial class Node
         SharedLogins = new LoginSharing(_raft, _applier.Access, _sender, ports.Network);
 
         var copies = new ForwardedCopies();
+        var backlog = new LeaderBacklog(_raft, _applier, _ledger, _options);
         var values = new ValueCheck(_raft, _applier, _condition, _ledger, _storeKeeper, _pages);
         _refusals = new RefusalCount(_ledger, ports.Observer, _options.Raft.ElectionTimeoutMin);
         _ownSession = new OwnSession(_raft, _condition, Access, _timer, ports.Replies, _refusals, Submit, _options, sessionSeed);
@@ -211,7 +212,7 @@ public sealed partial class Node
                 new SessionCheck(_raft, Access),
                 _diskCheck = new DiskCheck(_raft, _freeSpace, _fullDisks, _ledger, hasStore: _storeKeeper is not null, _machineHolder, Machines),
                 new LevelCheck(_raft, _storeKeeper),
-                new MachineCheck(Id, _applier, _timer, _ledger, _options, _machineHolder, Machines),
+                new MachineCheck(Id, _applier, _timer, backlog, _machineHolder, Machines),
                 _quorum = new QuorumCheck(_raft, ports.Network),
                 _memoryCheck = new MemoryCheck(_applier, Memory, _saves, _freeSpace, _storeKeeper),
                 _quotas = new QuotaKeeper(_raft, _applier, Memory, _storeKeeper),
@@ -219,6 +220,7 @@ public sealed partial class Node
             Values = values,
             JsonChecks = _jsonChecks = new CommandChecks(_machineHolder, ports.SubmitCheck, patience: _options.Raft.HeartbeatInterval),
             Timer = _timer,
+            Backlog = backlog,
             Store = _storeKeeper,
         };
 

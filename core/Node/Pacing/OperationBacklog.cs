@@ -6,126 +6,153 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Core.Pacing;
 
 /// <summary>
-/// Holds a node's operations for the application's state machines back, in front of its session. An entry in the log cannot be refused any more, and its cost is
-/// known only once it is applied. So each member has a few operations under way for each state machine, and the others wait here in order, where a refusal is
-/// still certain. An operation waits for half of its time at most, and is refused as soon as the measured cost says that it would wait longer.
+/// Queues a node's operations for the application's state machines in front of its session. An entry in the log can no longer be rejected, and its cost is
+/// known only once it has been applied. So each state machine has a window of operations in flight, which follows the measured cost, and further operations
+/// wait here in order, where a rejection is still certain. An operation waits for at most half of its timeout, and is rejected as soon as the measured cost
+/// predicts a longer wait.
 /// </summary>
-/// <param name="raft">Says who leads, and how many members there are.</param>
-/// <param name="session">Takes the operations whose turn has come.</param>
-/// <param name="options">Limits.</param>
-/// <param name="sweepInterval">How often the waiting operations are judged by the newest costs.</param>
-/// <param name="refuse">Answers an operation that never reached the session.</param>
+/// <param name="raft">Provides the leader and the number of members.</param>
+/// <param name="session">Receives each operation when the window has room for it.</param>
+/// <param name="options">The node's limits.</param>
+/// <param name="sweepInterval">How often the waiting operations are checked against the latest costs.</param>
+/// <param name="refuse">Completes an operation that never reached the session.</param>
 internal sealed class OperationBacklog(
     RaftNode raft, SessionClient session, NodeOptions options, TimeSpan sweepInterval, Action<ulong, Refusal> refuse)
 {
-    /// <summary>Under way at all members together, however quick the commands have been: the next ones may be slow. 768 of 5 ms take 3.84 s.</summary>
-    private const int ClusterWindowMax = 768;
+    /// <summary>The window while a state machine's cost is not known yet.</summary>
+    private const int InitialWindow = 8;
 
-    /// <summary>Under way at one member while the cost is not known.</summary>
-    private const int FirstWindow = 8;
+    /// <summary>At the measured cost, the windows of all members together take at most a timeout divided by this number to apply.</summary>
+    private const int TimeoutDivisor = 4;
 
-    /// <summary>What all members have under way is applied within this part of a request's time.</summary>
-    private const int PatienceShare = 4;
-
+    private readonly int _windowMax = options.MachineBacklogMax;
     private readonly List<Lane> _lanes = [];
-    private readonly Dictionary<ulong, Lane> _underWay = [];
-    private readonly Dictionary<ulong, Operation> _waiting = [];
+
+    /// <summary>The operations that were canceled in this pass. They are looked up together, so that the queues need no index.</summary>
+    private readonly HashSet<ulong> _canceled = [];
+    private int _waitingCount;
     private long _waitingBytes;
     private TimeSpan _sweepAt = TimeSpan.MaxValue;
     private TimeSpan? _leaderSince;
-    private bool _hasFreePlace;
 
-    /// <summary>When <see cref="Tick"/> next has something to do; null: nothing waits.</summary>
-    public TimeSpan? NextDeadline => _waiting.Count == 0 ? null : _hasFreePlace ? TimeSpan.Zero : _sweepAt;
+    /// <summary>When the backlog next has something to do, or null if no operation is waiting.</summary>
+    public TimeSpan? NextDeadline => _canceled.Count > 0 || CanStartAny() ? TimeSpan.Zero : _waitingCount > 0 ? _sweepAt : null;
 
-    /// <summary>A small cluster may grow, and a single node's log must stay short too.</summary>
+    /// <summary>The number of members that share the time budget. It is at least 3, because a small cluster may grow.</summary>
     private int Members => Math.Max(3, raft.Membership.Members.Length);
 
     public void Submit(ulong token, CommandBuffer command, TimeSpan deadline, long fence, MachineCost cost, TimeSpan now)
     {
         Lane lane = LaneOf(cost);
         var operation = new Operation(token, command, now, deadline, fence);
-        if (lane.Waiting.Count == 0 && HasPlace(lane, operation))
+        if (lane.Waiting.Count == 0 && HasRoom(lane, operation))
         {
             Start(lane, operation, now);
         }
-        else if (IsFull(command.Length) || (_leaderSince is not null && IsLate(operation, cost.Median * lane.Waiting.Count, now)))
+        else if (IsFull(command.Length))
         {
-            refuse(token, IsFull(command.Length) ? Refusal.TooManyWrites : Refusal.SlowMachine(cost.Name));
+            refuse(token, Refusal.TooManyWrites);
+        }
+        else if (_leaderSince is not null && IsLate(operation, cost, ahead: lane.Waiting.Count, now))
+        {
+            refuse(token, Refusal.SlowMachine(cost.Name));
         }
         else
         {
-            lane.Waiting.Enqueue(operation);
-            _waiting.Add(token, operation);
-            _waitingBytes += command.Length;
-            SweepBy(operation, now);
+            Enqueue(lane, operation);
+            ScheduleSweep(operation, now);
         }
     }
 
-    /// <returns>False: the operation does not wait here.</returns>
-    public bool TryCancel(ulong token)
+    /// <summary>Cancels an operation that is waiting here or is in the session. <see cref="ProcessCancellations"/> finds out which.</summary>
+    public void Cancel(ulong token)
     {
-        if (!_waiting.TryGetValue(token, out Operation? operation)) return false;
-        Refuse(operation, Refusal.NoLeader);
-        return true;
+        if (_waitingCount == 0) session.Cancel(token);
+        else _canceled.Add(token);
     }
 
-    /// <summary>The session has answered an operation, which need not have come through here.</summary>
+    /// <summary>Rejects the canceled operations that are waiting here, and passes the others on. Call it before the session's tick.</summary>
+    public void ProcessCancellations()
+    {
+        if (_canceled.Count == 0) return;
+        foreach (Lane lane in _lanes)
+        {
+            for (int left = lane.Waiting.Count; left > 0; left--)
+            {
+                Operation operation = Dequeue(lane);
+                if (_canceled.Remove(operation.Token)) refuse(operation.Token, Refusal.NoLeader);
+                else Enqueue(lane, operation);
+            }
+        }
+
+        foreach (ulong token in _canceled) session.Cancel(token);
+        _canceled.Clear();
+    }
+
+    /// <summary>Called when the session completes an operation. Its token may be reused, and the next operation must not inherit a cancellation.</summary>
     public void OnCompleted(ulong token)
     {
-        if (_underWay.Count == 0 || !_underWay.Remove(token, out Lane? lane)) return;
-        lane.UnderWay--;
-        _hasFreePlace = true;
+        if (_canceled.Count > 0) _canceled.Remove(token);
     }
 
+    /// <summary>Rejects the operations that would wait too long, and starts those that the windows have room for.</summary>
     public void Tick(TimeSpan now)
     {
         _leaderSince = raft.Leader.IsNone ? null : _leaderSince ?? now;
         if (now >= _sweepAt) Sweep(now);
         foreach (Lane lane in _lanes)
         {
-            while (lane.Waiting.TryPeek(out Operation? next) && (next.HasLeft || HasPlace(lane, next)))
-            {
-                lane.Waiting.Dequeue();
-                if (next.HasLeft) continue;
-                Remove(next);
-                Start(lane, next, now);
-            }
+            while (CanStartNext(lane)) Start(lane, Dequeue(lane), now);
         }
-
-        _hasFreePlace = false;
     }
 
-    /// <summary>Refuses all that wait.</summary>
+    /// <summary>Rejects all waiting operations.</summary>
     public void Stop()
     {
+        ProcessCancellations();
         foreach (Lane lane in _lanes)
         {
-            while (lane.Waiting.TryDequeue(out Operation? operation))
-            {
-                if (!operation.HasLeft) Refuse(operation, Refusal.NoLeader);
-            }
+            while (lane.Waiting.Count > 0) refuse(Dequeue(lane).Token, Refusal.NoLeader);
         }
     }
 
     private bool IsFull(int bytes) =>
-        session.Count + _waiting.Count >= options.OwnSession.OperationsMax || session.Bytes + _waitingBytes + bytes > options.OwnSession.OperationBytesMax;
+        session.Count + _waitingCount >= options.OwnSession.OperationsMax || session.Bytes + _waitingBytes + bytes > options.OwnSession.OperationBytesMax;
 
-    /// <summary>With the defaults, three members and commands of 5 ms: 2 s / 4 / 3 / 5 ms = 33 places. There is always one.</summary>
-    private bool HasPlace(Lane lane, Operation next)
+    private bool CanStartAny()
     {
-        if (lane.UnderWay == 0) return true;
-        if (lane.UnderWay >= (lane.Cost.IsKnown ? ClusterWindowMax / Members : FirstWindow)) return false;
-        long patience = Math.Min(options.ForwardTimeout.Ticks, (next.Deadline - next.SubmittedAt).Ticks);
-        return (lane.UnderWay + 1) * lane.Cost.Mean.Ticks <= patience / PatienceShare / Members;
+        foreach (Lane lane in _lanes)
+        {
+            if (CanStartNext(lane)) return true;
+        }
+
+        return false;
     }
 
-    /// <summary>Time without a leader is no sign of a backlog: the half is of what is left when one is known.</summary>
-    private bool IsLate(Operation operation, TimeSpan furtherWait, TimeSpan now)
+    private bool CanStartNext(Lane lane) => lane.Waiting.TryPeek(out Operation next) && HasRoom(lane, next);
+
+    /// <summary>
+    /// Whether a state machine's window has room for another operation. The window is at least 1. With the defaults and three members, it is
+    /// 2 s / 4 / 3 / 5 ms = 33 for commands of 5 ms, and reaches its maximum for commands of 0.18 ms or less.
+    /// </summary>
+    private bool HasRoom(Lane lane, in Operation next)
+    {
+        int inFlight = lane.InFlight.Count;
+        if (inFlight == 0) return true;
+        if (inFlight >= _windowMax || (inFlight >= InitialWindow && !lane.Cost.IsKnown)) return false;
+        long timeout = Math.Min(options.ForwardTimeout.Ticks, (next.Deadline - next.SubmittedAt).Ticks);
+        return (inFlight + 1) * lane.Cost.Mean.Ticks * Members * TimeoutDivisor <= timeout;
+    }
+
+    /// <summary>
+    /// Whether an operation would wait for more than half of its timeout. Waiting for a leader is not a sign of overload, so only the time since a leader
+    /// became known counts.
+    /// </summary>
+    private bool IsLate(in Operation operation, MachineCost cost, int ahead, TimeSpan now)
     {
         if (_leaderSince is not { } since || now >= operation.Deadline) return now >= operation.Deadline;
         TimeSpan from = since > operation.SubmittedAt ? since : operation.SubmittedAt;
-        return now + furtherWait - from > (operation.Deadline - from) / 2;
+        return (now - from).Ticks + (ahead * cost.Median.Ticks) > (operation.Deadline - from).Ticks / 2;
     }
 
     private void Sweep(TimeSpan now)
@@ -133,45 +160,41 @@ internal sealed class OperationBacklog(
         _sweepAt = TimeSpan.MaxValue;
         foreach (Lane lane in _lanes)
         {
-            TimeSpan ahead = TimeSpan.Zero;
-            for (int left = lane.Waiting.Count; left > 0; left--)
+            for (int left = lane.Waiting.Count, ahead = 0; left > 0; left--)
             {
-                Operation operation = lane.Waiting.Dequeue();
-                if (operation.HasLeft) continue;
-                if (IsLate(operation, ahead, now))
+                Operation operation = Dequeue(lane);
+                if (IsLate(operation, lane.Cost, ahead, now))
                 {
-                    Refuse(operation, _leaderSince is null ? Refusal.NoLeader : Refusal.SlowMachine(lane.Cost.Name));
+                    refuse(operation.Token, _leaderSince is null ? Refusal.NoLeader : Refusal.SlowMachine(lane.Cost.Name));
                     continue;
                 }
 
-                lane.Waiting.Enqueue(operation);
-                ahead += lane.Cost.Median;
-                SweepBy(operation, now);
+                Enqueue(lane, operation);
+                ScheduleSweep(operation, now);
+                ahead++;
             }
         }
     }
 
-    private void SweepBy(Operation operation, TimeSpan now) =>
+    private void ScheduleSweep(in Operation operation, TimeSpan now) =>
         _sweepAt = new TimeSpan(Math.Min(_sweepAt.Ticks, Math.Min(operation.Deadline.Ticks, (now + sweepInterval).Ticks)));
 
-    private void Start(Lane lane, Operation operation, TimeSpan now)
+    private void Start(Lane lane, in Operation operation, TimeSpan now) =>
+        session.SubmitFenced(operation.Token, operation.Command, operation.Deadline, operation.Fence, now, lane.InFlight);
+
+    private void Enqueue(Lane lane, in Operation operation)
     {
-        lane.UnderWay++;
-        _underWay.Add(operation.Token, lane);
-        session.SubmitFenced(operation.Token, operation.Command, operation.Deadline, operation.Fence, now);
+        lane.Waiting.Enqueue(operation);
+        _waitingCount++;
+        _waitingBytes += operation.Command.Length;
     }
 
-    private void Refuse(Operation operation, Refusal refusal)
+    private Operation Dequeue(Lane lane)
     {
-        Remove(operation);
-        refuse(operation.Token, refusal);
-    }
-
-    private void Remove(Operation operation)
-    {
-        operation.HasLeft = true;
-        _waiting.Remove(operation.Token);
+        Operation operation = lane.Waiting.Dequeue();
+        _waitingCount--;
         _waitingBytes -= operation.Command.Length;
+        return operation;
     }
 
     private Lane LaneOf(MachineCost cost)
@@ -185,19 +208,15 @@ internal sealed class OperationBacklog(
         return _lanes[^1];
     }
 
-    /// <summary>The operations of one state machine. A slow one does not make the others wait here.</summary>
+    /// <summary>The operations of one state machine. Each state machine has its own queue, so that a slow one does not delay the others here.</summary>
     private sealed class Lane(MachineCost cost)
     {
         public MachineCost Cost => cost;
 
         public Queue<Operation> Waiting { get; } = new();
 
-        public int UnderWay { get; set; }
+        public OperationCounter InFlight { get; } = new();
     }
 
-    private sealed record Operation(ulong Token, CommandBuffer Command, TimeSpan SubmittedAt, TimeSpan Deadline, long Fence)
-    {
-        /// <summary>A cancelled one stays in its queue until the next sweep.</summary>
-        public bool HasLeft { get; set; }
-    }
+    private readonly record struct Operation(ulong Token, CommandBuffer Command, TimeSpan SubmittedAt, TimeSpan Deadline, long Fence);
 }

@@ -50,14 +50,12 @@ internal sealed class OwnSession : ISessionPort
         else _session.SubmitFenced(token, command, deadline, fence, now);
     }
 
-    public void Cancel(ulong token)
-    {
-        if (!_backlog.TryCancel(token)) _session.Cancel(token);
-    }
+    public void Cancel(ulong token) => _backlog.Cancel(token);
 
     public void Tick(TimeSpan now)
     {
         _now = now;
+        _backlog.ProcessCancellations();
         _session.Tick(now);
 
         // Waiting here will never help, and another node may serve.

@@ -26,6 +26,9 @@ public sealed partial class SessionClient
         /// <summary>See <see cref="IsFenceOpen"/>; 0: none.</summary>
         public long Fence { get; init; }
 
+        /// <summary>The counter that includes this operation until it is completed, if any.</summary>
+        public OperationCounter? Counter { get; init; }
+
         /// <summary>The session that it is attempted in; 0 before it is in one.</summary>
         public ulong Session { get; set; }
 

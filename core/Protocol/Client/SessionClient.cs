@@ -76,7 +76,7 @@ public sealed partial class SessionClient
     public void Submit(ulong id, CommandBuffer command, TimeSpan deadline, TimeSpan now) => SubmitFenced(id, command, deadline, fence: 0, now);
 
     /// <summary>The same with a fence: unless that is 0, the operation is given up in place of the first attempt that <see cref="IsFenceOpen"/> denies.</summary>
-    internal void SubmitFenced(ulong id, CommandBuffer command, TimeSpan deadline, long fence, TimeSpan now)
+    internal void SubmitFenced(ulong id, CommandBuffer command, TimeSpan deadline, long fence, TimeSpan now, OperationCounter? counter = null)
     {
         _now = now;
         bool isRenewal = RenewalReserve.IsFor(command.Span);
@@ -88,7 +88,8 @@ public sealed partial class SessionClient
 
         Bytes += command.Length;
         if (!isRenewal) _queuedBytes += command.Length;
-        (isRenewal ? _again : _queued).Enqueue(new Operation(id, command, deadline) { Fence = fence });
+        (isRenewal ? _again : _queued).Enqueue(new Operation(id, command, deadline) { Fence = fence, Counter = counter });
+        counter?.OnAccepted();
         Wake(deadline);
         Advance();
     }
@@ -447,6 +448,7 @@ public sealed partial class SessionClient
     {
         _cancelled.Remove(operation.Id);
         Bytes -= operation.Command.Length;
+        operation.Counter?.OnCompleted();
         _port.Complete(operation.Id, outcome, reply);
     }
 

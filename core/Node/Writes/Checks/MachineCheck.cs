@@ -1,4 +1,3 @@
-using DEngine.Core.Nodes;
 using DEngine.Core.Nodes.Machines;
 using DEngine.Core.Pacing;
 using DEngine.Core.StateMachine;
@@ -11,25 +10,18 @@ namespace DEngine.Core.Writes;
 
 /// <summary>A committed command must be applied. So its state machine has to have room for it, has to get to it in time, and has to be able to read it.</summary>
 internal sealed class MachineCheck(
-    NodeId id, Applier applier, MachineTimer timer, WriteLedger ledger, NodeOptions options, IMachineSetHolder? holder, MachineKeeper? machines) : IWriteCheck
+    NodeId id, Applier applier, MachineTimer timer, LeaderBacklog backlog, IMachineSetHolder? holder, MachineKeeper? machines) : IWriteCheck
 {
     public Verdict Judge(in Write write, TimeSpan now)
     {
         if (!write.Command.HasEnvelope) return default;
-        if ((RefusalByGate(write.Command, now) ?? RefusalByBacklog(write) ?? RefusalByCode(write)) is not { } refusal)
+        if ((RefusalByGate(write.Command, now) ?? backlog.RefusalOf(write) ?? RefusalByCode(write)) is not { } refusal)
             return new Verdict(Cost: new WriteCost(Machine: write.Machine));
         return machines is null ? refusal : NewerCode.Explain(refusal, holder!.PartOf(write.Command.Marked), machines.Set.Registry, id);
     }
 
     private Refusal? RefusalByGate(in UnwrappedCommand command, TimeSpan now) =>
         machines?.RefusalOf(holder!.PartOf(command.Marked), now, machines.Feeds.SenderOf(command.Payload), applier.Access.UserOf(command.Marked));
-
-    /// <summary>
-    /// Refuses when the log holds so much for a state machine that a follower would stop waiting for its answer. Members that hold their own operations back
-    /// (<see cref="OperationBacklog"/>) stay below that. Nodes of release 0.1 and clients with sessions of their own do not.
-    /// </summary>
-    private Refusal? RefusalByBacklog(in Write write) =>
-        write.Machine is { } machine && write.Delay + (ledger.CountFor(machine) * machine.Median) > options.ForwardTimeout / 2 ? Refusal.SlowMachine(machine.Name) : null;
 
     private Refusal? RefusalByCode(in Write write) => write.JsonCheck is { HasPassed: true } ? null : timer.RefusalOf(applier, write.Command, write.Machine);
 }

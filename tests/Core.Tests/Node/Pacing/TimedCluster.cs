@@ -9,6 +9,7 @@ using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -18,8 +19,8 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Core.Tests.Pacing;
 
 /// <summary>
-/// Three whole nodes with the default options, in simulated time. A command says how long it takes to check and to apply, and its node does nothing else for
-/// that time. A frame and a sync take a millisecond each.
+/// Three whole nodes in simulated time. A command says how long it takes to check and to apply, and its node does nothing else for that time. A sync takes a
+/// millisecond, and by default so does a frame.
 /// </summary>
 internal sealed class TimedCluster
 {
@@ -27,10 +28,16 @@ internal sealed class TimedCluster
 
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(1);
 
-    public TimedCluster()
+    private readonly TimeSpan _latency;
+
+    /// <param name="options">Of every node.</param>
+    /// <param name="latency">How long a frame takes.</param>
+    /// <param name="hasIdentities">Whether the nodes form a cluster at the newest feature level, and so compare their state machines.</param>
+    public TimedCluster(NodeOptions? options = null, TimeSpan? latency = null, bool hasIdentities = false)
     {
+        _latency = latency ?? Step;
         NodeId[] ids = [new(1), new(2), new(3)];
-        Hosts = [.. ids.Select(id => new Host(this, id, ids))];
+        Hosts = [.. ids.Select(id => new Host(this, id, ids, options ?? new NodeOptions(), hasIdentities))];
         RunUntil(() => Hosts.All(host => host.Node.AppliedIndex > 0));
     }
 
@@ -82,17 +89,21 @@ internal sealed class TimedCluster
         private static readonly byte[] Prefix = MachineName.ToPrefix("work");
 
         private readonly TimedCluster _cluster;
-        private readonly Queue<(TimeSpan At, Action<TimeSpan> Step)> _inbox = new();
+        private readonly PriorityQueue<Action<TimeSpan>, (TimeSpan At, long Number)> _inbox = new();
         private readonly List<Call> _calls = [];
 
         /// <summary>Ahead of the cluster's time while the node is busy.</summary>
         private TimeSpan _clock;
+        private long _arrivals;
 
-        public Host(TimedCluster cluster, NodeId id, NodeId[] voters)
+        public Host(TimedCluster cluster, NodeId id, NodeId[] voters, NodeOptions options, bool hasIdentities)
         {
             _cluster = cluster;
             var machines = new StateMachineSet(new KeyValueStore(), new NamedStateMachine("work", this));
-            var start = new NodeStart(id, new Membership(voters), new NodeOptions(), default, new RaftLog(), machines);
+            var members = new Membership(voters.Select(voter => new Member(voter, MembershipRole.Voter)), isInitial: hasIdentities);
+            DirectoryStamp directory = hasIdentities
+                ? new(new NodeIdentity(id.Value), new Incarnation(1, id.Value, FeatureLevel.Newest), HistoryId.None) : default;
+            var start = new NodeStart(id, members, options, default, new RaftLog(), machines, Directory: directory);
             Node = new Node(start, new NodePorts(this, this, this, this, this) { Clock = ReadClock }, new DeterministicRandom(id.Value), default);
         }
 
@@ -132,14 +143,14 @@ internal sealed class TimedCluster
         }
 
         /// <summary>Runs at the beginning of the next pass.</summary>
-        public void Post(Action<TimeSpan> step) => _inbox.Enqueue((_cluster.Now, step));
+        public void Post(Action<TimeSpan> step) => Enqueue(_cluster.Now, step);
 
         public void RunPass()
         {
             TimeSpan now = _cluster.Now;
             if (_clock > now || (_inbox.Count == 0 && Node.NextDeadline > now)) return;
             _clock = now;
-            while (_inbox.TryPeek(out (TimeSpan At, Action<TimeSpan> Step) next) && next.At <= now) _inbox.Dequeue().Step(now);
+            while (_inbox.TryPeek(out _, out (TimeSpan At, long Number) next) && next.At <= now) _inbox.Dequeue()(now);
             Node.Tick(now);
             Node.Pump(now);
         }
@@ -149,13 +160,14 @@ internal sealed class TimedCluster
             Sent.Add(FrameFormat.KindOf(frame));
             Host to = _cluster.Hosts[target.Value - 1];
             byte[] copy = frame.ToArray();
-            if (!IsCutOff && !to.IsCutOff) to._inbox.Enqueue((_clock + Step, now => to.Node.Deliver(Node.Id, default, copy, now)));
+            DirectoryStamp stamp = Node.Raft.Stamp.Directory == NodeIdentity.None ? default : Node.Raft.Stamp;
+            if (!IsCutOff && !to.IsCutOff) to.Enqueue(_clock + _cluster._latency, now => to.Node.Deliver(Node.Id, stamp, copy, now, stamp.Incarnation));
         }
 
         public void Submit(PersistBatch batch)
         {
             long ticket = batch.Ticket;
-            _inbox.Enqueue((_clock + Step, now => Node.OnPersisted(ticket, now)));
+            Enqueue(_clock + Step, now => Node.OnPersisted(ticket, now));
         }
 
         public void Submit(SnapshotRequest request) => Assert.Fail($"{request} should not be asked for");
@@ -189,6 +201,8 @@ internal sealed class TimedCluster
         public IStateRestore BeginRestore() => throw new NotSupportedException();
 
         public void Restore(IStateRestore restore, long appliedIndex) => throw new NotSupportedException();
+
+        private void Enqueue(TimeSpan at, Action<TimeSpan> step) => _inbox.Enqueue(step, (at, _arrivals++));
 
         private TimeSpan ReadClock()
         {
