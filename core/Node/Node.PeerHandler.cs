@@ -53,8 +53,9 @@ public sealed partial class Node
                 case ReadIndexRequest m: node._reader.OnRequest(from, m, now); break;
                 case ReadIndexResponse m: node._reader.OnResponse(from, m, now); break;
                 case ForwardedCommand m:
-                    node._raft.OnForwardedBy(from, now);
-                    node._proposer.Submit(node.Unwrap(ReplyTarget.ForPeer(from, m.Id), m.Kind, attachment.Bytes.ToArray(), m.LeaderTerm, now), now);
+                    Write write = node.Unwrap(ReplyTarget.ForPeer(from, m.Id), m.Kind, attachment.Bytes.ToArray(), m.LeaderTerm, now);
+                    if (!write.IsInternal) node._raft.OnForwardedBy(from, now);
+                    node._proposer.Submit(write, now);
                     break;
                 case ForwardedResult m: node._forwarder.OnResult(from, m, attachment.Bytes, now); break;
                 case OrderRequest m: node._sender.Send(from, node._orderRights.Serve(from, m, now)); break;

@@ -3,8 +3,6 @@ using DEngine.Core.Raft;
 using DEngine.Core.Replication;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Access;
-using DEngine.Core.StateMachine.Control;
-using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -37,13 +35,13 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
     /// Whether a member's control command is in the log already. Members repeat it until they have applied it, and each copy of a check asks for new
     /// answers, so the copies would fill a slow log faster than it commits.
     /// </summary>
-    public bool HasSameControlCommand(in UnwrappedCommand command)
+    public bool HasSameControlCommand(in Write write)
     {
-        if (!command.HasEnvelope || command.Envelope.SessionId != 0 || !MachineControl.IsIn(command.Marked)) return false;
+        if (!write.IsInternal) return false;
         foreach (Proposal proposal in _proposals)
         {
-            bool mayBeSame = proposal.Bytes == command.Payload.Length && proposal.Position.Term == raft.Term;
-            if (mayBeSame && command.Payload.Span.SequenceEqual(raft.Log[proposal.Position.Index].Payload.Span)) return true;
+            bool mayBeSame = proposal.Bytes == write.Bytes && proposal.Position.Term == raft.Term;
+            if (mayBeSame && write.Command.Payload.Span.SequenceEqual(raft.Log[proposal.Position.Index].Payload.Span)) return true;
         }
 
         return false;

@@ -142,7 +142,7 @@ internal sealed class Proposer(
 
     private void Propose(in Write write, in WriteCost cost, TimeSpan now)
     {
-        if (proposed.HasSameControlCommand(write.Command))
+        if (proposed.HasSameControlCommand(write))
         {
             ledger.Remove(write.Bytes);
             answers.AnswerUnknown(write.Target, now);

@@ -1,4 +1,5 @@
 using DEngine.Core.Pacing;
+using DEngine.Core.StateMachine.Control;
 using DEngine.Protocol.Client;
 
 namespace DEngine.Core.Writes;
@@ -20,4 +21,7 @@ internal readonly record struct Write(ReplyTarget Target, UnwrappedCommand Comma
     public int Bytes => Command.Payload.Length;
 
     public bool IsForwarded => Target.Route == ReplyRoute.Peer;
+
+    /// <summary>Whether a node has sent this command for itself, such as an announcement or a digest result. No client is waiting for it.</summary>
+    public bool IsInternal => Command.HasEnvelope && Command.Envelope.SessionId == 0 && MachineControl.IsIn(Command.Marked);
 }
