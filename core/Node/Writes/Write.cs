@@ -1,4 +1,5 @@
 using DEngine.Core.Pacing;
+using DEngine.Core.StateMachine.Control;
 using DEngine.Protocol.Client;
 
 namespace DEngine.Core.Writes;
@@ -14,7 +15,7 @@ internal readonly record struct Write(ReplyTarget Target, UnwrappedCommand Comma
     /// <summary>Another thread reads its JSON while it waits in line; null: the loop reads it.</summary>
     public CommandCheck? JsonCheck { get; init; }
 
-    /// <summary>How long slow state machines have kept it in line.</summary>
+    /// <summary>How long slow state machines, or a full <see cref="LeaderBacklog"/>, have kept it in line.</summary>
     public TimeSpan Delay { get; init; }
 
     public int Bytes => Command.Payload.Length;
@@ -23,4 +24,7 @@ internal readonly record struct Write(ReplyTarget Target, UnwrappedCommand Comma
     public bool IsForNamedMachine => Machine is { Name.Length: > 0 };
 
     public bool IsForwarded => Target.Route == ReplyRoute.Peer;
+
+    /// <summary>Whether a node has sent this command for itself, such as an announcement or a digest result. No client is waiting for it.</summary>
+    public bool IsInternal => Command.HasEnvelope && Command.Envelope.SessionId == 0 && MachineControl.IsIn(Command.Marked);
 }
