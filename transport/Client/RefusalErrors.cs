@@ -77,6 +77,7 @@ internal static class RefusalErrors
                 + "needed.",
             RefusalCause.LevelTooLow =>
                 $"{subject} need feature level {FeatureLevel.From((ushort)refusal.Amount)}. Update every node, then run `dengine upgrade` (UpgradeAsync).",
+            RefusalCause.Unreadable when subject is not "" => $"Node {node} cannot decode a command for {target}. {subject}",
             RefusalCause.Unreadable => $"Node {node} cannot decode this command for {target}. Run the same version of the application on every node.",
             RefusalCause.NoStore => $"Node {node} has no key-value store: storage.state_machine is \"none\". Enable the store on every node.",
             RefusalCause.MachineMissing => $"Node {node} does not have {target}. Update that node first.",

@@ -60,6 +60,7 @@ public sealed partial class RaftNode
                 {
                     Logins = Logins,
                     TakesEndorsements = Options.KnowsEndorsements,
+                    AppliesBatches = Options.KnowsBatches,
                 };
             }
 

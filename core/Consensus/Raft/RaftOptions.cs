@@ -66,6 +66,9 @@ public sealed record RaftOptions
 
     internal bool KnowsEndorsements => KnownLevel >= FeatureLevel.Fifth && !IsRelease5;
 
+    /// <summary>Every older release that a test can imitate lacks both endorsements and batches.</summary>
+    internal bool KnowsBatches => KnowsEndorsements;
+
     /// <summary>
     /// How long a member must have responded from an empty data directory before the leader replaces it (Z15). This is the setting
     /// <c>replace_empty_after_secs</c>. If it is zero, only an operator replaces members.

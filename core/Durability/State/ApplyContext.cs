@@ -16,7 +16,10 @@ namespace DEngine.Core.StateMachine;
 /// The date, random numbers, timers and typed events require feature level 0.4. External calls and timers for a date require feature level 0.5. Below the
 /// required level, these members throw an exception.
 /// </remarks>
-/// <param name="Index">The log index of the entry. The indexes that a state machine sees are strictly increasing, but may have gaps.</param>
+/// <param name="Index">
+/// The log index of the entry. The indexes that a state machine sees increase, and may have gaps. Only the commands of one batch share an index, and
+/// <see cref="BatchPosition"/> tells them apart.
+/// </param>
 /// <param name="Term">The term of the leader that appended the entry.</param>
 /// <param name="Time">
 /// The elapsed cluster time when the leader appended the entry, in whole milliseconds. It never decreases or jumps, and may pause while the cluster has no
@@ -38,6 +41,12 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     /// that embeds the node.
     /// </summary>
     public string? Caller { get; init; }
+
+    /// <summary>
+    /// Gets the zero-based position of the command in its batch (<c>IReplicated.ProposeBatchAsync</c>), or 0 if it was proposed alone. Together with
+    /// <see cref="Index"/>, it identifies the command.
+    /// </summary>
+    public int BatchPosition { get; init; }
 
 #pragma warning disable RS0030 // The date comes from the log, and no clock is read.
     /// <summary>
@@ -212,6 +221,7 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     private bool PrintMembers(StringBuilder builder)
     {
         builder.Append(CultureInfo.InvariantCulture, $"Index = {Index}, Term = {Term}, Time = {Time}, Level = {Level}, Version = {Version}");
+        if (BatchPosition != 0) builder.Append(CultureInfo.InvariantCulture, $", BatchPosition = {BatchPosition}");
         if (DateMs != 0) builder.Append(CultureInfo.InvariantCulture, $", UtcNow = {UtcNow:O}");
         if (Caller is not null) builder.Append(CultureInfo.InvariantCulture, $", Caller = {Caller}");
         return true;

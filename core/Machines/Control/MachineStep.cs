@@ -30,7 +30,7 @@ internal enum StepKind : byte
     /// <summary>The state of the node whose id is the subject is the right one.</summary>
     Adopt = 8,
 
-    /// <summary>Apply the bytes as the body of a <see cref="ServiceCommand"/>. From feature level 0.4 on.</summary>
+    /// <summary>Apply the bytes as the body of a <see cref="ServiceCommand"/> or of a <see cref="CommandBatch"/>. From feature level 0.4 on.</summary>
     Service = 9,
 }
 
@@ -46,8 +46,14 @@ internal readonly record struct MachineStep(
     /// <summary>Of a <see cref="StepKind.Version"/>.</summary>
     public int PreviousVersion => (Subject > 0 ? (int)Subject : Context.Version) - 1;
 
+    /// <summary>Whether the step is a <see cref="CommandBatch"/>. It has no kind of its own, because earlier releases keep it as a service's step.</summary>
+    public bool IsBatch => Kind == StepKind.Service && CommandBatch.IsIn(Bytes.Span);
+
+    /// <summary>The number of the application's commands, timers or call results in the step.</summary>
+    public int CommandCount => IsBatch ? CommandBatch.CountIn(Bytes.Span) : RunsCode && Kind != StepKind.Version ? 1 : 0;
+
     /// <summary>It runs a handler of the application, and is not just the engine's bookkeeping.</summary>
-    public bool RunsCode => Kind is StepKind.Command or StepKind.Version
+    public bool RunsCode => Kind is StepKind.Command or StepKind.Version || IsBatch
         || (Kind == StepKind.Service && (ServiceCommand.IsCall(Bytes.Span) || ServiceCommand.IsForKept(Bytes.Span)));
 
     /// <summary>The oldest version whose branch a step that <see cref="RunsCode"/> needs.</summary>

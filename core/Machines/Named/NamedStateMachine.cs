@@ -40,6 +40,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
 
     private readonly EventBuffer? _events = observer is null ? null : new EventBuffer(observer);
     private readonly CommandScope _scope = new(service: null);
+    private readonly BatchRunner _batches = new(machine);
     private readonly StoredTypes? _types = (machine as IDescribedStateMachine)?.Types;
     private readonly ICallObserver? _calls = observer as ICallObserver;
     private ArrayBufferWriter<byte> _reply = new();
@@ -98,6 +99,9 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
 
     /// <summary>What the last command has thrown; null: nothing, or it was replayed after a halt.</summary>
     internal Exception? Failure => _events?.Failure;
+
+    /// <inheritdoc cref="BatchRunner.Position"/>
+    internal int BatchPosition => _batches.Position;
 
     /// <summary>The message of what the last command has thrown; null: nothing.</summary>
     private byte[]? FailureText => _events?.Failure?.Message is { } message ? Encoding.UTF8.GetBytes(message[..Math.Min(message.Length, FailureLengthMax)]) : null;
@@ -252,6 +256,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     [SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
     internal bool Shrinks(ReadOnlySpan<byte> command, bool isOfService)
     {
+        if (isOfService && CommandBatch.IsIn(command)) return BatchChecks.Shrinks(this, command);
         try
         {
             return !isOfService ? machine.Shrinks(command)
@@ -265,7 +270,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
 
     internal ulong ComputeDigest() => _isUsed ? machine.ComputeDigest() : 0;
 
-    /// <param name="step">A command, or an entry for a service.</param>
+    /// <param name="step">A command, a batch, or an entry for a service.</param>
     /// <param name="isReplay">No events are wanted.</param>
     /// <returns>The state machine's reply, valid until <see cref="WriteReply"/>.</returns>
     internal ReadOnlySpan<byte> Apply(in MachineStep step, bool isReplay)
@@ -277,6 +282,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         _events?.OnApplying();
         ApplyContext context = ContextOf(step, isReplay);
         if (step.Kind == StepKind.Command) machine.Apply(context, step.Bytes.Span, _reply);
+        else if (step.IsBatch) _batches.Apply(context, step.Bytes.Span, _reply);
         else (Service ?? throw new InvalidDataException($"The entry is for a service, and {machine.GetType().Name} is none.")).Apply(context, step.Bytes, _reply);
         return _reply.WrittenSpan;
     }

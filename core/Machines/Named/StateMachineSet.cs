@@ -110,7 +110,8 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     {
         if (ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named))
         {
-            if (Find(named)?.Code is { } service) return service.RefusalOfService(NamePrefix.After(named));
+            ReadOnlySpan<byte> body = NamePrefix.After(named);
+            if (Find(named)?.Code is { } target) return CommandBatch.IsIn(body) ? BatchChecks.RefusalOf(target, body) : target.RefusalOfService(body);
             return ServiceCommand.IsOfNode(command) ? RefusalOfMissing(named) : Refusal.UnknownService(NamePrefix.NameIn(named));
         }
 

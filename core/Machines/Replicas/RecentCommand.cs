@@ -35,7 +35,7 @@ internal readonly record struct Excerpt(byte[] Start, int Length);
 /// <param name="Caller">See <see cref="ApplyContext.Caller"/>.</param>
 /// <param name="Kind">What has caused it.</param>
 /// <param name="Outcome">What came of it.</param>
-/// <param name="Message">The name of a service's command; empty in other state machines.</param>
+/// <param name="Message">The name of a service's command, or the size of a batch; otherwise empty.</param>
 /// <param name="Key">Of the timer, or the caller's idempotency key; empty: none.</param>
 /// <param name="Command">JSON, unless the state machine is the application's own <see cref="IStateMachine"/>.</param>
 /// <param name="Answer">The reply, or the text of the failure.</param>

@@ -1,6 +1,8 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
 using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Services;
 
@@ -24,6 +26,7 @@ internal sealed class RecentCommands
 
     /// <summary>The slot of the step under way; null: that step is not kept.</summary>
     private Slot? _current;
+    private bool _isBatch;
 
     /// <summary>Oldest first.</summary>
     public RecentCommand[] ToArray() => [.. Enumerable.Range(0, _count).Select(place => FromEnd(_count - place).Copy())];
@@ -36,13 +39,16 @@ internal sealed class RecentCommands
     /// <param name="service">Null: the state machine is the application's own, or this program lacks it.</param>
     public void OnExecuting(in MachineStep step, ServiceCore? service)
     {
-        _current = null;
+        (_current, _isBatch) = (null, step.IsBatch);
         ReadOnlySpan<byte> bytes = step.Bytes.Span;
         switch (step.Kind)
         {
             case StepKind.Command:
                 // The command of a JSON state machine ends with its checksum.
                 Begin(step, RecentKind.Command).Command.Set(service is not null && bytes.Length > sizeof(uint) ? bytes[..^sizeof(uint)] : bytes);
+                break;
+            case StepKind.Service when _isBatch:
+                BeginBatch(step);
                 break;
             case StepKind.Service when ServiceCommand.IsCall(bytes):
                 Slot call = Begin(step, RecentKind.Command);
@@ -67,10 +73,13 @@ internal sealed class RecentCommands
 
     public void OnSkipped() => _current?.Outcome = RecentOutcome.Skipped;
 
+    /// <summary>Shows the command that has thrown in place of the batch's first command.</summary>
+    public void OnBatchHalted(in MachineStep batch, int position) => _current?.Command.Set(CommandBatch.CommandAt(batch.Bytes.Span, position));
+
     public void OnApplied(ReadOnlySpan<byte> reply)
     {
         _current?.Outcome = RecentOutcome.Applied;
-        _current?.Answer.Set(reply);
+        _current?.Answer.Set(_isBatch ? BatchReplies.First(reply) : reply);
     }
 
     /// <summary>Tells the outcome of a command of a service or a JSON state machine, whose replies say whether it has failed.</summary>
@@ -115,6 +124,16 @@ internal sealed class RecentCommands
         if (failure?.Message is not { } message) return;
         slot.Answer.Append(": ");
         slot.Answer.Append(message);
+    }
+
+    /// <summary>A batch takes one slot, which has its size and its first command.</summary>
+    private void BeginBatch(in MachineStep step)
+    {
+        Slot slot = Begin(step, RecentKind.Command);
+        Span<byte> name = stackalloc byte[NamePrefix.NameLengthMax];
+        _ = Utf8.TryWrite(name, CultureInfo.InvariantCulture, $"batch of {step.CommandCount}", out int length);
+        slot.Message.Set(name[..length]);
+        slot.Command.Set(CommandBatch.CommandAt(step.Bytes.Span, 0));
     }
 
     private Slot FromEnd(int place) => _slots[(_next - place + CountMax) % CountMax]!;

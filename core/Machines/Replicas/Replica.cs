@@ -204,8 +204,10 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
         }
         catch (Exception failure) when (set.IsIsolating)
         {
+            if (step.IsBatch) Recent.OnBatchHalted(step, code.BatchPosition);
             (HaltKind kind, string what) = step.Kind switch
             {
+                _ when step.IsBatch => (HaltKind.Command, $"the application's code has failed on the command at position {code.BatchPosition} of the batch"),
                 StepKind.Command or StepKind.Service => (HaltKind.Command, "the application's code has failed on the command"),
                 StepKind.Version => (HaltKind.Command, "the application's OnVersionRaised has failed"),
                 StepKind.Begin => (HaltKind.Restore, "the application's code cannot read the initial state"),
@@ -272,9 +274,9 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
         }
 
         code.Durable?.Record(step, _replies, answer);
-        if (code.Service is null) Recent.OnApplied(answer);
+        if (code.Service is null || step.IsBatch) Recent.OnApplied(answer);
         else Recent.OnAnswered(step.Kind, answer, code.Failure);
-        if (step.Kind == StepKind.Service) code.WriteServiceReply(reply);
+        if (step.Kind == StepKind.Service && !step.IsBatch) code.WriteServiceReply(reply);
         else code.WriteReply(reply, withFailure: set.IsIsolating);
     }
 

@@ -32,6 +32,9 @@ internal sealed class CommandScope(ServiceCore? service)
     {
         if (_isSeeded) return ref _random;
         (_random, _isSeeded) = (DeterministicRandom.For(context.Origin, (ulong)context.Index), true);
+
+        // The commands of a batch share an entry, so each one after the first forks its own stream.
+        if (context.BatchPosition > 0) _random = DeterministicRandom.For(_random.NextUInt64(), (ulong)context.BatchPosition);
         return ref _random;
     }
 

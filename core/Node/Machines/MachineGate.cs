@@ -15,11 +15,17 @@ namespace DEngine.Core.Nodes.Machines;
 /// <summary>Keeps a command out of the log unless every member can apply it (U7).</summary>
 internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceFeeds feeds, RaftNode raft, INetwork network, NodeOptions options)
 {
+    /// <summary>What an error message calls the feature that a member or the cluster's version lacks.</summary>
+    private const string BatchFeature = "ProposeBatchAsync";
+
     /// <summary>This program's words that the cluster's version or a member lacks, with the reason to refuse each.</summary>
     private readonly Dictionary<string, Refusal> _unknown = new(StringComparer.Ordinal);
     private readonly MachineRoom _room = new(set, replica, feeds, raft, network, options);
     private int _changes = -1;
     private int _version;
+
+    /// <summary>Whether the code of the cluster's version is a service or a JSON state machine. The application can still be rolled back to it.</summary>
+    private bool _isVersionOfService;
     private TimeSpan? _waitsUntil;
 
     /// <summary>Up to here the log of that term has no announcement that <see cref="FindOlderMemberInLog"/> looks for.</summary>
@@ -28,7 +34,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     private string Name => replica.Name;
 
     /// <param name="command">Without its prefix.</param>
-    /// <param name="isOfService">It is the body of a <see cref="ServiceCommand"/>.</param>
+    /// <param name="isOfService">It is the body of a <see cref="ServiceCommand"/> or of a <see cref="CommandBatch"/>.</param>
     /// <param name="isOfHandler">A handler on this node sends it, of whichever state machine.</param>
     /// <param name="now">The instant of the attempt.</param>
     /// <param name="user">Who has sent it; null: no user.</param>
@@ -38,7 +44,8 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         if ((OfHalt(now) ?? OfMembers(now)) is { } refusal) return refusal;
 
         // A handler's progress is what makes room, and it needs the handler's commands. So only callers' commands are held back (U14).
-        bool isOfNode = isOfService && !ServiceCommand.IsCall(command);
+        bool isBatch = isOfService && CommandBatch.IsIn(command);
+        bool isOfNode = isOfService && !isBatch && !ServiceCommand.IsCall(command);
         if (!isOfNode && raft.IsLeader && raft.Membership.Level >= FeatureLevel.Fourth && code.Service is { } service && !service.Applied.Events.Has(service.Setup))
             return Refuse(RefusalCause.HandlersUnregistered, mayPass: true);
         bool isOfCaller = !isOfNode && !isOfHandler && !(isOfService && ServiceCommand.IsCallOfHandler(command));
@@ -46,6 +53,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         if (isOfCaller && isOfService && OfKeys(code.Service, command, user, now) is { } ofKeys) return ofKeys;
         if (_changes != set.Changes) Refresh(code);
         if (raft.IsLeader && !replica.Record.IsUsed && FindOlderMemberInLog() is { } older) return Refuse(RefusalCause.MachinesUnannounced, mayPass: true).At(older);
+        if (isBatch) return RefusalOfBatch(code, command);
         if (_unknown.Count > 0 && UnknownWordIn(code.Commands!, command, isOfService) is { } word) return _unknown[word];
         if (code.Commands is null && !isOfService && code.Version > _version && code.CanApply(command, out int needed) && needed > _version)
             return Refuse(RefusalCause.VersionNotRaised) with { Amount = needed, Limit = _version };
@@ -81,6 +89,34 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
             ServiceCommand.EndCall { Outcome: CallOutcome.Answered } end => words.FindIn(end.Body.Span, CallType.AnswerNameOf(end.Message), _unknown.ContainsKey),
             _ => null,
         };
+    }
+
+    /// <summary>
+    /// An older release halts on a batch (U16), so the leader accepts none while it is connected to such a member. A member that is down does not prevent
+    /// batches: if it returns with an older release, it copies the state from a peer.
+    /// </summary>
+    private Refusal? RefusalOfBatch(NamedStateMachine code, ReadOnlySpan<byte> body)
+    {
+        if (raft.Membership.Level < FeatureLevel.Fifth) return Refusal.BatchesNeedUpgrade;
+        foreach (ref readonly Member member in raft.Membership.Members)
+        {
+            if (member.IsWitness || member.Id == raft.Id) continue;
+            ref readonly DirectoryStamp stamp = ref raft.SaidBy(member.Id);
+            if (stamp.AppliesBatches || stamp.Incarnation.IsNone) continue;
+
+            // A stamp from before the member's last restart says nothing about the release that it runs now.
+            if (stamp.Continues(member.Incarnation) && network.IsConnected(member.Id))
+                return Refuse(RefusalCause.MemberOutdated) with { Subject = BatchFeature, Node = member.Id };
+        }
+
+        if (_isVersionOfService)
+        {
+            RefusalCause cause = code.Version > _version ? RefusalCause.VersionNotRaised : RefusalCause.VersionNotDeclared;
+            return Refuse(cause) with { Subject = BatchFeature, Limit = _version };
+        }
+
+        int needed = code.Version > _version ? BatchChecks.VersionOf(code, body) : 0;
+        return needed > _version ? Refuse(RefusalCause.VersionNotRaised) with { Amount = needed, Limit = _version } : null;
     }
 
     private Refusal? OfKeys(ServiceCore? service, ReadOnlySpan<byte> command, string? user, TimeSpan now) =>
@@ -149,7 +185,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     {
         (_changes, _searched) = (set.Changes, default);
         MachineCode cluster = replica.Record.IsUsed ? replica.Record.Code : set.Registry.OldestOf(Name);
-        _version = cluster.Version;
+        (_version, _isVersionOfService) = (cluster.Version, cluster.Words.Count > 0);
         _unknown.Clear();
         foreach (string word in code.Commands?.Words ?? [])
         {

@@ -27,6 +27,8 @@ internal sealed record Refusal(CommandStatus Status, RefusalCause Cause)
 
     public static Refusal StoreNeedsUpgrade { get; } = NeedsLevel("History, transactions, leases and watches", FeatureLevel.Second);
 
+    public static Refusal BatchesNeedUpgrade { get; } = NeedsLevel("Batches", FeatureLevel.Fifth);
+
     public static Refusal QuotasNeedUpgrade { get; } = NeedsLevel("Quotas", FeatureLevel.Fifth);
 
     /// <summary>A quota or an owner's share has refused, and not a limit of the cluster.</summary>

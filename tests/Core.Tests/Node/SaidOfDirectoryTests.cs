@@ -20,7 +20,11 @@ public sealed class SaidOfDirectoryTests
     public void What_a_node_answers_to_the_entry_that_forms_its_history_is_sent_as_of_that_history()
     {
         uint protects = (uint)new RaftOptions().ElectionTimeoutMin.TotalMilliseconds;
-        var own = new DirectoryStamp(new NodeIdentity(1), new Incarnation(1, 1), default, ProtectsMs: protects) { TakesEndorsements = true };
+        var own = new DirectoryStamp(new NodeIdentity(1), new Incarnation(1, 1), default, ProtectsMs: protects)
+        {
+            TakesEndorsements = true,
+            AppliesBatches = true,
+        };
         var world = new LoneNode();
         Node follower = world.Start(voters: 3, start => start with { Directory = own });
         Deliver(follower, buffer => MessageEncoder.Write(buffer, new Heartbeat(1, 0, 1)), At(10));

@@ -183,10 +183,11 @@ public static class Handshake
         fields.UInt32(stamp.ProtectsMs);
 
         // The hello ends behind the last field that has something to say.
-        bool hasLogins = stamp.Logins != default || stamp.TakesEndorsements;
+        bool hasFlags = stamp.TakesEndorsements || stamp.AppliesBatches, hasLogins = stamp.Logins != default || hasFlags;
         if (stamp.Address is not null || hasLogins) fields.Address(stamp.Address);
         if (hasLogins) stamp.Logins.Write(ref fields);
-        if (stamp.TakesEndorsements) fields.Boolean(true);
+        if (hasFlags) fields.Boolean(stamp.TakesEndorsements);
+        if (stamp.AppliesBatches) fields.Boolean(true);
     }
 
     private static int End(Span<byte> destination, BodyWriter fields)
@@ -231,7 +232,12 @@ public static class Handshake
             fields.Identity(), fields.Incarnation(), new HistoryId(fields.UInt64(), fields.UInt64(), fields.UInt64()),
             PastLives.Read(fields.Bytes(PastLives.Bytes)), AcceptedLosses.Read(ref fields), fields.UInt32(), fields.Remaining > 0 ? fields.Address() : null);
         if (fields.Remaining < LoginRule.Bytes) return stamp;
-        return stamp with { Logins = LoginRule.Read(ref fields), TakesEndorsements = fields.Remaining > 0 && fields.Boolean() };
+        return stamp with
+        {
+            Logins = LoginRule.Read(ref fields),
+            TakesEndorsements = fields.Remaining > 0 && fields.Boolean(),
+            AppliesBatches = fields.Remaining > 0 && fields.Boolean(),
+        };
     }
 
     private static HelloStatus Refuse(out int length)

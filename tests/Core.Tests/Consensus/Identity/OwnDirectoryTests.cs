@@ -19,7 +19,7 @@ public sealed class OwnDirectoryTests
     [InlineData("1x 2 3", "1a 2 3", null)]
     [InlineData("1a 2 3", "1 2 3", "n1:1")]
     public void A_node_gives_the_logs_address_as_its_own_only_on_the_directory_that_the_log_knows(string members, string listed, string? address) =>
-        Assert.Equal(StampOf(1) with { Address = address, TakesEndorsements = true }, new ScriptedRaft(members, listed).Raft.Stamp);
+        Assert.Equal(StampOf(1) with { Address = address, TakesEndorsements = true, AppliesBatches = true }, new ScriptedRaft(members, listed).Raft.Stamp);
 
     [Fact]
     public void What_a_node_says_of_its_directory_follows_the_members()

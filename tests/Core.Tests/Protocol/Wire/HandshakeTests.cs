@@ -233,7 +233,7 @@ public sealed class HandshakeTests
     [Fact]
     public void Fields_of_later_versions_behind_the_known_ones_are_skipped()
     {
-        ClientHello whole = PeerHello with { Directory = PeerHello.Directory with { Address = "two:9081", TakesEndorsements = true } };
+        ClientHello whole = PeerHello with { Directory = PeerHello.Directory with { Address = "two:9081", TakesEndorsements = true, AppliesBatches = true } };
         byte[] bytes = Sealed([.. Bytes(whole)[..^4], 1, 2, 3, 4, 5]);
         Assert.Equal(HelloStatus.Ok, Handshake.Parse(bytes, out ClientHello? hello, out int length));
         Assert.Equal(whole, hello);

@@ -97,9 +97,9 @@ internal sealed class MachineSurvey
         {
             foreach (MachineStep step in Fields.Read(piece, static reader => reader.ReadList(() => MachineStep.Read(reader))))
             {
-                _hasServiceSteps |= step.Kind == StepKind.Service;
+                _hasServiceSteps |= step.Kind == StepKind.Service && !step.IsBatch;
                 if (step.Kind == StepKind.Adopt) _adoptedAt = step.Index;
-                if (step.RunsCode) (_commands, _oldestVersion) = (_commands + 1, Math.Min(_oldestVersion, step.OldestVersion));
+                if (step.RunsCode) (_commands, _oldestVersion) = (_commands + Math.Max(1, step.CommandCount), Math.Min(_oldestVersion, step.OldestVersion));
             }
         }
 

@@ -22,6 +22,9 @@ internal sealed class HostedReplicated<TMachine>(EngineHost host, string? name, 
     public ValueTask<ReadOnlyMemory<byte>> ProposeBytesAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
         Started.ProposeBytesAsync(command, cancellationToken);
 
+    public ValueTask<IReadOnlyList<ReadOnlyMemory<byte>>> ProposeBatchAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> commands, CancellationToken cancellationToken = default) => Started.ProposeBatchAsync(commands, cancellationToken);
+
     public ValueTask<TResult> ReadAsync<TResult>(ReadConsistency? consistency, Func<TMachine, TResult> query, CancellationToken cancellationToken = default) =>
         Started.ReadAsync(consistency, query, cancellationToken);
 

@@ -30,6 +30,33 @@ public interface IReplicated<out TMachine>
     ValueTask<ReadOnlyMemory<byte>> ProposeBytesAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default);
 
     /// <summary>
+    /// Proposes several commands to a custom state machine as one log entry, and returns their replies. The commands are applied in order, with no other
+    /// command between them. The batch is retried across leader changes, and is applied exactly once.
+    /// </summary>
+    /// <param name="commands">
+    /// 1 to 1,024 commands, which are copied. Together, and with 4 extra bytes for each, they can be at most <c>raft.limits.max_value_bytes</c> long.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the wait. After a cancellation, the outcome of the batch is unknown.</param>
+    /// <returns>The state machine's reply to each command, in order. The caller owns the memory.</returns>
+    /// <remarks>
+    /// The commands share their <see cref="ApplyContext.Index"/> and time, and get different IDs and random numbers. If one of them halts the state machine,
+    /// skipping that entry skips the whole batch. See docs/guides/own-state-machine.md.
+    /// </remarks>
+    /// <exception cref="InvalidRequestException">
+    /// The batch is empty or too large, the state machine is a <c>ReplicatedService</c> or a <c>JsonStateMachine</c>, or some member would be unable to apply
+    /// the batch or one of its commands. No command was applied.
+    /// </exception>
+    /// <exception cref="StateMachineHaltedException">The state machine has halted. No command was applied.</exception>
+    /// <exception cref="UnknownOutcomeException">
+    /// The whole batch may have been applied, or may still be. Also thrown if it was applied but its replies, with 2 extra bytes for each, were together
+    /// larger than 32 KiB.
+    /// </exception>
+    /// <exception cref="NotSupportedException">The application's own implementation of this interface does not implement this method.</exception>
+    ValueTask<IReadOnlyList<ReadOnlyMemory<byte>>> ProposeBatchAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> commands, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not support batches. Implement {nameof(ProposeBatchAsync)} in it.");
+
+    /// <summary>
     /// Waits until this node's replica satisfies the requested consistency level, then runs a query on its published state (what the state machine has made
     /// visible to readers).
     /// </summary>

@@ -14,6 +14,7 @@ internal sealed class Replicated<TMachine>(
     where TMachine : class, IStateMachine
 {
     private readonly ReplyForm<byte[]> _reply = new(static reply => reply.ToArray()) { Machine = hosted.Name };
+    private readonly BatchProposer _batches = new(service, hosted, context, commandBytesMax);
 
     public TMachine Local => (TMachine)hosted.Machine;
 
@@ -43,6 +44,9 @@ internal sealed class Replicated<TMachine>(
             ?? $"The command was applied, but its reply was discarded because it was larger than {NamedStateMachine.ReplyBytesMax} bytes. "
                 + "Return a smaller reply, and read the rest with a query.");
     }
+
+    public ValueTask<IReadOnlyList<ReadOnlyMemory<byte>>> ProposeBatchAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> commands, CancellationToken cancellationToken = default) => _batches.ProposeAsync(commands, cancellationToken);
 
     public async ValueTask<TResult> ReadAsync<TResult>(
         ReadConsistency? consistency, Func<TMachine, TResult> query, CancellationToken cancellationToken = default)

@@ -57,7 +57,10 @@ public sealed record StateMachineCommand
     /// <summary>Gets what caused the command.</summary>
     public required StateMachineCommandKind Kind { get; init; }
 
-    /// <summary>Gets the message name (by default, the type name) of the command, or null if the state machine is not a <c>ReplicatedService</c>.</summary>
+    /// <summary>
+    /// Gets the message name (by default, the type name) of a <c>ReplicatedService</c>'s command, or null for another state machine's command. A batch is
+    /// listed once, with a text such as <c>batch of 16</c> here, and with its first command and reply, or the command that halted the state machine.
+    /// </summary>
     public string? Message { get; init; }
 
     /// <summary>

@@ -86,7 +86,8 @@ internal sealed class StoreMethods
             [] => Session,
             _ when StoreCommand.IsIn(command) => StoreCommand.IsTransaction(command) ? _txn : StoreCommand.IsCompaction(command) ? _compact : _lease,
             _ when AccessCommand.IsIn(command) => _users,
-            _ when ServiceCommand.TryFind(command, out _) => _serviceCommand,
+            _ when ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named) =>
+                CommandBatch.IsIn(NamePrefix.After(named)) ? MachineCommand : _serviceCommand,
             _ => NamePrefix.IsIn(command) ? MachineCommand : Other,
         };
     }

@@ -19,6 +19,7 @@ internal readonly record struct MachineEntryText(string Summary, ReadOnlyMemory<
         ReadOnlySpan<byte> body = NamePrefix.After(named);
         var unknown = new MachineEntryText($"a command of {command.Length} bytes for {name}");
         if (!isOfService) return IsOfJsonMachine(body) ? new($"a command for {name}", body[..^sizeof(uint)].ToArray()) : unknown;
+        if (CommandBatch.IsIn(body)) return new($"a batch of {CommandBatch.CountIn(body)} commands for {name}, {command.Length} bytes in total");
         return ServiceCommand.TryRead(body.ToArray()) switch
         {
             ServiceCommand.Call call => new($"a {(call.IsRemote ? "remote" : "local")} call of {call.Message} for {name}", call.Json),

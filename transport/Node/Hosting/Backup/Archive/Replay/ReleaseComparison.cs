@@ -1,7 +1,6 @@
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Replicas;
-using DEngine.Protocol.Services;
 
 namespace DEngine.Archive.Replay;
 
@@ -139,7 +138,7 @@ internal sealed class ReleaseComparison : IDisposable
 
         _today.Take(step);
         _old?.Take(step);
-        if (!step.IsSkipped && IsApplications(step.Step)) _commands++;
+        if (!step.IsSkipped) _commands += step.Step.CommandCount;
         if (_today.Thrown is { } thrown) _suspect ??= (step.Step.Index, thrown);
 
         // Another outcome is often the consequence of another state.
@@ -147,9 +146,6 @@ internal sealed class ReleaseComparison : IDisposable
         if (_old is null) return null;
         _uncompared.Add(step);
         return step.Step.Kind != StepKind.Begin && (long)_uncompared.Count * StateBytesPerStep >= _today.Bytes ? CompareStates() : null;
-
-        static bool IsApplications(in MachineStep step) =>
-            step.Kind == StepKind.Command || (step.Kind == StepKind.Service && (ServiceCommand.IsForKept(step.Bytes.Span) || ServiceCommand.IsCall(step.Bytes.Span)));
     }
 
     /// <summary>Holds today's code against what a majority of the cluster has recorded.</summary>

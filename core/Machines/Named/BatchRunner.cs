@@ -1,0 +1,37 @@
+using System.Buffers;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Core.StateMachine.Named;
+
+/// <summary>Applies the commands of a <see cref="CommandBatch"/> to one state machine. Loop thread only.</summary>
+/// <param name="machine">The application's state machine.</param>
+internal sealed class BatchRunner(IStateMachine machine)
+{
+    /// <summary>Receives one command's reply, so that a state machine gets an empty writer as it does for a single command.</summary>
+    private ArrayBufferWriter<byte> _reply = new();
+
+    /// <summary>The position of the command that was applied last. After an exception, that is the command that threw it.</summary>
+    public int Position { get; private set; }
+
+    /// <param name="context">The context of the log entry.</param>
+    /// <param name="body">The body of the batch.</param>
+    /// <param name="replies">Receives the <see cref="BatchReplies"/>. It must be empty.</param>
+    /// <exception cref="InvalidDataException">The batch is malformed. None of its commands was applied.</exception>
+    public void Apply(ApplyContext context, ReadOnlySpan<byte> body, ArrayBufferWriter<byte> replies)
+    {
+        Position = 0;
+        if (CommandBatch.CountIn(body) == 0) throw new InvalidDataException("The entry is not a valid batch.");
+        int next = 0;
+        foreach (ReadOnlySpan<byte> command in CommandBatch.CommandsIn(body))
+        {
+            Position = next++;
+            _reply.ResetWrittenCount();
+            context.Events?.OnApplying();
+            context.Scope?.Begin(ServiceData.Blank);
+            machine.Apply(context with { BatchPosition = Position }, command, _reply);
+            BatchReplies.Append(replies, _reply.WrittenSpan);
+            if (_reply.WrittenCount > NamedStateMachine.ReplyBytesMax) _reply = new ArrayBufferWriter<byte>();
+        }
+    }
+}

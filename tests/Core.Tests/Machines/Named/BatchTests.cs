@@ -1,0 +1,126 @@
+using System.Buffers;
+using System.Text;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Core.Tests.StateMachine.Named;
+
+/// <summary>The commands of a batch share a log entry, and otherwise behave as single commands do.</summary>
+public sealed class BatchTests : IStateMachineObserver, IDisposable
+{
+    private static readonly byte[] Prefix = MachineName.ToPrefix("sum");
+
+    private readonly Sum _sum = new();
+    private readonly List<string> _events = [];
+    private readonly NamedStateMachine _code;
+    private readonly StateMachineSet _set;
+    private readonly Applier _applier;
+
+    public BatchTests()
+    {
+        _set = new StateMachineSet(store: null, _code = new NamedStateMachine("sum", new Wrapper(_sum), this));
+        _applier = new Applier(_set, new SessionOptions());
+    }
+
+    [Fact]
+    public void A_retried_batch_is_applied_once_and_gets_the_same_replies()
+    {
+        Assert.True(SessionReply.TryReadSessionId(Apply(EntryKind.RegisterSession, default, ApplyStatus.Applied), out ulong session));
+        ReadOnlyMemory<byte> payload = Batch(1, 2, 3).Fill(session, 1, 1);
+        byte[] first = Apply(EntryKind.Command, payload, ApplyStatus.Applied);
+        Assert.Equal(first, Apply(EntryKind.Command, payload, ApplyStatus.Duplicate));
+        Assert.Equal(6, _sum.State);
+    }
+
+    [Fact]
+    public void Every_command_gets_its_own_IDs_even_in_a_wrapped_JSON_state_machine()
+    {
+        string[] ids = [.. Send(1, 1, 1), .. Send(1, 1, 1)];
+        Assert.Equal(6, ids.Select(id => Guid.Parse(id.Trim('"'))).Distinct().Count());
+    }
+
+    [Fact]
+    public void A_command_that_fails_takes_back_only_its_own_events()
+    {
+        Assert.Equal("!ArgumentOutOfRangeException", Send(1, 0, 2)[1]);
+        Assert.Equal(["1", "2"], _events);
+    }
+
+    [Theory]
+    [InlineData(-1, -2, true)]
+    [InlineData(-1, 2, false)]
+    [InlineData(1, -2, false)]
+    public void A_batch_shrinks_only_if_all_its_commands_do(int first, int second, bool shrinks) =>
+        Assert.Equal(shrinks, _code.Shrinks(Batch(first, second).Span[(Prefix.Length + 1)..], isOfService: true));
+
+    [Fact]
+    public void A_batch_that_is_cut_within_a_command_is_rejected()
+    {
+        byte[] one = Batch(1).Span.ToArray(), two = Batch(1, 2).Span.ToArray();
+        for (int length = Prefix.Length + 2; length <= two.Length; length++)
+            Assert.Equal(length == one.Length || length == two.Length, _set.CanApply(two.AsSpan(0, length)));
+    }
+
+    public void Dispose() => _set.Dispose();
+
+    void IStateMachineObserver.OnEvent(StateMachineEvent emitted) => _events.Add(emitted.Text);
+
+    void IStateMachineObserver.OnRestored()
+    {
+    }
+
+    void IStateMachineObserver.OnFailed(long index, Exception failure)
+    {
+    }
+
+    private CommandBuffer Batch(params int[] changes) => CommandBatch.Encode(Prefix, [.. changes.Select(change => _sum.Encode(change))]);
+
+    private string[] Send(params int[] changes)
+    {
+        byte[] kept = Apply(EntryKind.Command, Batch(changes).Fill(0, 0, 0), ApplyStatus.Applied);
+        Assert.True(NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> replies));
+        return [.. BatchReplies.Split(replies, changes.Length).Select(reply => Encoding.UTF8.GetString(reply.Span))];
+    }
+
+    private byte[] Apply(EntryKind kind, ReadOnlyMemory<byte> payload, ApplyStatus expected)
+    {
+        var entry = new Entry(new LogPosition(Term: 1, _applier.AppliedIndex + 1), kind, payload) { Stamp = new EntryStamp(default, FeatureLevel.Newest) };
+        Assert.Equal(expected, _applier.Apply(entry, out ReadOnlySpan<byte> reply));
+        byte[] copy = reply.ToArray();
+        _applier.Publish();
+        return copy;
+    }
+
+    private sealed class Sum() : JsonStateMachine<int, int, Guid>(0)
+    {
+        protected override (int, Guid) Apply(int sum, int change, ApplyContext context)
+        {
+            context.Emit($"{change}");
+            ArgumentOutOfRangeException.ThrowIfZero(change);
+            return (sum + change, context.NewGuid());
+        }
+
+        protected override bool Shrinks(int change) => change < 0;
+    }
+
+    private sealed class Wrapper(IStateMachine inner) : IStateMachine
+    {
+        public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => inner.Apply(context, command, reply);
+
+        public bool Shrinks(ReadOnlySpan<byte> command) => inner.Shrinks(command);
+
+        public void Publish(long appliedIndex) => inner.Publish(appliedIndex);
+
+        public IStateCapture Capture() => inner.Capture();
+
+        public IStateRestore BeginRestore() => inner.BeginRestore();
+
+        public void Restore(IStateRestore restore, long appliedIndex) => inner.Restore(restore, appliedIndex);
+    }
+}
