@@ -35,9 +35,12 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, Machin
             fault.Kind == HaltKind.Command && books.IsPoison(fault.Index) && !record.Skipped.Contains(fault.Index) && fault.Index > record.Comparison.AgreedIndex;
         if (record.Halts.Values.FirstOrDefault(halt => NeedsSkip(halt.Fault)) is { } poisoned) return new MachineControl.Skip(OwnMachine.Name, poisoned.Fault.Index);
 
+        // A leader whose durable replica has halted sends no snapshot, so a member that needs one can never offer a current state.
+        bool IsStranded(SimulatedNode node) => keeper.HasHaltedDurableReplica && node.Node!.Raft.Log.LastIndex < leader.Node.Raft.Log.Base.Index;
+
         SimulatedNode[] members = [.. world.Nodes.ToArray().Where(node =>
             node.OwnReplica is not null && !node.IsWitness && leader.Node.Raft.Membership.IsMember(node.Id) && !node.IsEstranged && IsLinked(leader, node)
-            && node.Aftermath is not (Aftermath.DiskHangs or Aftermath.Frozen))];
+            && node.Aftermath is not (Aftermath.DiskHangs or Aftermath.Frozen) && !IsStranded(node))];
         bool isHelpless = record.Comparison.DisputedIndex > 0
             || Array.Exists(members, node => node.OwnReplica!.WantsPeerState && !Array.Exists(members, other => other.OwnReplica!.MayOffer && IsLinked(node, other)));
         _helplessSince = isHelpless ? _helplessSince ?? now : null;
