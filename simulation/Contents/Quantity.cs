@@ -301,6 +301,9 @@ internal enum Quantity : byte
     /// <summary>Starts before which the files of a durable state machine were lost, replaced or corrupted.</summary>
     MachineFileFaults,
 
+    /// <summary>Batches of commands that have reached a replica, counted on each node.</summary>
+    CommandBatches,
+
     /// <summary>The most at any time; see <see cref="Invariants.FloodChecker"/>.</summary>
     UnexplainedEntries,
 }

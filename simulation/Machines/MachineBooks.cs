@@ -42,6 +42,8 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
 
     public OwnMachine Own => own;
 
+    public bool HasLevelForBatches => branches.Current.LastIndex is > 0 and var last && branches.Current.EntryAt(last).Stamp.Level >= FeatureLevel.Fifth;
+
     public MachineClock Clock { get; private set; } = new();
 
     public DeliveryChecker Deliveries { get; } = new();
@@ -172,9 +174,11 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         ReferenceStep reference = ReplicaOf(branches.Of(PositionOf(step.Context))).LastUpTo(step.Index)!;
         if (reference.Context != step.Context) throw new ViolationException($"OWN {node} applies a command with {step.Context}; elsewhere it was {reference.Context}");
         ReadOnlyMemory<byte> reply = kept;
-        if (step.Kind == StepKind.Command && !NamedStateMachine.TryReadReply(kept, out reply))
+        if (step.IsBatch && kept.IsEmpty && reference.Reply.Length > NamedStateMachine.ReplyBytesMax) return reference.Events;
+        if ((step.Kind == StepKind.Command || step.IsBatch) && !NamedStateMachine.TryReadReply(kept, out reply))
             throw new ViolationException($"OWN the reply to log entry {step.Index} is longer than the limit of {NamedStateMachine.ReplyBytesMax} bytes");
-        if (step.Kind == StepKind.Service ? IsServiceReply(reply.Span, reference.Reply) : reply.Span.SequenceEqual(reference.Reply)) return reference.Events;
+        bool isOfService = step is { Kind: StepKind.Service, IsBatch: false };
+        if (isOfService ? IsServiceReply(reply.Span, reference.Reply) : reply.Span.SequenceEqual(reference.Reply)) return reference.Events;
         (string given, string right) = (ReferenceReplica.ShowReply(step.Kind, reply), ReferenceReplica.ShowReply(step.Kind, reference.Reply));
         throw new ViolationException(
             $"OWN replicas diverged: {node} replied {given} to log entry {step.Index}, but a replica that was never restored from a snapshot replied {right}",
@@ -201,7 +205,8 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
             Entry entry = branches.Of(PositionOf(context)).EntryAt(context.Index);
             if ((context.Term, context.Time) != (entry.Term, Clock.TimeOf(entry.Index, entry.Stamp.Time)))
                 throw new ViolationException($"OWN {entry} of {entry.Stamp} was applied with {context}");
-            if (_steps[PositionOf(context)].Kind == StepKind.Service) CallerChecker.Judge(context, branches.Of(PositionOf(context)).At(context.Index));
+            if (_steps[PositionOf(context)] is { Kind: StepKind.Service, IsBatch: false })
+                CallerChecker.Judge(context, branches.Of(PositionOf(context)).At(context.Index));
         }
     }
 
@@ -213,7 +218,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
 
     private void Count(in MachineStep step)
     {
-        if (step.Kind == StepKind.Command || (step.Kind == StepKind.Service && ServiceCommand.IsCall(step.Bytes.Span)))
+        if (step.Kind == StepKind.Command || step.IsBatch || (step.Kind == StepKind.Service && ServiceCommand.IsCall(step.Bytes.Span)))
             (_commands, Version) = (_commands + 1, Math.Max(Version, step.Context.Version));
         else if (step.Bytes.Span is [(byte)ServiceCommandKind.Fire]) Fires++;
         else if (step.Bytes.Span is [(byte)ServiceCommandKind.EndCall, ..]) _results++;

@@ -65,6 +65,7 @@ internal class Meter(int version, MachineForms forms = default) : IVersionedStat
         if (!CanApply(command) && context.Level >= FeatureLevel.Second) throw new NotSupportedException("Version 1 has no such command.");
         ulong mend = version >= 2 && context.Version >= 2 ? 7UL : 0;
         foreach (byte sign in command) _applied.Sum = (_applied.Sum * 31) + sign + mend + (ulong)context.Time.Ticks;
+        if (context.BatchPosition > 0) _applied.Sum += (ulong)context.NextRandom(int.MaxValue);
         Mishap mishap = context.Level >= FeatureLevel.Second && --_commandsToMishap == 0 ? _mishap : Mishap.None;
         if (mishap == Mishap.Throws || IsPoison(context, command)) throw new InvalidOperationException("The meter is broken.");
         _applied.IsTainted |= mishap is Mishap.WrongReply or Mishap.WrongState;

@@ -68,6 +68,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
     /// <returns>False: the step halts every node, until an operator skips it.</returns>
     public bool Take(in MachineStep step)
     {
+        if (step.IsBatch) return TakeBatch(step);
         if (machine is Meter && step.Kind == StepKind.Command && Meter.IsPoison(step.Context, step.Bytes.Span)) return false;
         ServiceCommand? entry = step.Kind == StepKind.Service ? ServiceCommand.TryRead(step.Bytes) : null;
         if (entry is ServiceCommand.Call && StepOfCall(step.Bytes.Span) is { } first)
@@ -162,6 +163,24 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
 
     void IStateMachineObserver.OnFailed(long index, Exception failure)
     {
+    }
+
+    /// <summary>Applies and judges each command as if it had been proposed alone. A command that halts the nodes has the whole batch skipped.</summary>
+    private bool TakeBatch(in MachineStep batch)
+    {
+        List<MachineStep> commands = [];
+        foreach (ReadOnlySpan<byte> command in CommandBatch.CommandsIn(batch.Bytes.Span))
+            commands.Add(new MachineStep(StepKind.Command, batch.Context with { BatchPosition = commands.Count }, command.ToArray()));
+        if (machine is Meter && commands.Exists(command => Meter.IsPoison(command.Context, command.Bytes.Span))) return false;
+
+        int first = _steps.Count;
+        foreach (MachineStep command in commands) _ = Take(command);
+        List<ReferenceStep> taken = _steps[first..];
+        _steps.RemoveRange(first, taken.Count);
+        _indexes.RemoveRange(first + 1, taken.Count - 1);
+        byte[] replies = [.. taken.SelectMany(step => BitConverter.GetBytes((ushort)step.Reply.Length).Concat(step.Reply))];
+        _steps.Add(new ReferenceStep(batch.Context, batch.Bytes.ToArray(), replies, [.. taken.SelectMany(step => step.Events)], taken[^1].Digest));
+        return true;
     }
 
     private void Execute(in MachineStep step, in ApplyContext context, IBufferWriter<byte> reply)

@@ -24,6 +24,9 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     /// <summary>Between the name of the addition and the command.</summary>
     public const byte Separator = 0;
 
+    /// <summary>Between the name of the addition and the commands of a batch, which have one byte each.</summary>
+    public const byte BatchSeparator = 1;
+
     private static readonly byte[] Prefix = MachineName.ToPrefix(OwnMachine.Name);
 
     private readonly NodeId _node;
@@ -67,6 +70,9 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     /// <summary>Called when the state of the own state machine has been replaced.</summary>
     public Action? Restored { get; init; }
 
+    /// <summary>Called when a batch has reached the replica.</summary>
+    public Action? Batched { get; init; }
+
     /// <summary>Called when a reply has been taken from a receipt.</summary>
     public Action? Replayed { get; init; }
 
@@ -80,7 +86,10 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
 
     private int Version => _set.Registry.RecordOf(OwnMachine.Name).Code.Version;
 
-    public ReadOnlySpan<byte> PartOf(ReadOnlySpan<byte> command) => ProposalIn(command) is { } proposed ? (byte[])[.. Prefix, .. proposed] : command;
+    public ReadOnlySpan<byte> PartOf(ReadOnlySpan<byte> command) => ProposalIn(command) ?? command;
+
+    /// <summary>Returns whether a client's command carries a batch.</summary>
+    public static bool HasBatch(ReadOnlySpan<byte> command) => ProposalIn(command) is { } proposal && !proposal.AsSpan().StartsWith(Prefix);
 
     /// <summary>Without releases the workload also has commands that are cut short, and they are to reach the log.</summary>
     public Refusal? RefusalOf(ReadOnlySpan<byte> command) => _books?.Own.CreateOld is null ? null : _set.RefusalOf(PartOf(command));
@@ -162,8 +171,15 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
 
     public void OnFailed(long index, Exception failure) => (_failedIndex, _failure) = (index, failure);
 
-    private static byte[]? ProposalIn(ReadOnlySpan<byte> command) =>
-        WorkloadCommand.TryRead(command, out WorkloadCommand read) && read.Text.IndexOf(Separator) is >= 0 and var at ? read.Text[(at + 1)..].ToArray() : null;
+    /// <summary>Returns the command or batch that an addition carries, encoded as in production, or null if it carries none.</summary>
+    private static byte[]? ProposalIn(ReadOnlySpan<byte> command)
+    {
+        if (!WorkloadCommand.TryRead(command, out WorkloadCommand read) || read.Text.IndexOfAny(Separator, BatchSeparator) is not (>= 0 and var at))
+            return null;
+        ReadOnlySpan<byte> proposed = read.Text[(at + 1)..];
+        if (read.Text[at] == Separator) return [.. Prefix, .. proposed];
+        return CommandBatch.Encode(Prefix, [.. proposed.ToArray().Select(single => new ReadOnlyMemory<byte>([single]))]).Span.ToArray();
+    }
 
     /// <summary>Files that an operator adopts although they do not match the log have a state that the model cannot know.</summary>
     private void NoteAdoption(DurableMeter meter, ReadOnlySpan<byte> command)
@@ -175,11 +191,19 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
 
     private void Propose(in ApplyContext context, byte[] proposed)
     {
-        ReadOnlyMemory<byte> kept = Take(StepKind.Command, context, [.. Prefix, .. proposed], proposed);
+        if (ServiceCommand.TryFind(proposed, out ReadOnlySpan<byte> named))
+        {
+            _ = Take(StepKind.Service, context, proposed, named[Prefix.Length..].ToArray());
+            if (IsRunning && _own is Ledger) _eventsOwed += CommandBatch.CountIn(named[Prefix.Length..]);
+            Batched?.Invoke();
+            return;
+        }
+
+        ReadOnlyMemory<byte> kept = Take(StepKind.Command, context, proposed, proposed[Prefix.Length..]);
         if (!IsRunning || _own is not (Ledger or Warehouse)) return;
         bool hasFailed = _own is Warehouse && NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> answer) && answer.Span[0] == '!';
         if (!hasFailed) _eventsOwed++;
-        if ((_failedIndex == context.Index) != (hasFailed && _set.CanApply([.. Prefix, .. proposed])))
+        if ((_failedIndex == context.Index) != (hasFailed && _set.CanApply(proposed)))
             throw new ViolationException($"OWN {_node} answers entry {context.Index} otherwise than it tells its observer");
     }
 
@@ -208,7 +232,7 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     private void Judge(in MachineStep step, ReadOnlyMemory<byte> kept)
     {
         _books?.OnApplying(step);
-        if (!IsRunning && !(_isFromReceipt && step.Kind == StepKind.Command)) return;
+        if (!IsRunning && !(_isFromReceipt && (step.Kind == StepKind.Command || step.IsBatch))) return;
         if (_own is not Meter { IsTainted: true } && _books?.OnApplied(_node, step, kept, _failure) is { } events) _events?.Expect(events);
         _hasChanged = true;
     }

@@ -12,4 +12,10 @@ internal readonly record struct ApplicationPlan(TimeSpan SlowCallMax, bool Hosts
 
     /// <summary>The chance, in percent, that those files are harmed before a start, and the chance that one of the process's writes to them fails.</summary>
     public int FileFaultPercent { get; init; }
+
+    /// <summary>
+    /// The chance, in percent, that a client proposes a batch. It applies to the simulator's custom state machines, whose commands have one byte each, so a
+    /// longer proposal stands for a batch.
+    /// </summary>
+    public int BatchPercent { get; init; }
 }

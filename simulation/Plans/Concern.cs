@@ -251,4 +251,7 @@ internal enum Concern
 
     /// <summary>In which runs the state machine is durable; and, by node and life, what happens to its files.</summary>
     MachineFiles = 5300,
+
+    /// <summary>In which runs clients send batches; and, by client and ordinal, which proposals are batches.</summary>
+    Batches = 5412,
 }

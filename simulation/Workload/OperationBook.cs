@@ -211,7 +211,9 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
                 return WorkloadCommand.Append(key, value);
             case ClientFunction.Add:
                 byte[] name = Encoding.UTF8.GetBytes($"add {client}-{operation.Number}");
-                return WorkloadCommand.Add(key, value.Length == 0 ? name : [.. name, WatchedMachine.Separator, .. OwnMachine.Unescape(operation.Step.Value)]);
+                byte[] proposed = OwnMachine.Unescape(operation.Step.Value);
+                byte separator = plan.Application.BatchPercent > 0 && proposed.Length > 1 ? WatchedMachine.BatchSeparator : WatchedMachine.Separator;
+                return WorkloadCommand.Add(key, value.Length == 0 ? name : [.. name, separator, .. proposed]);
             default:
                 throw new InvalidOperationException($"unknown function {operation.Function}");
         }

@@ -87,12 +87,22 @@ internal sealed class OperationDraw(RunPlan plan, int client, MachineBooks? book
         return random.Chance(Load.LeaseReads) ? ReadConsistency.Lease : ReadConsistency.Linearizable;
     }
 
+    /// <summary>Returns the commands of a batch, or null for a single command. A cluster whose feature level rejects batches gets few of them.</summary>
+    private byte[]? DrawBatch(OwnMachine own, long number, Dice dice)
+    {
+        if (plan.Application.BatchPercent == 0) return null;
+        DeterministicRandom random = _draws.Of(Concern.Batches, client, number);
+        if (!random.Chance(plan.Application.BatchPercent / (books is { HasLevelForBatches: false } ? 800.0 : 100.0))) return null;
+        return [.. Enumerable.Range(0, (int)random.Between(2, random.Chance(0.9) ? 4 : 16)).SelectMany(_ => own.MakeCommand(dice))];
+    }
+
     private string DrawValue(ClientFunction function, long number, ref DeterministicRandom random)
     {
         switch (function)
         {
             case ClientFunction.Add when plan.Machine is { } own:
                 var dice = new Dice(random.NextUInt64());
+                if (DrawBatch(own, number, dice) is { } batch) return OwnMachine.Escape(batch);
                 return (books is null ? own.MakeCommand(dice) : books.DrawCommand(client, dice)) is { } command ? OwnMachine.Escape(command) : "";
             case ClientFunction.Read or ClientFunction.Scan or ClientFunction.Delete or ClientFunction.Add:
                 return "";

@@ -7,6 +7,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.Scenarios.Steps;
@@ -398,6 +399,7 @@ internal sealed class SimulatedClient : ISessionPort
             case OperationOutcome.StorageFull:
             case OperationOutcome.Malformed when AccessRefusal.In(reply) == AccessVerdict.Unauthenticated:
             case OperationOutcome.Malformed when _plan.Machine is { CreateOld: not null } or { IsService: true }:
+            case OperationOutcome.Malformed when WatchedMachine.HasBatch(operation.Command):
             case OperationOutcome.Malformed when operation.Step.Store != StoreAction.None || CallerMark.IsIn(operation.Command):
                 MoveOn();
                 Finish(_book.Refused(operation, now), succeeded: false);

@@ -50,6 +50,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("durable-machine", p => p.Application.DurableFrom, (p, n) => p with { Application = p.Application with { DurableFrom = n } }, 0, 2),
         Count("machine-file-faults", p => p.Application.FileFaultPercent,
             (p, n) => p with { Application = p.Application with { FileFaultPercent = n } }, 0, 100),
+        Count("machine-batches", p => p.Application.BatchPercent, (p, n) => p with { Application = p.Application with { BatchPercent = n } }, 0, 100),
         Time("slow-code", p => p.Application.SlowCallMax, (p, t) => p with { Application = p.Application with { SlowCallMax = t } }),
         new("host-tenures", p => p.Application.HostsFollowTenure ? "yes" : "no",
             (p, w) => p with { Application = p.Application with { HostsFollowTenure = YesNo(w) } }),

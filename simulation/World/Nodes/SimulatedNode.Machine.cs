@@ -112,6 +112,7 @@ internal sealed partial class SimulatedNode
 
         var watched = new WatchedMachine(Id, store, books, IsWitness, own, RunsOldCode)
         {
+            Batched = () => _world.Contents.Add(Quantity.CommandBatches),
             Replayed = () => _world.Contents.Add(Quantity.ReplayedReceipts),
             Restored = _plan.Application.FormsSeed > 0 ? () => _world.Contents.Add(Quantity.VariedRestores) : null,
         };
