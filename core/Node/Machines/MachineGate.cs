@@ -92,7 +92,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     }
 
     /// <summary>
-    /// An older release halts on a batch (U16), so the leader accepts none while it is connected to such a member. A member that is down does not prevent
+    /// An older release halts on a batch (U17), so the leader accepts none while it is connected to such a member. A member that is down does not prevent
     /// batches: if it returns with an older release, it copies the state from a peer.
     /// </summary>
     private Refusal? RefusalOfBatch(NamedStateMachine code, ReadOnlySpan<byte> body)

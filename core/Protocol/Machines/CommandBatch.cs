@@ -8,7 +8,7 @@ namespace DEngine.Protocol.Services;
 /// a <see cref="ServiceCommand"/>, the bytes after the prefix are the <i>body</i>.
 /// </summary>
 /// <remarks>
-/// A batch uses the envelope of a service's entry, which makes it safe without a new feature level (U16). An application cannot produce that envelope from
+/// A batch uses the envelope of a service's entry, which makes it safe without a new feature level (U17). An application cannot produce that envelope from
 /// its own bytes, and no leader of an earlier release admits this kind. An earlier release that receives a batch halts the custom state machine without
 /// calling it, keeps the entry, and makes the same change to the replicated registry.
 /// </remarks>

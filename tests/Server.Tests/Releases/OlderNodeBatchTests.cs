@@ -9,7 +9,7 @@ using DEngine.Server.Tests.Processes;
 namespace DEngine.Server.Tests.Releases;
 
 /// <summary>
-/// Release 0.6.0 never misreads a batch (U16). Node 3 is that release's SQLite example, which has a custom state machine. Nodes 1 and 2 run the same
+/// Release 0.6.0 never misreads a batch (U17). Node 3 is that release's SQLite example, which has a custom state machine. Nodes 1 and 2 run the same
 /// state machine on the current engine.
 /// </summary>
 public sealed class OlderNodeBatchTests : IAsyncLifetime
