@@ -106,7 +106,7 @@ internal sealed partial class Replica
                 OnHashed(hash);
                 break;
             case MachineJob.Recall { Failure: null, Image: { } image } recall when _image is null && recall.SnapshotIndex == _journalAfter:
-                _journal.InsertRange(0, recall.Steps);
+                _journal.Prepend(recall.Steps);
                 (_image, _journalAfter) = (image, image.Index);
                 break;
             case MachineJob.Build { Failure: ImageLostException } lost:
@@ -221,12 +221,12 @@ internal sealed partial class Replica
         }
 
         (_phase, _image, _replies, _wantsRebuild, _fetched) = (Phase.CatchingUp, build.Image, build.Image.Header.Replies, false, null);
-        _next = CountUpTo(_image.Index);
+        _next = _journal.CountUpTo(_image.Index);
         _skipped.Clear();
         _adoptedAt = 0;
-        _archived = new ArchivedCommands(_journal.Skip(_next));
+        _archived = new ArchivedCommands(_journal.From(_next));
         MachineStep? adoption = null;
-        foreach (MachineStep step in _journal.Skip(_next))
+        foreach (MachineStep step in _journal.From(_next))
         {
             if (step.Kind == StepKind.Skip && step.Subject > _image.Index) _skipped.Add(step.Subject);
             if (IsOwnAdoption(step)) (_adoptedAt, adoption) = (step.Index, step);
@@ -255,6 +255,4 @@ internal sealed partial class Replica
         if (step.Kind == StepKind.Skip) Halt(HaltKind.Overruled, step.Index, $"it has applied entry {step.Subject}, which an operator has skipped");
         else Halt(HaltKind.Overruled, step.Index, $"an operator has chosen the state of node {step.Subject} at entry {step.Index}");
     }
-
-    private int CountUpTo(long index) => _journal.FindIndex(step => step.Index > index) is >= 0 and var count ? count : _journal.Count;
 }

@@ -35,8 +35,8 @@ internal sealed partial class Replica
         }
 
         return (_image ?? (WasNeverSaved ? MachineImage.Initial(_journalAfter) : null)) is { } image
-            ? HaltedPartCapture.OfImage(this, image, [.. _journal.Skip(CountUpTo(image.Index))], purpose)
-            : HaltedPartCapture.OfSnapshot(this, set.Images.Files, _journalAfter, [.. _journal], purpose);
+            ? HaltedPartCapture.OfImage(this, image, [.. _journal.From(_journal.CountUpTo(image.Index))], purpose)
+            : HaltedPartCapture.OfSnapshot(this, set.Images.Files, _journalAfter, _journal.ToArray(), purpose);
     }
 
     /// <summary>The node's own snapshot has been written, or given up.</summary>
@@ -76,8 +76,8 @@ internal sealed partial class Replica
         if (_image is { IsLost: true } && _phase == Phase.Halted && _job is null) _image = null;
         index = Math.Min(index, _image?.Index ?? long.MaxValue);
         if (index <= _journalAfter) return;
-        int count = CountUpTo(index);
-        _journal.RemoveRange(0, count);
+        int count = _journal.CountUpTo(index);
+        _journal.RemoveFirst(count);
         (_journalAfter, _next) = (index, _next - count);
     }
 

@@ -19,7 +19,7 @@ namespace DEngine.Core.StateMachine.Replicas;
 [SuppressMessage("Design", "CA1001", Justification = "The keeper disposes of a job when it comes back.")]
 internal sealed partial class Replica(string name, NamedStateMachine? code, StateMachineSet set)
 {
-    private readonly List<MachineStep> _journal = [];
+    private readonly StepJournal _journal = new();
 
     /// <summary>The journal has every step after this index.</summary>
     private long _journalAfter;
@@ -87,7 +87,7 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
     /// <param name="reply">For the proposer of a command.</param>
     public void Take(in MachineStep step, IBufferWriter<byte>? reply = null)
     {
-        long newest = _journal.Count > 0 ? _journal[^1].Index : _journalAfter;
+        long newest = _journal.LastIndex ?? _journalAfter;
         Invariant.Holds(step.Index >= newest && step.Index > _journalAfter, "a replica's journal is in the order of the log (U8)", step.Index, newest);
 
         if (step.Kind is StepKind.Version or StepKind.Skip or StepKind.Adopt) RedefinedIndex = step.Index;
@@ -106,7 +106,7 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
     /// <summary>For a tool that runs the code elsewhere: hands over the steps that it has kept. It can never catch up afterwards.</summary>
     public MachineStep[] TakeJournal()
     {
-        MachineStep[] steps = [.. _journal];
+        MachineStep[] steps = _journal.ToArray();
         _journal.Clear();
         return steps;
     }
@@ -114,7 +114,7 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
     /// <summary>For a tool that writes a point of an archive as a backup: marks where the steps end that the restored nodes have to confirm.</summary>
     public void EndArchive()
     {
-        if (!IsRunning && _journal is [.., var last]) _journal.Add(MachineStep.EndOfArchive(last));
+        if (!IsRunning && _journal.Count > 0) _journal.Add(MachineStep.EndOfArchive(_journal[^1]));
     }
 
     public void Publish(long appliedIndex)
@@ -312,7 +312,7 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
         Fault = fault;
 
         // A state that cannot be read may be another release's, as after a rollback. The code has no such excuse for what it makes itself.
-        if (isCodeFault && !_journal.Skip(CountUpTo(fault.Index)).Any(IsOrder)) CodeFault ??= fault;
+        if (isCodeFault && !_journal.From(_journal.CountUpTo(fault.Index)).Any(IsOrder)) CodeFault ??= fault;
         Stop();
         if (isNews) set.Tell(new MachineHalted(name, Outage!, failure));
     }
