@@ -1,5 +1,4 @@
 using DEngine.Core.StateMachine;
-using DEngine.Core.StateMachine.Named;
 using DEngine.Events;
 using DEngine.Network.Requests;
 using DEngine.Network.Service;
@@ -13,35 +12,22 @@ internal sealed class Replicated<TMachine>(
     StoreService service, MachineReader reader, ReleasedRefusals released, HostedMachine hosted, RequestContext context, int commandBytesMax) : IReplicated<TMachine>
     where TMachine : class, IStateMachine
 {
-    private readonly ReplyForm<byte[]> _reply = new(static reply => reply.ToArray()) { Machine = hosted.Name };
+    private readonly ReplyForm<ReadOnlyMemory<byte>> _reply = new MachineReplies(hosted, released).Form;
 
     public TMachine Local => (TMachine)hosted.Machine;
 
-    public ValueTask<ReadOnlyMemory<byte>> ProposeBytesAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
-        ProposeAsync(command, cancellationToken);
-
-    private async Call<ReadOnlyMemory<byte>> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
+    public ValueTask<ReadOnlyMemory<byte>> ProposeBytesAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
     {
         if (command.Length > commandBytesMax)
-            throw new InvalidRequestException($"The command is too large: it has {command.Length} bytes, "
-                + $"and at most {commandBytesMax} are allowed (raft.limits.max_value_bytes).", ErrorCodes.TooLarge);
+        {
+            return Call.Failed<ReadOnlyMemory<byte>>(new InvalidRequestException($"The command is too large: it has {command.Length} bytes, "
+                + $"and at most {commandBytesMax} are allowed (raft.limits.max_value_bytes).", ErrorCodes.TooLarge));
+        }
+
         var buffer = new CommandBuffer(hosted.Prefix.Length + command.Length);
         hosted.Prefix.CopyTo(buffer.Span);
         command.Span.CopyTo(buffer.Span[hosted.Prefix.Length..]);
-        byte[] kept;
-        try
-        {
-            kept = await service.ExecuteAsync(context, buffer, HandlerFlow.Machine is { } sender ? _reply with { Sender = sender } : _reply, cancellationToken).ConfigureAwait(false);
-        }
-        catch (DEngineException refused) when (refused.UnexplainedOutcome is { } outcome and not OperationOutcome.Overloaded)
-        {
-            if (await released.FindCauseAsync(hosted, buffer.Span.ToArray(), outcome, cancellationToken).ConfigureAwait(false) is { } cause) throw cause;
-            throw;
-        }
-
-        return NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> reply) ? reply : throw new UnknownOutcomeException(NamedStateMachine.DeferralOf(kept)
-            ?? $"The command was applied, but its reply was discarded because it was larger than {NamedStateMachine.ReplyBytesMax} bytes. "
-                + "Return a smaller reply, and read the rest with a query.");
+        return service.ExecuteAsync(context, buffer, HandlerFlow.Machine is { } sender ? _reply with { Sender = sender } : _reply, cancellationToken);
     }
 
     public async ValueTask<TResult> ReadAsync<TResult>(

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.EventLoop;
 using DEngine.Network.Access;
 using DEngine.Network.Requests;
@@ -27,11 +28,15 @@ internal sealed record ReplyForm<T>(Func<ReadOnlySpan<byte>, T> Read)
     /// <summary>The state machine whose handler sends the command; null: a caller does.</summary>
     public string? Sender { get; init; }
 
+    /// <summary>Turns the outcome into what the caller gets. If it is null, the caller gets what <see cref="Read"/> has returned.</summary>
+    public IReplyInterpreter<T>? Interpreter { get; init; }
+
     /// <summary>Whether the command needs a right. Those that only the embedding application can send to its state machines need none.</summary>
     public bool IsJudged => Machine is null || IsRemoteCall;
 }
 
 /// <summary>A command in the node's own session, from its admission to its answer.</summary>
+[SuppressMessage("Design", "CA1031", Justification = "Every exception is passed on to the caller's task.")]
 internal sealed class PendingWrite<T>(StoreService service, RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken)
     : PendingCall<T>(cancellationToken), IOperationReceiver, IAbandonable, IDecidedAnswer, IRequestSubject, IUnappliedWrite
 {
@@ -39,6 +44,9 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
     private static readonly TimeSpan CancelPatience = TimeSpan.FromSeconds(1);
 
     private readonly TimeSpan _startedAt = service.Now;
+
+    /// <summary>The search for the cause of a rejection runs in this context, so that its reads belong to the caller's trace.</summary>
+    private readonly ExecutionContext? _callerContext = form.Interpreter is null ? null : ExecutionContext.Capture();
     private OperationOutcome _outcome;
     private RequestOutcome _replied;
     private Refusal? _refusal;
@@ -137,8 +145,42 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
             service.Requests.Record(method, outcome, service.Now - _startedAt, command.Length, this);
         }
 
-        if (error is null) Complete(_result);
+        if (error is null) Succeed();
+        else if (form.Interpreter is { } interpreter && error is DEngineException { UnexplainedOutcome: { } outcome })
+            _ = ExplainAsync(interpreter, outcome, error);
         else Fail(error);
+    }
+
+    private void Succeed()
+    {
+        try
+        {
+            if (form.Interpreter is { } interpreter) _result = interpreter.Unwrap(_result, command);
+        }
+        catch (Exception reported)
+        {
+            Fail(reported);
+            return;
+        }
+
+        Complete(_result);
+    }
+
+    private async Call<bool> ExplainAsync(IReplyInterpreter<T> interpreter, OperationOutcome outcome, Exception error)
+    {
+        // An async method gives its thread the previous context back when it returns or waits.
+        if (_callerContext is not null) ExecutionContext.Restore(_callerContext);
+        try
+        {
+            _ = await interpreter.ThrowCauseAsync(context, command, outcome, CancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception cause)
+        {
+            error = cause;
+        }
+
+        Fail(error);
+        return true;
     }
 
     private void GiveUp()
@@ -161,7 +203,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         {
             Complete(await service.ExecuteAgainAsync(context, command, verdict, form, CancellationToken).ConfigureAwait(false));
         }
-        catch (Exception error) when (error is DEngineException or OperationCanceledException)
+        catch (Exception error)
         {
             Fail(error);
         }

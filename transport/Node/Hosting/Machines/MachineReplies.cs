@@ -1,0 +1,24 @@
+using DEngine.Core.StateMachine.Named;
+using DEngine.Network.Service;
+using DEngine.Protocol.Client;
+using DEngine.Threads;
+
+namespace DEngine.StateMachines;
+
+/// <summary>Interprets the outcomes of the commands that are proposed to one state machine as bytes.</summary>
+internal sealed class MachineReplies(HostedMachine machine, ReleasedRefusals released) : IReplyInterpreter<ReadOnlyMemory<byte>>
+{
+    public ReplyForm<ReadOnlyMemory<byte>> Form => field ??= new(static reply => reply.ToArray()) { Machine = machine.Name, Interpreter = this };
+
+    public ReadOnlyMemory<byte> Unwrap(ReadOnlyMemory<byte> reply, CommandBuffer command) =>
+        NamedStateMachine.TryReadReply(reply, out ReadOnlyMemory<byte> own) ? own : throw new UnknownOutcomeException(NamedStateMachine.DeferralOf(reply.Span)
+            ?? $"The command was applied, but its reply was discarded because it was larger than {NamedStateMachine.ReplyBytesMax} bytes. "
+                + "Return a smaller reply, and read the rest with a query.");
+
+    public async Call<bool> ThrowCauseAsync(RequestContext context, CommandBuffer command, OperationOutcome outcome, CancellationToken cancellationToken)
+    {
+        if (outcome == OperationOutcome.Overloaded) return false;
+        DEngineException? cause = await released.FindCauseAsync(machine, command.Span.ToArray(), outcome, cancellationToken).ConfigureAwait(false);
+        return cause is null ? false : throw cause;
+    }
+}
