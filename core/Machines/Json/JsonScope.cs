@@ -13,7 +13,7 @@ internal sealed class JsonScope(JsonRules rules)
     public JsonRules Rules { get; } = rules;
 
     /// <summary>The collections for which the document has placeholders.</summary>
-    public List<Hole> Holes { get; } = [];
+    public List<Hole> Holes => field ??= [];
 
     /// <summary>Large collections become holes in this writer; null: in none.</summary>
     public Utf8JsonWriter? HoleWriter { get; set; }

@@ -40,6 +40,11 @@ internal abstract record ServiceCommand
     public const int HandlersMax = 256;
 
     private const byte First = 12;
+    private const int ScratchBytesMax = 16 << 10;
+
+    /// <summary>The buffer in which this thread encodes, because the length of a command is known only afterwards. A large one is not kept.</summary>
+    [ThreadStatic]
+    private static ArrayBufferWriter<byte>? _scratch;
 
     /// <summary>The body of the reply to an entry whose call has ended already, or whose failed command is gone.</summary>
     public static ReadOnlySpan<byte> TooLate => "too late"u8;
@@ -100,10 +105,13 @@ internal abstract record ServiceCommand
     /// <param name="prefix">See <see cref="NamePrefix.Of"/>.</param>
     public CommandBuffer Encode(ReadOnlySpan<byte> prefix)
     {
-        var bytes = new ArrayBufferWriter<byte>(256);
+        ArrayBufferWriter<byte> bytes = _scratch ?? new(256);
+        _scratch = null;
+        bytes.ResetWrittenCount();
         bytes.Write([First]);
         bytes.Write(prefix);
         Write(new FieldWriter(bytes).Byte((byte)Kind));
+        if (bytes.Capacity <= ScratchBytesMax) _scratch = bytes;
         return CommandBuffer.Copy(bytes.WrittenSpan);
     }
 
@@ -118,7 +126,11 @@ internal abstract record ServiceCommand
         return fields.IsValid ? Encoding.UTF8.GetString(text) : "";
     }
 
-    private static FieldWriter WriteText(FieldWriter fields, string text) => fields.Bytes(Encoding.UTF8.GetBytes(text));
+    private static FieldWriter WriteText(FieldWriter fields, string text)
+    {
+        Span<byte> bytes = stackalloc byte[NamePrefix.NameLengthMax];
+        return fields.Bytes(Encoding.UTF8.TryGetBytes(text, bytes, out int length) ? bytes[..length] : Encoding.UTF8.GetBytes(text));
+    }
 
     /// <summary>A caller's command. It is answered by a <see cref="ServiceReply"/>.</summary>
     /// <param name="Message">The name under which the service has registered the command.</param>

@@ -15,7 +15,8 @@ internal sealed class ConstructorRule(ConstructorInfo constructor, JsonPropertyI
     {
         try
         {
-            object?[] members = Array.ConvertAll(parameters, parameter => parameter.Get!(value));
+            object?[] members = new object?[parameters.Length];
+            for (int i = 0; i < members.Length; i++) members[i] = parameters[i].Get!(value);
             object copy = constructor.Invoke(BindingFlags.DoNotWrapExceptions, binder: null, members, culture: null);
             for (int i = 0; i < members.Length; i++)
             {

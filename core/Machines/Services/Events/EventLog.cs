@@ -86,7 +86,16 @@ internal sealed record EventLog(EventPosition Dropped, ImmutableList<StoredEvent
         return (this with { Events = Events.Add(stored), Bytes = Bytes + stored.Bytes, Handlers = handlers, Past = past }).Trimmed();
     }
 
-    public bool Has(ServiceCommand.Configure setup) => BytesMax == setup.EventBytesMax && Array.TrueForAll(setup.Handlers, Has);
+    public bool Has(ServiceCommand.Configure setup)
+    {
+        // The leader asks this for every command, so it uses no delegates.
+        foreach (HandlerId id in setup.Handlers)
+        {
+            if (!Has(id)) return false;
+        }
+
+        return BytesMax == setup.EventBytesMax;
+    }
 
     /// <summary>A new handler begins with the next event, so a release that adds a mailer does not mail about the past.</summary>
     public EventLog With(ServiceCommand.Configure setup)
@@ -106,7 +115,15 @@ internal sealed record EventLog(EventPosition Dropped, ImmutableList<StoredEvent
     public EventLog With(ServiceCommand.RemoveHandler removal) =>
         Find(removal.Handler) is { } handler ? (this with { Handlers = Handlers.Remove(handler) }).Trimmed() : this;
 
-    private bool Has(HandlerId id) => Handlers.Any(handler => handler.Id == id);
+    private bool Has(HandlerId id)
+    {
+        foreach (HandlerPosition handler in Handlers)
+        {
+            if (handler.Id == id) return true;
+        }
+
+        return false;
+    }
 
     private HandlerPosition? HandlerThatNeeds(StoredEvent stored) => Handlers.FirstOrDefault(handler => handler.Needs(stored));
 

@@ -45,7 +45,15 @@ internal sealed class HostedMachines
             + $"[{string.Join(", ", _all.Select(hosted => $"{hosted.Name} ({hosted.Machine.GetType().Name})"))}].");
 
     /// <summary>Null: this node has none of that name.</summary>
-    public HostedMachine? TryFind(string name) => Array.Find(_all, hosted => hosted.Name == name);
+    public HostedMachine? TryFind(string name)
+    {
+        foreach (HostedMachine hosted in _all)
+        {
+            if (hosted.Name == name) return hosted;
+        }
+
+        return null;
+    }
 
     public void EndEvents() => Array.ForEach(_all, hosted => hosted.End());
 }
