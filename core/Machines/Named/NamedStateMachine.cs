@@ -230,7 +230,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     }
 
     /// <summary>Why the body of a <see cref="ServiceCommand"/> can never be applied; null: it can.</summary>
-    internal Refusal? RefusalOfService(ReadOnlySpan<byte> body) => ServiceCommand.TryRead(body.ToArray()) switch
+    internal Refusal? RefusalOfService(ReadOnlyMemory<byte> body) => ServiceCommand.TryRead(body) switch
     {
         ServiceCommand.Call call => RefusalOfName(call) ?? Service!.RefusalOfJson(call),
         ServiceCommand entry and (ServiceCommand.EndCall or ServiceCommand.Resolve { IsRetry: true })

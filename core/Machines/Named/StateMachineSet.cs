@@ -110,7 +110,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     {
         if (ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named))
         {
-            if (Find(named)?.Code is { } service) return service.RefusalOfService(NamePrefix.After(named));
+            if (Find(named)?.Code is { } service) return service.RefusalOfService(NamePrefix.After(named).ToArray());
             return ServiceCommand.IsOfNode(command) ? RefusalOfMissing(named) : Refusal.UnknownService(NamePrefix.NameIn(named));
         }
 

@@ -21,13 +21,15 @@ internal sealed class CommandChecks(IMachineSetHolder? machines, Action<CheckJob
     /// <summary>The next pass has a job to submit.</summary>
     public bool IsGathering => _gathering is not null;
 
-    /// <returns>Null: the loop checks this command itself.</returns>
+    /// <returns>Null if the loop checks this command itself, or if it has been checked already.</returns>
     public CommandCheck? Begin(in UnwrappedCommand command, TimeSpan now)
     {
-        if (submit is null || machines is not { Set.Replicas.IsEmpty: false } || !command.HasEnvelope) return null;
+        if (submit is null || machines is not { Set.Replicas.IsEmpty: false } || !command.HasEnvelope || command.IsChecked) return null;
         if (!ServiceCommand.TryFind(machines.PartOf(command.Marked), out ReadOnlySpan<byte> named) || !ServiceCommand.IsCall(NamePrefix.After(named))) return null;
         if (machines.Set.Find(named)?.Code is not { } service || (_running.TryPeek(out CheckJob? oldest) && !oldest.IsAwaited(now))) return null;
-        return (_gathering ??= new CheckJob(now + patience)).Add(service, NamePrefix.After(named).ToArray());
+        ReadOnlySpan<byte> body = NamePrefix.After(named);
+        ReadOnlyMemory<byte> kept = command.Payload.Span.Overlaps(body, out int offset) ? command.Payload.Slice(offset, body.Length) : body.ToArray();
+        return (_gathering ??= new CheckJob(now + patience)).Add(service, kept);
     }
 
     /// <summary>Submits the commands of a pass together.</summary>
@@ -59,7 +61,7 @@ internal sealed class CheckJob(TimeSpan dueAt)
 
     public bool IsAwaited(TimeSpan now) => !IsDone && now < dueAt;
 
-    public CommandCheck Add(NamedStateMachine service, byte[] body)
+    public CommandCheck Add(NamedStateMachine service, ReadOnlyMemory<byte> body)
     {
         _checks.Add(new CommandCheck(this, service, body));
         return _checks[^1];
@@ -70,7 +72,7 @@ internal sealed class CheckJob(TimeSpan dueAt)
 }
 
 /// <summary>One command of a job.</summary>
-internal sealed class CommandCheck(CheckJob job, NamedStateMachine service, byte[] body)
+internal sealed class CommandCheck(CheckJob job, NamedStateMachine service, ReadOnlyMemory<byte> body)
 {
     private bool _isFit;
 

@@ -42,7 +42,8 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
     {
         ArgumentNullException.ThrowIfNull(query);
         string name = NameOf(query);
-        ServiceAnswer answer = await channel.ReadAsync(new ServiceRead.Query(Name, name, Write(name, query)), consistency, cancellationToken).ConfigureAwait(false);
+        var read = new ServiceRead.Query(Name, name, Write(name, query).Json);
+        ServiceAnswer answer = await channel.ReadAsync(read, consistency, cancellationToken).ConfigureAwait(false);
         return AnswerReader.Read(((ServiceAnswer.Result)answer).Json.Span, ContractOf<TResult>())!;
     }
 
@@ -68,7 +69,7 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
 
     private static string NameOf(object message) => Names.GetValue(message.GetType(), NamePrefix.OfMessage);
 
-    private byte[] Write(string name, object message)
+    private WrittenMessage Write(string name, object message)
     {
         try
         {
@@ -89,7 +90,10 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
 
         // Options that lack the reply's type must fail before the command is applied.
         JsonTypeInfo<TReply> replies = ContractOf<TReply>();
-        ReadOnlyMemory<byte> reply = await channel.SendAsync(name, idempotencyKey ?? "", Write(name, command), cancellationToken).ConfigureAwait(false);
+
+        // Awaiting a task allocates less than awaiting a call, and continues on the thread pool too.
+        ValueTask<ReadOnlyMemory<byte>> sending = channel.SendAsync(name, idempotencyKey ?? "", Write(name, command), cancellationToken);
+        ReadOnlyMemory<byte> reply = await sending.ConfigureAwait(false);
         try
         {
             return AnswerReader.Read(reply.Span, replies)!;

@@ -23,7 +23,7 @@ internal static class ServiceErrors
     }
 
     /// <summary>Takes the JSON out of the answer to a command that is in the log, or throws what the answer says.</summary>
-    public static ReadOnlyMemory<byte> ReplyIn(byte[]? answer, string message) => ServiceReply.TryRead(answer) switch
+    public static ReadOnlyMemory<byte> ReplyIn(ReadOnlyMemory<byte> answer, string message) => ServiceReply.TryRead(answer) switch
     {
         { Status: ServiceStatus.Ok } reply => reply.Body,
         { Status: ServiceStatus.Failed } reply => throw HandlerThrew(message, reply.Text),

@@ -25,7 +25,26 @@ internal sealed class ValueCopier(JsonTypeInfo exact)
     /// <summary>The writer has a limit far above this.</summary>
     private const int TextLengthMax = 1 << 24;
 
-    private TryCopy Root => field ??= (WritesAllAsItIs(exact.Options) ? new Maker(exact.Options).Of(exact.Type) : null) ?? CopyNothing;
+    private static readonly TryCopy Unsupported = CopyNothing;
+
+    /// <summary>Whether the type consists only of the values that this class knows. No converter of the application and no comparer is then involved.</summary>
+    public bool SupportsType
+    {
+        get
+        {
+            try
+            {
+                return Root != Unsupported;
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                // Writing the value meets the same failure, and reports it.
+                return false;
+            }
+        }
+    }
+
+    private TryCopy Root => field ??= (WritesAllAsItIs(exact.Options) ? new Maker(exact.Options).Of(exact.Type) : null) ?? Unsupported;
 
     /// <summary>True: the value would pass <see cref="RoundTrip"/>. False says nothing.</summary>
     /// <param name="value">To be checked.</param>
@@ -36,7 +55,10 @@ internal sealed class ValueCopier(JsonTypeInfo exact)
     {
         try
         {
-            return Root(value, depth, out object? copy) && new Comparison(what, rules).OfValues(value, copy) is null;
+            if (!Root(value, depth, out object? copy)) return false;
+
+            // A number is its own copy, and most replies are one.
+            return (value is IConvertible && ReferenceEquals(value, copy)) || new Comparison(what, rules).OfValues(value, copy) is null;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

@@ -31,5 +31,6 @@ internal sealed class MachineCheck(
     private Refusal? RefusalByBacklog(in Write write) =>
         write.Machine is { } machine && write.Delay + (ledger.CountFor(machine) * machine.Median) > options.ForwardTimeout / 2 ? Refusal.SlowMachine(machine.Name) : null;
 
-    private Refusal? RefusalByCode(in Write write) => write.JsonCheck is { HasPassed: true } ? null : timer.RefusalOf(applier, write.Command, write.Machine);
+    private Refusal? RefusalByCode(in Write write) =>
+        write.Command.IsChecked || write.JsonCheck is { HasPassed: true } ? null : timer.RefusalOf(applier, write.Command, write.Machine);
 }

@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Globalization;
 
 namespace DEngine.Hosting.Tests.Services;
 
-/// <summary>The leader reads a command's JSON on the pool before it proposes the command.</summary>
+/// <summary>The leader reads a command's JSON on the pool before it proposes the command, unless its own process has just done so.</summary>
 public sealed class CommandCheckTests
 {
     private static readonly EngineServices Services = new() { StateMachines = { ["list"] = () => new Numbers() } };
@@ -61,20 +62,66 @@ public sealed class CommandCheckTests
         }
     }
 
-    internal sealed record Append(string Label, int Number) : ICommand<int>
+    [Theory]
+    [InlineData(10)]
+    [InlineData(100_000)]
+    public async Task A_leader_does_not_check_a_plain_command_that_its_own_process_has_read_back(int labelLength)
+    {
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, Services);
+        IServiceClient service = (await cluster.WaitForLeaderAsync()).Service("list");
+        await service.SendAsync(new Count("first"));
+        var command = new Count(new string('p', labelLength));
+        int parsed = 0;
+        OnParsed[command.Label] = () => Interlocked.Increment(ref parsed);
+
+        Assert.Equal(0, await service.SendAsync(command));
+
+        // Once by the caller, and once when it is applied.
+        Assert.Equal(2, Volatile.Read(ref parsed));
+    }
+
+    [Fact]
+    public async Task A_command_that_can_be_read_only_under_its_callers_culture_is_rejected_and_halts_nothing()
+    {
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, Services);
+        IServiceClient service = (await cluster.WaitForLeaderAsync()).Service("list");
+        var command = new Count("localized");
+        var callers = (CultureInfo)CultureInfo.InvariantCulture.Clone();
+        OnParsed[command.Label] = () => Assert.Same(callers, CultureInfo.CurrentCulture);
+
+        await Assert.ThrowsAsync<InvalidRequestException>(async () =>
+        {
+            CultureInfo.CurrentCulture = callers;
+            await service.SendAsync(command);
+        });
+
+        Assert.Equal(0, await service.SendAsync(new Count("next")));
+    }
+
+    private static string Parsed(string label)
+    {
+        OnParsed.GetValueOrDefault(label)?.Invoke();
+        return label;
+    }
+
+    /// <summary>A set is not a plain value, so the leader checks this command even if it has written it itself.</summary>
+    internal sealed record Append(string Label, int Number, ImmutableSortedSet<int>? Tags = null) : ICommand<int>
     {
         public string Label { get; init; } = Parsed(Label);
+    }
 
-        private static string Parsed(string label)
-        {
-            OnParsed.GetValueOrDefault(label)?.Invoke();
-            return label;
-        }
+    internal sealed record Count(string Label) : ICommand<int>
+    {
+        public string Label { get; init; } = Parsed(Label);
     }
 
     private sealed class Numbers : ReplicatedService<ImmutableList<int>>
     {
         public Numbers()
-            : base([]) => AddCommand<Append, int>(static (numbers, append, _) => (numbers.Add(append.Number), numbers.Count + 1));
+            : base([])
+        {
+            AddCommand<Append, int>(static (numbers, append, _) => (numbers.Add(append.Number), numbers.Count + 1));
+            AddCommand<Count, int>(static (numbers, _, _) => (numbers, numbers.Count));
+        }
     }
 }

@@ -38,16 +38,19 @@ internal sealed class ServiceGateway(
 
     private AccessGate Access => store.Access;
 
+    private Dictionary<HostedMachine, ServiceReplies> Replies =>
+        field ??= machines.All.ToDictionary(static machine => machine, machine => new ServiceReplies(this, machine.Name));
+
     /// <summary>Null: this node has no service of that name.</summary>
     public ServiceCore? TryFind(string service) => machines.TryFind(service)?.Service;
 
     /// <summary>Writes a command or a query in the stored form.</summary>
     /// <exception cref="InvalidRequestException">It has a value that nodes would read differently.</exception>
-    public static byte[] WriteStored(MessageType type, object message)
+    public static WrittenMessage WriteStored(MessageType type, object message)
     {
         try
         {
-            return type.Role == MessageRole.Query ? type.Format.Write(message, "query", isStrict: false) : type.Format.Write(message, "command");
+            return type.Role == MessageRole.Query ? new(type.Format.Write(message, "query", isStrict: false)) : type.Format.WriteCommand(message);
         }
         catch (Exception unfit) when (unfit is not OutOfMemoryException)
         {
@@ -70,26 +73,24 @@ internal sealed class ServiceGateway(
     }
 
     /// <summary>Carries a command through the node's own session. A native client proposes its commands itself.</summary>
+    /// <param name="context">The caller's context.</param>
+    /// <param name="service">The name of the service.</param>
+    /// <param name="call">The command, with a valid name and a valid or empty key.</param>
+    /// <param name="isChecked">The <see cref="WrittenMessage.IsChecked"/> of its JSON, which was written for the message type that it names.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The reply in the stored form.</returns>
-    public async Call<ReadOnlyMemory<byte>> SendAsync(RequestContext context, string service, ServiceCommand.Call call, CancellationToken cancellationToken)
+    /// <exception cref="DEngineException">The service is unknown, or the command is too large. These are thrown immediately.</exception>
+    public Call<ReadOnlyMemory<byte>> SendAsync(
+        in RequestContext context, string service, ServiceCommand.Call call, bool isChecked, CancellationToken cancellationToken)
     {
         HostedMachine machine = Find(service, context);
         ServiceErrors.CheckLength(call.Message, call.Json.Length, node.Options.Limits.MaxValueBytes);
-        var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = service, IsRemoteCall = call.IsRemote, Sender = call.IsRemote ? null : HandlerFlow.Machine };
-        byte[] answer;
-        try
-        {
-            answer = await store.ExecuteAsync(context, call.Encode(machine.Prefix), form, cancellationToken);
-        }
-        catch (DEngineException refused) when (refused.UnexplainedOutcome is { } outcome)
-        {
-            // This thread delivers the answers of other callers, so the application's constructors must not run on it.
-            var question = new ServiceRead.Refusal(service, call.Message, call.IdempotencyKey.Length > 0, call.Json, outcome);
-            if (question.MayHaveCause) _ = await Call.Of(Task.Run(() => ThrowCauseAsync(context, question, cancellationToken), CancellationToken.None));
-            throw;
-        }
-
-        return ServiceErrors.ReplyIn(answer, call.Message);
+        ReplyForm<ReadOnlyMemory<byte>> form = Replies[machine].Form;
+        if (call.IsRemote) form = form with { IsRemoteCall = true };
+        else if (HandlerFlow.Machine is { } sender) form = form with { Sender = sender };
+        CommandBuffer command = call.Encode(machine.Prefix);
+        if (isChecked && machine.Service!.RefusalOfName(call) is null) command = CheckedPayload.Of(command);
+        return store.ExecuteAsync(context, command, form, cancellationToken);
     }
 
     /// <summary>Confirms a read and answers it.</summary>
@@ -256,7 +257,7 @@ internal sealed class ServiceGateway(
 
     /// <summary>Throws why a command was refused, for a leader or a client of a release before 0.5.</summary>
     /// <returns>An empty result: this node knows no cause.</returns>
-    private async Task<ServiceAnswer> ThrowCauseAsync(RequestContext context, ServiceRead.Refusal refused, CancellationToken cancellationToken)
+    public async Task<ServiceAnswer> ThrowCauseAsync(RequestContext context, ServiceRead.Refusal refused, CancellationToken cancellationToken)
     {
         if (refused.Outcome == OperationOutcome.Malformed && store.Loop.Counters.Members.Level < FeatureLevel.Fourth)
         {
