@@ -22,6 +22,8 @@ internal static class WorkloadCatalog
         new("apply/put", 10_000, static () => new StorePuts(runLength: 0)),
         new("apply/put-publish-100", 10_000, static () => new StorePuts(Sizes.SyncThreshold)),
         new("apply/session-put-publish-100", 10_000, static () => new SessionPuts()),
+        new("apply/machine-command", 10_000, MachineCommands.OfCustomMachine),
+        new("apply/service-command", 10_000, MachineCommands.OfService),
         new("snapshot/chunk-sent", 100, static () => new SnapshotChunkSent()),
     ];
 }
