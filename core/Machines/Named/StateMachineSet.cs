@@ -111,7 +111,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         if (ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named))
         {
             ReadOnlySpan<byte> body = NamePrefix.After(named);
-            if (Find(named)?.Code is { } target) return CommandBatch.IsIn(body) ? BatchChecks.RefusalOf(target, body) : target.RefusalOfService(body);
+            if (Find(named)?.Code is { } target) return CommandBatch.IsIn(body) ? BatchChecks.RefusalOf(target, body) : target.RefusalOfService(body.ToArray());
             return ServiceCommand.IsOfNode(command) ? RefusalOfMissing(named) : Refusal.UnknownService(NamePrefix.NameIn(named));
         }
 
