@@ -35,21 +35,21 @@ public sealed partial class DEngineClient
         /// <summary>A node that answers nothing for longer would be taken for dead.</summary>
         public TimeSpan EventWait => TimeSpan.FromMilliseconds(Math.Min(Timeouts.Finite(client._options.SilenceTimeout).TotalMilliseconds / 3, ServiceRead.WaitMsMax));
 
-        public WrittenMessage Write(string name, object message, JsonSerializerOptions json)
+        public byte[] Write(string name, object message, JsonSerializerOptions json)
         {
             byte[] written = JsonSerializer.SerializeToUtf8Bytes(message, json.GetTypeInfo(message.GetType()));
             ServiceErrors.CheckLength(name, written.Length, client._options.ValueBytesMax);
-            return new(written);
+            return written;
         }
 
-        public async Call<ReadOnlyMemory<byte>> SendAsync(string message, string idempotencyKey, WrittenMessage command, CancellationToken cancellationToken)
+        public async Call<ReadOnlyMemory<byte>> SendAsync(string message, string idempotencyKey, byte[] json, CancellationToken cancellationToken)
         {
-            CommandBuffer buffer = new ServiceCommand.Call(message, idempotencyKey, command.Json, IsRemote: true).Encode(_prefix);
-            WriteResult written = await client.SubmitAsync(buffer, static (_, written) => written, cancellationToken);
+            CommandBuffer command = new ServiceCommand.Call(message, idempotencyKey, json, IsRemote: true).Encode(_prefix);
+            WriteResult written = await client.SubmitAsync(command, static (_, written) => written, cancellationToken);
             if (written.Outcome == OperationOutcome.Applied) return ServiceErrors.ReplyIn(written.OtherReply, message);
             if (written.Cause is not { } refusal) throw client.ErrorOf(written);
             Exception refused = client.ErrorOf(written with { Cause = refusal with { Machine = name } });
-            var question = new ServiceRead.Refusal(name, message, idempotencyKey.Length > 0, command.Json, written.Outcome);
+            var question = new ServiceRead.Refusal(name, message, idempotencyKey.Length > 0, json, written.Outcome);
             bool mustAsk = !refusal.IsStated && question.MayHaveCause && client.ConnectedNode is not null;
             throw (mustAsk ? await CauseOfAsync(question, cancellationToken) : null) ?? refused;
         }

@@ -4,7 +4,6 @@ using System.IO.Hashing;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DEngine.Protocol.Identity;
-using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Json;
 
@@ -72,19 +71,6 @@ internal sealed record JsonFormat<T>
     /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
     public byte[] WriteStored(T value, string what, FeatureLevel level, bool isStrict) =>
         Write(value, what, FeatureLevel.Fourth, RulesOf(isStrict, level));
-
-    /// <summary>
-    /// Like <see cref="WriteStored"/>, for a service's command that is not in the log yet. Where the result cannot depend on the caller's thread, the bytes are
-    /// read back here, which is all that a leader would do with them. A custom converter or a request's own culture may read differently on the event loop.
-    /// </summary>
-    /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
-    public WrittenMessage WriteServiceCommand(T command)
-    {
-        bool hasDefaultCulture = ReferenceEquals(CultureInfo.CurrentCulture, CultureInfo.DefaultThreadCurrentCulture ?? CultureInfo.InstalledUICulture);
-        if (!_copier.SupportsType || !hasDefaultCulture) return new(WriteStored(command, "command", FeatureLevel.Newest, isStrict: true));
-        JsonRules rules = RulesOf(isStrict: true, FeatureLevel.Newest);
-        using (new JsonScope(rules).Enter()) return new(RoundTrip.Write(command, Exact, "command", rules), IsChecked: true);
-    }
 
     /// <summary>Throws what <see cref="WriteStored"/> would for a message that is not in the log yet.</summary>
     public void CheckStored(T value, string what)

@@ -25,9 +25,6 @@ internal abstract class MessageFormat
     /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
     public abstract byte[] Write(object? message, string what, bool isStrict = true, FeatureLevel? level = null);
 
-    /// <inheritdoc cref="JsonFormat{T}.WriteServiceCommand"/>
-    public abstract WrittenMessage WriteCommand(object command);
-
     /// <inheritdoc cref="JsonFormat{T}.CheckStored"/>
     public abstract void Check(object? message, string what);
 
@@ -73,12 +70,6 @@ internal sealed class MessageFormat<T>(JsonFormat<T> stored, JsonSerializerOptio
         // While an entry is applied, an exception would become its replicated result. The replica halts before the entry instead.
         if (level is null) stored.Rules.Types.ThrowIfChanged(stored.First);
         return stored.WriteStored((T)message!, what, level ?? FeatureLevel.Newest, isStrict);
-    }
-
-    public override WrittenMessage WriteCommand(object command)
-    {
-        stored.Rules.Types.ThrowIfChanged(stored.First);
-        return stored.WriteServiceCommand((T)command);
     }
 
     public override void Check(object? message, string what) => stored.CheckStored((T)message!, what);

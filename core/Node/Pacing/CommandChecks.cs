@@ -21,10 +21,10 @@ internal sealed class CommandChecks(IMachineSetHolder? machines, Action<CheckJob
     /// <summary>The next pass has a job to submit.</summary>
     public bool IsGathering => _gathering is not null;
 
-    /// <returns>Null if the loop checks this command itself, or if it has been checked already.</returns>
+    /// <returns>Null if the loop checks this command itself.</returns>
     public CommandCheck? Begin(in UnwrappedCommand command, TimeSpan now)
     {
-        if (submit is null || machines is not { Set.Replicas.IsEmpty: false } || !command.HasEnvelope || command.IsChecked) return null;
+        if (submit is null || machines is not { Set.Replicas.IsEmpty: false } || !command.HasEnvelope) return null;
         if (!ServiceCommand.TryFind(machines.PartOf(command.Marked), out ReadOnlySpan<byte> named) || !ServiceCommand.IsCall(NamePrefix.After(named))) return null;
         if (machines.Set.Find(named)?.Code is not { } service || (_running.TryPeek(out CheckJob? oldest) && !oldest.IsAwaited(now))) return null;
         ReadOnlySpan<byte> body = NamePrefix.After(named);

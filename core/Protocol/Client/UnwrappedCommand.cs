@@ -36,9 +36,6 @@ internal readonly struct UnwrappedCommand
     /// <summary>It is a command, and its session's header can be read.</summary>
     public bool HasEnvelope { get; }
 
-    /// <summary>Whether this node has already found that its state machine can read the command. See <see cref="CheckedPayload"/>.</summary>
-    public bool IsChecked => CheckedPayload.Owns(Payload);
-
     /// <summary>Who sends the command, or opens the session.</summary>
     public CallerMark Caller { get; }
 

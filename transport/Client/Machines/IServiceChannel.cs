@@ -19,15 +19,15 @@ internal interface IServiceChannel
     /// <param name="message">Not null.</param>
     /// <param name="json">The caller's options.</param>
     /// <exception cref="InvalidRequestException">It is too long, or has a value that nodes would read differently.</exception>
-    WrittenMessage Write(string name, object message, JsonSerializerOptions json);
+    byte[] Write(string name, object message, JsonSerializerOptions json);
 
     /// <summary>Has a command applied once. A refusal is thrown with its cause.</summary>
     /// <param name="message">The name of the command.</param>
     /// <param name="idempotencyKey">Empty: none.</param>
-    /// <param name="command">What <see cref="Write"/> has returned for that name.</param>
+    /// <param name="json">The command.</param>
     /// <param name="cancellationToken">Stops the waiting.</param>
     /// <returns>The reply as JSON.</returns>
-    Call<ReadOnlyMemory<byte>> SendAsync(string message, string idempotencyKey, WrittenMessage command, CancellationToken cancellationToken);
+    Call<ReadOnlyMemory<byte>> SendAsync(string message, string idempotencyKey, byte[] json, CancellationToken cancellationToken);
 
     /// <summary>The answer is never a <see cref="ServiceAnswer.Failure"/>: that is thrown.</summary>
     Task<ServiceAnswer> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken);

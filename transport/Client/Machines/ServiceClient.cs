@@ -42,8 +42,7 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
     {
         ArgumentNullException.ThrowIfNull(query);
         string name = NameOf(query);
-        var read = new ServiceRead.Query(Name, name, Write(name, query).Json);
-        ServiceAnswer answer = await channel.ReadAsync(read, consistency, cancellationToken).ConfigureAwait(false);
+        ServiceAnswer answer = await channel.ReadAsync(new ServiceRead.Query(Name, name, Write(name, query)), consistency, cancellationToken).ConfigureAwait(false);
         return AnswerReader.Read(((ServiceAnswer.Result)answer).Json.Span, ContractOf<TResult>())!;
     }
 
@@ -69,7 +68,7 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
 
     private static string NameOf(object message) => Names.GetValue(message.GetType(), NamePrefix.OfMessage);
 
-    private WrittenMessage Write(string name, object message)
+    private byte[] Write(string name, object message)
     {
         try
         {

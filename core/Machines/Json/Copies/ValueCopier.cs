@@ -25,26 +25,7 @@ internal sealed class ValueCopier(JsonTypeInfo exact)
     /// <summary>The writer has a limit far above this.</summary>
     private const int TextLengthMax = 1 << 24;
 
-    private static readonly TryCopy Unsupported = CopyNothing;
-
-    /// <summary>Whether the type consists only of the values that this class knows. No converter of the application and no comparer is then involved.</summary>
-    public bool SupportsType
-    {
-        get
-        {
-            try
-            {
-                return Root != Unsupported;
-            }
-            catch (Exception failure) when (failure is not OutOfMemoryException)
-            {
-                // Writing the value meets the same failure, and reports it.
-                return false;
-            }
-        }
-    }
-
-    private TryCopy Root => field ??= (WritesAllAsItIs(exact.Options) ? new Maker(exact.Options).Of(exact.Type) : null) ?? Unsupported;
+    private TryCopy Root => field ??= (WritesAllAsItIs(exact.Options) ? new Maker(exact.Options).Of(exact.Type) : null) ?? CopyNothing;
 
     /// <summary>True: the value would pass <see cref="RoundTrip"/>. False says nothing.</summary>
     /// <param name="value">To be checked.</param>

@@ -23,6 +23,5 @@ internal sealed class MachineCheck(
     private Refusal? RefusalByGate(in UnwrappedCommand command, TimeSpan now) =>
         machines?.RefusalOf(holder!.PartOf(command.Marked), now, machines.Feeds.SenderOf(command.Payload), applier.Access.UserOf(command.Marked));
 
-    private Refusal? RefusalByCode(in Write write) =>
-        write.Command.IsChecked || write.JsonCheck is { HasPassed: true } ? null : timer.RefusalOf(applier, write.Command, write.Machine);
+    private Refusal? RefusalByCode(in Write write) => write.JsonCheck is { HasPassed: true } ? null : timer.RefusalOf(applier, write.Command, write.Machine);
 }

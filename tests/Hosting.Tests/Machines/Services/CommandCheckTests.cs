@@ -1,10 +1,9 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using System.Globalization;
 
 namespace DEngine.Hosting.Tests.Services;
 
-/// <summary>The leader reads a command's JSON on the pool before it proposes the command, unless its own process has just done so.</summary>
+/// <summary>The leader reads a command's JSON on the pool before it proposes the command.</summary>
 public sealed class CommandCheckTests
 {
     private static readonly EngineServices Services = new() { StateMachines = { ["list"] = () => new Numbers() } };
@@ -62,66 +61,34 @@ public sealed class CommandCheckTests
         }
     }
 
-    [Theory]
-    [InlineData(10)]
-    [InlineData(100_000)]
-    public async Task A_leader_does_not_check_a_plain_command_that_its_own_process_has_read_back(int labelLength)
-    {
-        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, Services);
-        IServiceClient service = (await cluster.WaitForLeaderAsync()).Service("list");
-        await service.SendAsync(new Count("first"));
-        var command = new Count(new string('p', labelLength));
-        int parsed = 0;
-        OnParsed[command.Label] = () => Interlocked.Increment(ref parsed);
-
-        Assert.Equal(0, await service.SendAsync(command));
-
-        // Once by the caller, and once when it is applied.
-        Assert.Equal(2, Volatile.Read(ref parsed));
-    }
-
     [Fact]
-    public async Task A_command_that_can_be_read_only_under_its_callers_culture_is_rejected_and_halts_nothing()
+    public async Task A_command_that_can_be_read_only_in_its_callers_context_is_rejected_and_halts_nothing()
     {
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, Services);
         IServiceClient service = (await cluster.WaitForLeaderAsync()).Service("list");
-        var command = new Count("localized");
-        var callers = (CultureInfo)CultureInfo.InvariantCulture.Clone();
-        OnParsed[command.Label] = () => Assert.Same(callers, CultureInfo.CurrentCulture);
+        var command = new Append("ambient", 1);
+        var tenant = new AsyncLocal<string> { Value = "shop" };
+        OnParsed[command.Label] = () => Assert.NotNull(tenant.Value);
 
-        await Assert.ThrowsAsync<InvalidRequestException>(async () =>
+        await Assert.ThrowsAsync<InvalidRequestException>(async () => await service.SendAsync(command));
+
+        Assert.Equal(1, await service.SendAsync(new Append("next", 2)));
+    }
+
+    internal sealed record Append(string Label, int Number) : ICommand<int>
+    {
+        public string Label { get; init; } = Parsed(Label);
+
+        private static string Parsed(string label)
         {
-            CultureInfo.CurrentCulture = callers;
-            await service.SendAsync(command);
-        });
-
-        Assert.Equal(0, await service.SendAsync(new Count("next")));
-    }
-
-    private static string Parsed(string label)
-    {
-        OnParsed.GetValueOrDefault(label)?.Invoke();
-        return label;
-    }
-
-    /// <summary>A set is not a plain value, so the leader checks this command even if it has written it itself.</summary>
-    internal sealed record Append(string Label, int Number, ImmutableSortedSet<int>? Tags = null) : ICommand<int>
-    {
-        public string Label { get; init; } = Parsed(Label);
-    }
-
-    internal sealed record Count(string Label) : ICommand<int>
-    {
-        public string Label { get; init; } = Parsed(Label);
+            OnParsed.GetValueOrDefault(label)?.Invoke();
+            return label;
+        }
     }
 
     private sealed class Numbers : ReplicatedService<ImmutableList<int>>
     {
         public Numbers()
-            : base([])
-        {
-            AddCommand<Append, int>(static (numbers, append, _) => (numbers.Add(append.Number), numbers.Count + 1));
-            AddCommand<Count, int>(static (numbers, _, _) => (numbers, numbers.Count));
-        }
+            : base([]) => AddCommand<Append, int>(static (numbers, append, _) => (numbers.Add(append.Number), numbers.Count + 1));
     }
 }

@@ -108,11 +108,10 @@ public sealed class ManyReaderTests
 
         public TimeSpan EventWait => _inner.EventWait;
 
-        public WrittenMessage Write(string name, object message, System.Text.Json.JsonSerializerOptions json) => _inner.Write(name, message, json);
+        public byte[] Write(string name, object message, System.Text.Json.JsonSerializerOptions json) => _inner.Write(name, message, json);
 
-        public Threads.Call<ReadOnlyMemory<byte>> SendAsync(
-            string message, string idempotencyKey, WrittenMessage command, CancellationToken cancellationToken) =>
-            _inner.SendAsync(message, idempotencyKey, command, cancellationToken);
+        public Threads.Call<ReadOnlyMemory<byte>> SendAsync(string message, string idempotencyKey, byte[] json, CancellationToken cancellationToken) =>
+            _inner.SendAsync(message, idempotencyKey, json, cancellationToken);
 
         public async Task<ServiceAnswer> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
         {

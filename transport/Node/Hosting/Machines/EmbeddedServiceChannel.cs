@@ -28,16 +28,13 @@ internal sealed class EmbeddedServiceChannel(ServiceGateway gateway, string name
         return new ServiceClient(channel, json ?? gateway.TryFind(name)?.Json);
     }
 
-    public WrittenMessage Write(string name, object message, JsonSerializerOptions json) =>
+    public byte[] Write(string name, object message, JsonSerializerOptions json) =>
         gateway.TryFind(Name)?.Messages.Find(message.GetType()) is MessageType type
             ? ServiceGateway.WriteStored(type, message)
-            : new(JsonSerializer.SerializeToUtf8Bytes(message, json.GetTypeInfo(message.GetType())));
+            : JsonSerializer.SerializeToUtf8Bytes(message, json.GetTypeInfo(message.GetType()));
 
-    public Call<ReadOnlyMemory<byte>> SendAsync(string message, string idempotencyKey, WrittenMessage command, CancellationToken cancellationToken)
-    {
-        var call = new ServiceCommand.Call(message, idempotencyKey, command.Json, IsRemote: false) { IsOfHandler = HandlerFlow.Machine == name };
-        return gateway.SendAsync(context, name, call, command.IsChecked, cancellationToken);
-    }
+    public Call<ReadOnlyMemory<byte>> SendAsync(string message, string idempotencyKey, byte[] json, CancellationToken cancellationToken) =>
+        gateway.SendAsync(context, name, new ServiceCommand.Call(message, idempotencyKey, json, IsRemote: false) { IsOfHandler = HandlerFlow.Machine == name }, cancellationToken);
 
     public Task<ServiceAnswer> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken) =>
         gateway.ReadAsync(context, read, consistency, cancellationToken);

@@ -33,8 +33,7 @@ internal sealed class PlainMessage(ServiceGateway gateway, RequestContext contex
     /// <param name="cancellationToken">Stops the waiting.</param>
     public async Task<ReadOnlyMemory<byte>> SendAsync(byte[] json, string idempotencyKey, CancellationToken cancellationToken)
     {
-        WrittenMessage written = ServiceGateway.WriteStored(type, ServiceGateway.ReadPlain(type, json));
-        var call = new ServiceCommand.Call(type.Name, idempotencyKey, written.Json, IsRemote: true);
-        return PlainOf(type.Answer, await gateway.SendAsync(context, service, call, written.IsChecked, cancellationToken).ConfigureAwait(false));
+        var call = new ServiceCommand.Call(type.Name, idempotencyKey, ServiceGateway.WriteStored(type, ServiceGateway.ReadPlain(type, json)), IsRemote: true);
+        return PlainOf(type.Answer, await gateway.SendAsync(context, service, call, cancellationToken).ConfigureAwait(false));
     }
 }

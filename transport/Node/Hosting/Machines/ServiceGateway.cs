@@ -46,11 +46,11 @@ internal sealed class ServiceGateway(
 
     /// <summary>Writes a command or a query in the stored form.</summary>
     /// <exception cref="InvalidRequestException">It has a value that nodes would read differently.</exception>
-    public static WrittenMessage WriteStored(MessageType type, object message)
+    public static byte[] WriteStored(MessageType type, object message)
     {
         try
         {
-            return type.Role == MessageRole.Query ? new(type.Format.Write(message, "query", isStrict: false)) : type.Format.WriteCommand(message);
+            return type.Role == MessageRole.Query ? type.Format.Write(message, "query", isStrict: false) : type.Format.Write(message, "command");
         }
         catch (Exception unfit) when (unfit is not OutOfMemoryException)
         {
@@ -76,21 +76,17 @@ internal sealed class ServiceGateway(
     /// <param name="context">The caller's context.</param>
     /// <param name="service">The name of the service.</param>
     /// <param name="call">The command, with a valid name and a valid or empty key.</param>
-    /// <param name="isChecked">The <see cref="WrittenMessage.IsChecked"/> of its JSON, which was written for the message type that it names.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The reply in the stored form.</returns>
     /// <exception cref="DEngineException">The service is unknown, or the command is too large. These are thrown immediately.</exception>
-    public Call<ReadOnlyMemory<byte>> SendAsync(
-        in RequestContext context, string service, ServiceCommand.Call call, bool isChecked, CancellationToken cancellationToken)
+    public Call<ReadOnlyMemory<byte>> SendAsync(in RequestContext context, string service, ServiceCommand.Call call, CancellationToken cancellationToken)
     {
         HostedMachine machine = Find(service, context);
         ServiceErrors.CheckLength(call.Message, call.Json.Length, node.Options.Limits.MaxValueBytes);
         ReplyForm<ReadOnlyMemory<byte>> form = Replies[machine].Form;
         if (call.IsRemote) form = form with { IsRemoteCall = true };
         else if (HandlerFlow.Machine is { } sender) form = form with { Sender = sender };
-        CommandBuffer command = call.Encode(machine.Prefix);
-        if (isChecked && machine.Service!.RefusalOfName(call) is null) command = CheckedPayload.Of(command);
-        return store.ExecuteAsync(context, command, form, cancellationToken);
+        return store.ExecuteAsync(context, call.Encode(machine.Prefix), form, cancellationToken);
     }
 
     /// <summary>Confirms a read and answers it.</summary>
