@@ -29,6 +29,8 @@ internal class AnySql : ReplicatedDatabase
 /// <summary>Drives one replica without a cluster. Its commands share a transaction until <see cref="Publish"/>.</summary>
 internal sealed class Replica(ReplicatedDatabase database) : IDisposable
 {
+    private static readonly DateTimeOffset Now = new(2031, 2, 3, 4, 5, 6, 789, TimeSpan.Zero);
+
     private long _index;
 
     public Replica(params string[] migrations)
@@ -40,8 +42,6 @@ internal sealed class Replica(ReplicatedDatabase database) : IDisposable
 
     /// <summary>The version that the cluster uses.</summary>
     public int Version { get; set; } = 1;
-
-    public DateTimeOffset Now { get; set; } = new(2031, 2, 3, 4, 5, 6, 789, TimeSpan.Zero);
 
     public string Run(string sql) => Send(new Sql(sql));
 

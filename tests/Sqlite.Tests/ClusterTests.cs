@@ -36,6 +36,27 @@ public sealed class ClusterTests
         Assert.Equal(rows, await At(cluster, 3).QueryAsync(db => AnySql.Read(db, "SELECT * FROM docs"), Consistency.Eventual));
     }
 
+    [Theory]
+    [InlineData("UPDATE search_data SET block = x'ffffffffff' WHERE id > 10", "SELECT rowid FROM search('tea')")]
+    [InlineData("UPDATE boxes_node SET data = CAST(x'ffff' || substr(data, 3) AS BLOB)", "SELECT id FROM boxes WHERE low < 5")]
+    public async Task A_node_that_fails_a_command_on_a_corrupted_virtual_table_is_repaired_from_its_peers(string damage, string search)
+    {
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, AnySql.Services(() => new AnySql("""
+            CREATE TABLE found (id);
+            CREATE VIRTUAL TABLE search USING fts5(text); INSERT INTO search VALUES ('green tea');
+            CREATE VIRTUAL TABLE boxes USING rtree(id, low, high); INSERT INTO boxes VALUES (1, 0, 10)
+            """)));
+        uint corrupted = await FollowerAsync(cluster), healthy = (corrupted % 3) + 1;
+        Assert.Equal("1", await ReadAsync(cluster, corrupted, search));
+        using (SqliteConnection file = Connections.Open(At(cluster, corrupted).Local.Files.Existing!.Directory.DatabasePath, SqliteOpenMode.ReadWrite))
+            file.Run($"PRAGMA busy_timeout = 30000; {damage}");
+
+        await At(cluster, healthy).SendAsync(new Sql($"INSERT INTO found {search}"));
+        await Waiting.UntilAsync(async () =>
+            await Record.ExceptionAsync(async () => Assert.Equal("1", await ReadAsync(cluster, corrupted, "SELECT id FROM found"))) is null);
+        Assert.Equal("1", await ReadAsync(cluster, corrupted, search));
+    }
+
     [Fact]
     public async Task A_migration_runs_when_the_version_is_raised_and_a_failed_one_is_logged_and_can_be_retried()
     {

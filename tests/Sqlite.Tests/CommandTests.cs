@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json.Serialization;
-using DEngine.Core.Persistence;
 using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite.Tests;
@@ -53,35 +52,26 @@ public sealed partial class CommandTests
     [InlineData("INSERT INTO titles (titles, rank) VALUES ('integrity-check', 1)")]
     public void An_outdated_FTS5_index_fails_only_the_command_that_uses_it(string sql)
     {
-        using var replica = new Replica("""
-            CREATE TABLE books (title CHECK (title != ''));
-            CREATE VIRTUAL TABLE titles USING fts5(title, content = books);
-            CREATE TABLE offers (ends CHECK (ends >= CURRENT_DATE))
-            """);
-
-        // A row that no longer satisfies its constraint is not corruption either.
-        replica.Run("INSERT INTO offers VALUES (CURRENT_DATE)");
-        replica.Now += TimeSpan.FromDays(1);
+        using var replica = new Replica("CREATE TABLE books (title); CREATE VIRTUAL TABLE titles USING fts5(title, content = books)");
         replica.Run("INSERT INTO titles (rowid, title) VALUES (1, 'green tea'); INSERT INTO titles (titles, rowid, title) VALUES ('delete', 2, 'unknown')");
         Assert.Equal(267, replica.Reject($"INSERT INTO books (rowid, title) VALUES (3, 'rolled back'); {sql}").SqliteExtendedErrorCode);
-        Assert.True(replica.Reject("INSERT INTO books VALUES ('')").IsConstraintViolation);
         replica.Run("INSERT INTO books VALUES ('tea'); INSERT INTO titles (titles) VALUES ('rebuild')");
         replica.Publish();
         Assert.Equal("tea", replica.Run("SELECT title FROM titles('tea OR back') ORDER BY rank"));
     }
 
-    [Theory]
-    [InlineData("UPDATE search_data SET block = x'ffffffffff' WHERE id > 10", "SELECT rowid FROM search('tea')")]
-    [InlineData("DELETE FROM search_content", "SELECT text FROM search('tea')")]
-    [InlineData("UPDATE boxes_node SET data = CAST(x'ffff' || substr(data, 3) AS BLOB)", "SELECT id FROM boxes WHERE low < 5")]
-    public void A_corrupted_virtual_table_halts_the_replica_instead_of_becoming_a_reply(string damage, string sql)
+    [Fact]
+    public void A_command_that_uses_an_outdated_FTS5_index_does_not_scan_the_database()
     {
         var database = new AnySql(Schema);
         using var replica = new Replica(database);
-        replica.Run("INSERT INTO search VALUES ('green tea')");
+        replica.Run("INSERT INTO external (rowid, body) VALUES (7, 'tea')");
         replica.Publish();
-        using (SqliteConnection file = Connections.Open(database.Files.Current.Directory.DatabasePath, SqliteOpenMode.ReadWrite)) file.Run(damage);
-        Assert.Throws<StorageDamagedException>(() => replica.Run(sql));
+
+        // Only a scan of the file would find this page, which belongs to no table.
+        using (SqliteConnection file = Connections.Open(database.Files.Current.Directory.DatabasePath, SqliteOpenMode.ReadWrite))
+            file.Run("CREATE TABLE lost (a); PRAGMA writable_schema = ON; DELETE FROM sqlite_schema WHERE name = 'lost'");
+        Assert.Equal(267, replica.Reject("SELECT body FROM external('tea')").SqliteExtendedErrorCode);
     }
 
     [Fact]

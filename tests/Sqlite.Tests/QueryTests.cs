@@ -110,7 +110,7 @@ public sealed class QueryTests : IAsyncLifetime
         await Database.SendAsync(new Sql("INSERT INTO titles (titles, rowid, title) VALUES ('delete', 1, 'Emma'), ('delete', 2, 'Ulysses')"));
         await Database.SendAsync(new Sql("INSERT INTO titles (titles, rowid, title) VALUES ('delete', 4, 'unknown')"));
         SqliteException error = await Assert.ThrowsAsync<SqliteException>(() => ReadAsync("SELECT rowid FROM titles('Emma') ORDER BY rank"));
-        Assert.Equal(11, error.SqliteExtendedErrorCode);
+        Assert.Equal(267, error.SqliteExtendedErrorCode);
         await Database.SendAsync(new Sql("INSERT INTO titles (titles) VALUES ('rebuild')"));
         Assert.Equal("1", await ReadAsync("SELECT rowid FROM titles('Emma') ORDER BY rank"));
     }
@@ -192,12 +192,20 @@ public sealed class QueryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_query_that_finds_a_corrupted_FTS5_index_halts_the_replica()
+    public async Task A_query_that_finds_an_index_entry_without_a_row_halts_the_replica()
     {
-        await Database.SendAsync(new Sql("INSERT INTO search VALUES ('a pond')"));
+        await Database.MigrateAsync();
         using (SqliteConnection file = Connections.Open(Database.Local.Files.Existing!.Directory.DatabasePath, SqliteOpenMode.ReadWrite))
-            file.Select("UPDATE search_data SET block = x'ffffffffff' WHERE id > 10", static _ => 0);
-        await Assert.ThrowsAsync<StateMachineHaltedException>(() => ReadAsync("SELECT rowid FROM search('pond')"));
+        {
+            // The index of books gets the entries of another table. Its structure and its number of entries are valid.
+            file.Run("""
+                PRAGMA busy_timeout = 30000; PRAGMA writable_schema = ON; BEGIN IMMEDIATE;
+                CREATE TABLE other (title); INSERT INTO other (rowid, title) VALUES (1, 'Emma'), (9, 'Ulysses'); CREATE INDEX by_title ON other (title);
+                UPDATE sqlite_schema SET tbl_name = 'books', sql = 'CREATE INDEX by_title ON books (title)' WHERE name = 'by_title'; COMMIT
+                """);
+        }
+
+        await Assert.ThrowsAsync<StateMachineHaltedException>(() => ReadAsync("SELECT cover FROM books WHERE title = 'Ulysses'"));
     }
 
     private Task<string> ReadAsync(string sql) => Database.QueryAsync(db => AnySql.Read(db, sql)).AsTask();

@@ -11,16 +11,15 @@ internal static class SqliteErrors
     public static bool IsSameOnEveryNode(Exception failure) => failure switch
     {
         // An R*Tree reports SQLITE_LOCKED when a statement changes it while reading it. Locks of other connections cause SQLITE_BUSY instead.
-        SqliteException sql => PrimaryCode(sql)
+        SqliteException sql => MayBeOutdatedIndex(sql) || PrimaryCode(sql)
             is raw.SQLITE_ERROR or raw.SQLITE_CONSTRAINT or raw.SQLITE_MISMATCH or raw.SQLITE_TOOBIG or raw.SQLITE_RANGE or raw.SQLITE_AUTH
             or raw.SQLITE_LOCKED,
         _ => CommandFailures.IsSameEverywhere(failure),
     };
 
-    public static bool IsCorruption(SqliteException failure) => PrimaryCode(failure) is raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB;
-
-    /// <summary>Returns whether a failure of the write connection can have either cause that <see cref="CorruptionCheck"/> tells apart.</summary>
-    public static bool MayBeOutdatedIndex(Exception failure) => failure is SqliteException { SqliteExtendedErrorCode: raw.SQLITE_CORRUPT_VTAB };
+    /// <summary>Returns whether the file is corrupted. A connection that runs the application's SQL must have extended result codes enabled.</summary>
+    public static bool IsCorruption(SqliteException failure) =>
+        PrimaryCode(failure) is raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB && !MayBeOutdatedIndex(failure);
 
     /// <summary>Converts a failure of this node to the exception that tells the engine how to recover.</summary>
     public static IOException ToLocalFailure(SqliteException failure, string path) =>
@@ -31,6 +30,12 @@ internal static class SqliteErrors
 
     public static StorageDamagedException Corrupted(string path, string cause) => new($"The database {path} is corrupted: {cause}");
 
-    /// <summary>The write connection has extended result codes enabled, so its exceptions have them in both properties.</summary>
+    /// <summary>
+    /// SQLite reports the same code for an FTS5 index that the application has not kept up to date, and for a corrupted virtual table. Only a scan could tell
+    /// them apart, and any caller could trigger it repeatedly. So the error goes to the caller, and the replica comparison halts a node that differs.
+    /// </summary>
+    private static bool MayBeOutdatedIndex(SqliteException failure) => failure.SqliteExtendedErrorCode == raw.SQLITE_CORRUPT_VTAB;
+
+    /// <summary>With extended result codes enabled, an exception has the extended code in both properties.</summary>
     private static int PrimaryCode(SqliteException failure) => failure.SqliteErrorCode & 0xFF;
 }

@@ -177,17 +177,13 @@ internal sealed class WriteConnection : IDisposable
         failure ??= flushFailure ?? FindDeferredViolation();
         if (failure is not null) _connection.Run(Own("ROLLBACK TO command"));
         _connection.Run(Own("RELEASE command"));
-        if (failure is not null && SqliteErrors.MayBeOutdatedIndex(failure) && CorruptionCheck.Confirms(_connection))
-            throw SqliteErrors.Corrupted(_path, failure.Message);
         return failure;
     }
 
     /// <summary>Halts the replica on a failure of this node, and if SQLite has rolled back the whole transaction, with the batch's earlier commands.</summary>
     private Exception? ThrowIfLocal(Exception? failure)
     {
-        if (failure is null) return null;
-        bool canBeReply = SqliteErrors.IsSameOnEveryNode(failure) || SqliteErrors.MayBeOutdatedIndex(failure);
-        if (canBeReply && raw.sqlite3_get_autocommit(_connection.Handle) == 0) return failure;
+        if (failure is null || (SqliteErrors.IsSameOnEveryNode(failure) && raw.sqlite3_get_autocommit(_connection.Handle) == 0)) return failure;
         ExceptionDispatchInfo.Throw(failure);
         return null;
     }

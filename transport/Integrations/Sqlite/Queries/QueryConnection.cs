@@ -31,6 +31,10 @@ internal sealed class QueryConnection(DatabaseFile file) : SqliteConnection(Conn
         _usesDirectory = true;
         base.Open();
         int version = this.BeginRead();
+
+        // Without extended codes, a ranked search in an outdated FTS5 index would report plain SQLITE_CORRUPT, and halt the replica. They are enabled only
+        // now, because Microsoft.Data.Sqlite does not retry the extended forms of SQLITE_BUSY, which the first read can return.
+        this.Check(raw.sqlite3_extended_result_codes(Handle, 1));
         raw.sqlite3_set_authorizer(Handle, (delegate_authorizer)Authorize, null);
         raw.sqlite3_progress_handler(Handle, StepsBetweenChecks, _ => _isInterrupted ? 1 : 0, null);
         lock (_closing) _handle = Handle;

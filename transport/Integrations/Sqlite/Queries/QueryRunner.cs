@@ -22,12 +22,13 @@ internal static class QueryRunner
         using CancellationTokenRegistration interruption = cancellationToken.Register(connection.Interrupt);
         try
         {
-            TResult result = await RunOnOwnThreadAsync(() => query(connection), cancellationToken).Unwrap().ConfigureAwait(false);
+            // SQLite blocks its thread even in asynchronous methods, and the node needs the thread pool.
+            TResult result = await Task.Factory.StartNew(() => query(connection), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                .Unwrap().ConfigureAwait(false);
             if (!connection.IsAborted) return result;
         }
         catch (SqliteException failure) when (SqliteErrors.IsCorruption(failure))
         {
-            if (!await RunOnOwnThreadAsync(() => IsCorrupted(connection.File), cancellationToken).ConfigureAwait(false)) throw;
             connection.File.Fail(failure);
             throw Halted(connection.File);
         }
@@ -40,24 +41,6 @@ internal static class QueryRunner
             "The query was aborted, because it kept SQLite's write-ahead log from being truncated. "
                 + "Retry it, split it into shorter queries, or increase MaxWalBytes.");
     }
-
-    private static bool IsCorrupted(DatabaseFile file)
-    {
-        const string FullTextTables = "SELECT count(*) FROM sqlite_schema WHERE type = 'table' AND rootpage = 0 AND sql LIKE '%fts5%'";
-        try
-        {
-            using SqliteConnection connection = Connections.Open(file.Directory.DatabasePath, SqliteOpenMode.ReadOnly);
-            return connection.SelectNumber(FullTextTables) == 0 || CorruptionCheck.Confirms(connection);
-        }
-        catch (SqliteException failure) when (SqliteErrors.IsCorruption(failure))
-        {
-            return true;
-        }
-    }
-
-    /// <summary>SQLite blocks its thread even in asynchronous methods, and the node needs the thread pool.</summary>
-    private static Task<T> RunOnOwnThreadAsync<T>(Func<T> work, CancellationToken cancellationToken) =>
-        Task.Factory.StartNew(work, cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private static async Task<QueryConnection> OpenAsync(
         IReplicated<ReplicatedDatabase> database, QuerySlot slot, ReadConsistency? consistency, CancellationToken cancellationToken)

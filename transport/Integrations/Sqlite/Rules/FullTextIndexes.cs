@@ -18,7 +18,7 @@ internal static class FullTextIndexes
             {
                 RunCommand(connection, name, "integrity-check", "1");
             }
-            catch (SqliteException failure) when (SqliteErrors.IsSameOnEveryNode(failure) || SqliteErrors.MayBeOutdatedIndex(failure))
+            catch (SqliteException failure) when (SqliteErrors.IsSameOnEveryNode(failure))
             {
                 throw new SqliteException(
                     $"The FTS5 index {name} does not match its content. End the migration with INSERT INTO {name} ({name}) VALUES ('rebuild'). "
