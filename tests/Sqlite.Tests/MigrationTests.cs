@@ -53,6 +53,14 @@ public sealed class MigrationTests
     }
 
     [Fact]
+    public void The_limit_on_rowids_applies_to_a_table_that_a_migration_creates_twice()
+    {
+        const string Create = "CREATE TABLE t (id INTEGER PRIMARY KEY AUTOINCREMENT);";
+        using var replica = new Replica($"{Create}DROP TABLE t;{Create}INSERT OR REPLACE INTO t VALUES (9223372036854775807), (NULL)");
+        Assert.Equal(23, replica.Reject("SELECT 1").SqliteErrorCode);
+    }
+
+    [Fact]
     public void A_new_cluster_runs_all_migrations_up_to_its_version()
     {
         using var replica = new Replica("CREATE TABLE t (a)", "", "ALTER TABLE t ADD COLUMN b CHECK (b > 0)", "DROP TABLE t") { Version = 3 };

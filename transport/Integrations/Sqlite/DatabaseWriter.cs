@@ -76,7 +76,8 @@ public sealed class DatabaseWriter
             foreach (string statement in SqlText.SplitStatements(sql))
             {
                 changes += RunUnderRules(statement, parameters, onRow);
-                RowidLimit.Enforce(_connection);
+                RowidLimit.VerifyCounters(_statements);
+                if (_rules.TakeNeedForTriggers()) RowidLimit.AddTriggers(_connection);
             }
 
             return changes;

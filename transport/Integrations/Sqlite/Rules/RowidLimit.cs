@@ -15,12 +15,13 @@ internal static class RowidLimit
 
     public static readonly string Message = $"A rowid or INTEGER PRIMARY KEY must not exceed {Max}. Use a WITHOUT ROWID table for such keys.";
 
-    /// <summary>Called after each statement of a migration, which may have set a counter, or created a table that the next statement fills.</summary>
+    private static readonly string FindCounterSql = $"SELECT 1 FROM sqlite_sequence WHERE CAST(seq AS INTEGER) > {Max}";
+
+    /// <summary>Called after each statement of a migration, which may have set an AUTOINCREMENT counter.</summary>
     /// <exception cref="SqliteException">The migration must be rolled back.</exception>
-    public static void Enforce(SqliteConnection connection)
+    public static void VerifyCounters(StatementCache statements)
     {
-        if (connection.SelectNumber($"SELECT count(*) FROM sqlite_sequence WHERE CAST(seq AS INTEGER) > {Max}") > 0) throw WriteRules.Reject(Message);
-        AddTriggers(connection);
+        if (statements.Get(FindCounterSql).ExecuteScalar() is not null) throw WriteRules.Reject(Message);
     }
 
     /// <summary>

@@ -18,6 +18,7 @@ internal enum SqlScope
 internal sealed class WriteRules
 {
     private SqlScope _scope;
+    private bool _needsTriggers;
 
     /// <summary>Gets the first rule that has been broken since <see cref="Enter"/>, as a message for the developer.</summary>
     public string? Violation { get; private set; }
@@ -32,6 +33,17 @@ internal sealed class WriteRules
 
     public void Enter(SqlScope scope) => (_scope, Violation) = (scope, null);
 
+    /// <summary>
+    /// Returns whether a migration may have left a table without its <see cref="RowidLimit"/> trigger since the last call. This covers cached statements,
+    /// because SQLite prepares them again after any schema change.
+    /// </summary>
+    public bool TakeNeedForTriggers()
+    {
+        bool result = _needsTriggers;
+        _needsTriggers = false;
+        return result;
+    }
+
     private static bool Is(string? name, string expected) => expected.Equals(name, StringComparison.OrdinalIgnoreCase);
 
     private static bool IsInternalTable(string? name) => name?.StartsWith("sqlite_", StringComparison.OrdinalIgnoreCase) == true;
@@ -43,6 +55,8 @@ internal sealed class WriteRules
 
     private int Authorize(object state, int action, utf8z first, utf8z second, utf8z database, utf8z trigger)
     {
+        if (_scope == SqlScope.Migration && action is raw.SQLITE_CREATE_TABLE or raw.SQLITE_ALTER_TABLE or raw.SQLITE_DROP_TEMP_TRIGGER)
+            _needsTriggers = true;
         if (_scope == SqlScope.Package
             || FindViolation(action, first.utf8_to_string(), second.utf8_to_string(), database.utf8_to_string()) is not { } violation)
             return raw.SQLITE_OK;
