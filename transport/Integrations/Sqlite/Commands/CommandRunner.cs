@@ -8,7 +8,7 @@ namespace DEngine.Sqlite;
 /// <summary>Applies commands and migrations on the event loop, and turns their failures into replies.</summary>
 /// <remarks>
 /// The initial state is an empty database, and the first command runs the migrations. They therefore always run in a log entry, with its date and random
-/// numbers, and the size of the schema does not count toward the engine's limit for an initial state.
+/// numbers.
 /// </remarks>
 internal sealed class CommandRunner(CommandTable commands)
 {
