@@ -124,9 +124,9 @@ public sealed class RecoveryTests : IDisposable
         }
 
         foreach (int node in Nodes) Directory.Delete(_shop.DataOf(node), recursive: true);
-        backup.Position = 0;
-        await EmbeddedEngine.RestoreSnapshotAsync(backup, _shop.RootOf(survivor), (uint)survivor, services);
         _shop.Founder = survivor;
+        await File.WriteAllBytesAsync(_shop.PathOf("survivor.snap"), backup.ToArray());
+        await _shop.CommandLineAsync("snapshot", "restore", _shop.PathOf("survivor.snap"), "--config", _shop.Configure(survivor));
         foreach (int node in Nodes) _shop.Start(node);
         await _shop.PlaceAsync(10, at: survivor);
         await _shop.AssertAllRowsAsync();
