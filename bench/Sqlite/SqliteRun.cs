@@ -32,7 +32,7 @@ internal sealed class SqliteRun(ShopCluster cluster, int megabytes)
         Console.WriteLine($"| with {megabytes} MB of rows | the release | this build |\n|---|---|---|");
         Row("bytes written per byte of command", static run => run._writeAmplification);
         Row("CPU from a killed node's start to its first query, relative to an empty node's", static run => run._fullStartSeconds / run._emptyStartSeconds);
-        Row("insert rate in the last tenth of the fill, relative to the first tenth", static run => run._insertRateRatio);
+        Row("insert rate in the last tenth of the fill, relative to the fastest earlier tenth", static run => run._insertRateRatio);
         Console.WriteLine("| CPU per small command, relative to the release | 1 | "
             + $"{Estimate.Of(rounds, static some => some.Sum(static round => round.Current) / some.Sum(static round => round.Released))} |");
         Console.WriteLine($"| full state transfers to a follower that missed {current.MissedMegabytes} MB | {released._transfers} | {current._transfers} |");
@@ -52,7 +52,7 @@ internal sealed class SqliteRun(ShopCluster cluster, int megabytes)
         await cluster.CommandAsync(await cluster.LeaderAsync(), "stock", new { sku = "tea", count = 1_000_000_000 });
         _emptyStartSeconds = await MeasureStartAsync();
 
-        // Otherwise the first tenth would include just-in-time compilation, and flatter the last one.
+        // Keeps most just-in-time compilation out of the fill.
         await MeasureSmallCommandsAsync();
         long writtenBefore = cluster.WrittenBytes;
         int orders = OrdersIn(megabytes / 10.0);
@@ -60,7 +60,9 @@ internal sealed class SqliteRun(ShopCluster cluster, int megabytes)
         for (int tenth = 0; tenth < 10; tenth++) rates.Add(await PlaceAsync(orders, LargeNoteBytes, LargeCallers));
         await VerifyAsync();
         _writeAmplification = (cluster.WrittenBytes - writtenBefore) / 3.0 / (10.0 * orders * LargeNoteBytes);
-        _insertRateRatio = rates[^1] / rates[0];
+
+        // The first tenth would be a flattering baseline: it has the first large commands, and writes to new log files instead of recycled ones.
+        _insertRateRatio = rates[^1] / rates.SkipLast(1).Max();
     }
 
     /// <returns>The CPU seconds of all three nodes for one round of small commands.</returns>
