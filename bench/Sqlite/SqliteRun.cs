@@ -59,6 +59,7 @@ internal sealed class SqliteRun(ShopCluster cluster, int megabytes)
         List<double> rates = [];
         for (int tenth = 0; tenth < 10; tenth++) rates.Add(await PlaceAsync(orders, LargeNoteBytes, LargeCallers));
         await VerifyAsync();
+        Console.WriteLine($"Inserts per second in each tenth: {string.Join(", ", rates.Select(Estimate.Text))}");
         _writeAmplification = (cluster.WrittenBytes - writtenBefore) / 3.0 / (10.0 * orders * LargeNoteBytes);
 
         // The first tenth would be a flattering baseline: it has the first large commands, and writes to new log files instead of recycled ones.
