@@ -23,6 +23,12 @@ public sealed record SnapshotPolicy
     /// <summary>A large state is saved less often than <see cref="EntriesMax"/> says, so that snapshots cost in proportion to what was written.</summary>
     internal bool ScalesWithState { get; init; }
 
+    /// <summary>
+    /// With <see cref="ScalesWithState"/>, this many entries are enough if the last snapshot was small compared with them. Null means
+    /// <see cref="EntriesMax"/>. It does not shorten the wait for a large snapshot.
+    /// </summary>
+    internal long? EntriesOfCheapSnapshot { get; init; }
+
     /// <summary>So many bytes of entries in memory (<see cref="Entry.Size"/>) call for the next too; 1 and up.</summary>
     public long LogBytesMax { get; init; } = 256L << 20;
 
@@ -73,8 +79,12 @@ public sealed record SnapshotPolicy
         new(LogReserveBytes ?? Math.Min(DiskFloors.DefaultReserveBytes, ReserveBytes / 3 * 2), use, LowMarginBytes: ReserveBytes);
 
     /// <summary>Whether the entries that were applied since the last snapshot are enough for the next.</summary>
-    internal bool IsDueAfter(long entries, long entryBytes, long snapshotBytes) =>
-        entries >= EntriesMax && (!ScalesWithState || entryBytes >= WrittenPerSnapshot * snapshotBytes || entries / EntriesFactorMax >= EntriesMax);
+    internal bool IsDueAfter(long entries, long entryBytes, long snapshotBytes)
+    {
+        if (!ScalesWithState) return entries >= EntriesMax;
+        bool isCheap = entryBytes >= WrittenPerSnapshot * snapshotBytes;
+        return isCheap ? entries >= (EntriesOfCheapSnapshot ?? EntriesMax) : entries / EntriesFactorMax >= EntriesMax;
+    }
 
     /// <summary>Throws <see cref="ArgumentOutOfRangeException"/> naming the first option that is out of range.</summary>
     public void Validate()

@@ -74,6 +74,18 @@ public sealed class NodeSavingTests
     }
 
     [Theory]
+    [InlineData(2, 4_000)]
+    [InlineData(50, 100)]
+    public void A_shorter_interval_applies_only_while_snapshots_are_cheap(int entries, int size)
+    {
+        ScriptedNode node = BehindLargeSnapshot(Policy with { EntriesMax = 5, EntriesOfCheapSnapshot = 2, ScalesWithState = true });
+        for (int i = 1; i < entries; i++) node.Apply(size: size);
+        AssertSaves(node);
+        node.Apply(size: size);
+        AssertSaves(node, 1 + entries);
+    }
+
+    [Theory]
     [InlineData(false, 4)]
     [InlineData(true, 8)]
     public void By_default_the_log_may_grow_to_twice_the_snapshot(bool scalesWithState, int entries)

@@ -13,7 +13,7 @@ public sealed class SnapshotOptions
     /// </summary>
     /// <remarks>
     /// If this property is not set, the snapshot also waits until the new entries are twice the size of the last snapshot, or until there are ten times the
-    /// default number of them. On a node with a durable state machine, the default is 10,000.
+    /// default number of them. On a node with a durable state machine, 10,000 entries are enough if they are twice the size of the last snapshot.
     /// </remarks>
     public int MaxLogEntriesBeforeSnapshot
     {

@@ -32,8 +32,8 @@ namespace DEngine.Engine;
 internal sealed class NodeBuilder
 {
     /// <summary>
-    /// The automatic checkpoint interval of a node with a durable state machine. Its checkpoints copy no state, and the entries after the last one account for
-    /// most of the work of a restart.
+    /// The automatic checkpoint interval of a node with a durable state machine. The entries after the last checkpoint account for most of the work of its
+    /// restart. The interval applies only while checkpoints are small, because they may still contain this or another state machine's state.
     /// </summary>
     private const int DurableCheckpointEntries = 10_000;
 
@@ -173,8 +173,8 @@ internal sealed class NodeBuilder
         var memory = new MemoryPlan(Options, Services.OwnsProcess);
         NodeOptions node = EngineSettings.ToNode(Options, memory.Budget);
         node = node with { Raft = node.Raft with { KnownLevel = Services.KnownLevel } };
-        if (node.Snapshots.ScalesWithState && _storage.Machines.Named.Any(static named => named.Durable is not null))
-            node = node with { Snapshots = node.Snapshots with { EntriesMax = DurableCheckpointEntries } };
+        if (_storage.Machines.Named.Any(static named => named.Durable is not null))
+            node = node with { Snapshots = node.Snapshots with { EntriesOfCheapSnapshot = DurableCheckpointEntries } };
         NodeStart start = _storage.Recovery.Begin(id, listed, node, _storage.StateMachine, _storage.Life.Stamp) with { OnApplying = Services.Progress!.OnApplying };
         var disk = new DiskReports(_context, _slowDisk);
         var ports = new NodeLoopPorts(
