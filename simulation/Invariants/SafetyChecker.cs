@@ -314,7 +314,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         if (node.AppliedIndex > raft.CommitIndex)
             throw new ViolationException($"SMS {node.Id}: applied {node.AppliedIndex} beyond commit index {raft.CommitIndex}");
         if (raft.IsLeader && raft.CommitIndex > seen.Commit && raft.Log.TryTermAt(raft.CommitIndex, out long committed) && committed != term
-            && !IsInDurableFiles(node, new LogPosition(committed, raft.CommitIndex)))
+            && !IsProvedByDurableFiles(node, new LogPosition(committed, raft.CommitIndex)))
         {
             throw new ViolationException($"CT {node.Id} leads term {term} and has committed up to {raft.CommitIndex}, an entry of term {committed}");
         }
@@ -324,9 +324,13 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         seen = new Seen(Disks[position].HardState.Term, raft.CommitIndex, node.AppliedIndex);
     }
 
-    /// <summary>Whether an earlier process has applied an entry to the files of a durable state machine, which proves that it was committed (U15).</summary>
-    private static bool IsInDurableFiles(Node node, LogPosition position) =>
-        node.Machines?.Set.Replicas.ToArray().Any(replica => replica.Code?.Durable?.Replay?.Last?.Position == position) == true;
+    /// <summary>
+    /// A node may commit the last entry in the files of a durable state machine again, whatever its term (U15). The files may come from another history, so
+    /// this checker must have seen that very entry committed before.
+    /// </summary>
+    private bool IsProvedByDurableFiles(Node node, LogPosition position) => branches.Contains(position)
+        && (position.Index <= node.Raft.Log.Base.Index || branches.Of(position).EntryAt(position.Index).Stamp == node.Raft.Log[position.Index].Stamp)
+        && node.Machines?.Set.Replicas.ToArray().Any(replica => replica.Code?.Durable?.Replay?.Last?.Position == position) == true;
 
     /// <summary>The entry that a node holds to be committed at an index is the one that all nodes hold to be.</summary>
     private void OnCommitted(Node node, in Entry entry)
