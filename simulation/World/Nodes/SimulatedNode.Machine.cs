@@ -182,6 +182,9 @@ internal sealed partial class SimulatedNode
     private void OnHalted(MachineHalted halted)
     {
         _world.Contents.Add(Quantity.HaltedMachines);
+
+        // A replica catches every exception around the application's code, including those of the engine's own checks.
+        if (halted.Failure is InvariantViolationException broken) throw new ViolationException($"INV {Id}: {broken.Message}", broken);
         if (Durability is not null && DurableHost.IsOfFiles(OwnReplica?.Fault)) Durability.JudgeHalt(OwnReplica!);
         else if (!Home.Machine!.Own.MayFail && !(RunsOldCode && OwnReplica?.Fault?.Kind is HaltKind.Outdated or null && halted.Failure is null))
             throw new ViolationException($"OWN {halted.Reason.ReplaceLineEndings(" ")}", halted.Failure);
