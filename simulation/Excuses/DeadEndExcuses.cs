@@ -1,6 +1,7 @@
 using DEngine.Core.Members;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Plans;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Disks;
 using DEngine.Simulation.World.Nodes;
@@ -8,7 +9,7 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Excuses;
 
 /// <summary>Why a cluster cannot go on, by design. Asked once, when a run has ended as LIVE.</summary>
-internal sealed class DeadEndExcuses(SimulatedWorld world)
+internal sealed class DeadEndExcuses(SimulatedWorld world, RunPlan plan)
 {
     /// <summary>
     /// The nodes that can start are no quorum; the oracle has agreed with each refusal. A cluster that has not been formed is formed by all, on sound disks.
@@ -53,17 +54,17 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
     private SimulatedNode[] Nodes => world.Nodes.ToArray();
 
     /// <summary>Takes the first that applies.</summary>
-    /// <param name="makesNoProgress">Clients have not been served.</param>
+    /// <param name="failure">The message of the liveness failure.</param>
     /// <returns>Its words; null: none does.</returns>
-    public string? Take(bool makesNoProgress) =>
+    public string? Take(string failure) =>
         world.Excuses.Take(Excuse.NoQuorumOfDisks, LacksQuorumOfDisks) ? "too few nodes can start to form a quorum"
         : world.Excuses.WrongStates.ExcusesUndecided() ? "a diverged state has spread, and the other nodes are not a quorum"
-        : world.Excuses.Take(Excuse.OnlyWitnessLeft, makesNoProgress && IsOnlyWitnessLeft)
+        : world.Excuses.Take(Excuse.OnlyWitnessLeft, failure.StartsWith("LIVE no progress", StringComparison.Ordinal) && IsOnlyWitnessLeft)
             ? "the nodes that stored the last entries that a witness has seen are gone"
         : world.Excuses.Take(Excuse.VotersWiped, AreTooManyVotersWiped || HaveAllLostTheirLogs)
             ? "voters have lost their data directories, and the other nodes cannot elect a leader"
         : world.Excuses.Take(Excuse.NoSoundState, HasNoSoundState) ? "every node that could become leader has lost a value that no other node has"
-        : world.Excuses.Take(Excuse.DurableStateLost, DurableStateExcuse.Applies(world))
+        : world.Excuses.Take(Excuse.DurableStateLost, DurableStateExcuse.Applies(world, plan, failure))
             ? "no node that is left can provide the state of a durable state machine"
         : null;
 

@@ -23,7 +23,7 @@ internal sealed class ExcuseBook(SimulatedWorld world, RunPlan plan)
 
     public WrongStateExcuse WrongStates { get; } = new(world);
 
-    public DeadEndExcuses DeadEnds { get; } = new(world);
+    public DeadEndExcuses DeadEnds { get; } = new(world, plan);
 
     /// <summary>Notes the excuse if it applies.</summary>
     public bool Take(Excuse excuse, bool applies)

@@ -38,7 +38,7 @@ internal static class Phases
 
         // What is gone can keep a cluster from getting on. It explains no price, no leftover and no damage that stays.
         if (!stuck.StartsWith("LIVE", StringComparison.Ordinal)) return Ending.StuckIf(stuck);
-        if (world.Excuses.DeadEnds.Take(stuck.StartsWith("LIVE no progress", StringComparison.Ordinal)) is not { } reason) return Ending.StuckIf(stuck);
+        if (world.Excuses.DeadEnds.Take(stuck) is not { } reason) return Ending.StuckIf(stuck);
 
         // No node can go on, by design; what has been answered until then is judged all the same.
         CompareDigests(world);

@@ -57,12 +57,28 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     /// <param name="replica">A replica that has halted because of its files.</param>
     public void JudgeHalt(Replica replica)
     {
-        bool mayLackSkipped = plan.Machine!.MayFail && replica.Fault!.Cause.Contains("do not match the log", StringComparison.Ordinal);
-        if (Disk.IsHarmed || mayLackSkipped || node.IsRotten || node.HasChangedDirectory || world.HasAcceptedLoss) return;
+        string? open = replica.Code!.Durable!.Directories.Current?.Path;
+
+        // A missing directory cannot be opened, so only the message names it.
+        bool isHarmed = Disk.Harmed.Any(name => name == open || Says(replica, name));
+        bool hasFailed = open is not null && Disk.Failed.Contains(open) && Says(replica, DurableMeter.Injected);
+        bool hadFailedSync = Disk.Failed.Any(name => Says(replica, StateDirectory.EarlierSyncFailure(name).Message));
+        bool mayLackSkipped = plan.Machine!.MayFail && Says(replica, "do not match the log");
+        if (isHarmed || hasFailed || hadFailedSync || mayLackSkipped || node.IsRotten || node.HasChangedDirectory || world.HasAcceptedLoss) return;
         throw new ViolationException($"OWN {node.Id} rejects files to which nothing has happened: {replica.Fault!.Cause} (U15)");
     }
+
+    /// <summary>
+    /// Whether a halted replica's last good state is in files that even an adoption cannot use. Either they were harmed, or corruption has made the node fall
+    /// back to an older checkpoint, whose directory or receipt has been deleted since.
+    /// </summary>
+    public bool HasLostFiles(Replica replica) => IsOfFiles(replica.Fault) && replica.LastGoodState?.Header.Files is { } files
+        && MachineDisk.NameOf(files.Directory) is var name
+        && (Disk.Harmed.Contains(name) || (node.IsRotten && (!Disk.Files.Exists(name) || Says(replica, "lack receipt"))));
 
     /// <summary>Whether there is a directory that is not in use, and that no checkpoint has referenced.</summary>
     public bool HasLeftovers(Replica replica) => replica.Code?.Durable is { } durable
         && Disk.Directories.Any(name => name != durable.Directories.Current?.Path && !Disk.IsReferenced(name));
+
+    private static bool Says(Replica replica, string text) => replica.Fault!.Cause.Contains(text, StringComparison.Ordinal);
 }

@@ -12,6 +12,9 @@ namespace DEngine.Simulation.Machines.Durable;
 /// </summary>
 internal sealed class DurableMeter(int version, MachineForms forms, MachineDisk disk, int firstDurableVersion) : Meter(version, forms), IDurableStateMachine
 {
+    /// <summary>Begins the message of every injected failure.</summary>
+    public const string Injected = "Injected failure:";
+
     private const int HeaderBytes = sizeof(int) + sizeof(uint);
 
     private readonly Dictionary<long, byte[]> _receipts = [];
@@ -41,9 +44,9 @@ internal sealed class DurableMeter(int version, MachineForms forms, MachineDisk 
     /// <summary>Makes one of the next writes or syncs fail.</summary>
     public void ArmFailure(ref DeterministicRandom random) => (_writesToFailure, _failure) = (1 + (int)random.Next(40), random.Next(3) switch
     {
-        0 => static () => new DiskFullException("The simulated disk is full."),
-        1 => static () => new StorageDamagedException("A simulated page is corrupted."),
-        _ => (Func<IOException>)(static () => new IOException("The simulated device has failed.")),
+        0 => static () => new DiskFullException($"{Injected} the disk is full."),
+        1 => static () => new StorageDamagedException($"{Injected} a page is corrupted."),
+        _ => (Func<IOException>)(static () => new IOException($"{Injected} the device has failed.")),
     });
 
     public void Disarm() => _failure = null;
@@ -89,7 +92,7 @@ internal sealed class DurableMeter(int version, MachineForms forms, MachineDisk 
 
     public void Publish(long appliedIndex, in StateReceipt receipt)
     {
-        FailIfDue();
+        FailIfDue(_directory!);
         Publish(appliedIndex);
         StateReceipt stored = receipt;
         byte[] record = Fields.Write([], writer =>
@@ -111,16 +114,16 @@ internal sealed class DurableMeter(int version, MachineForms forms, MachineDisk 
         string directory = _directory!;
         return () =>
         {
-            FailIfDue();
+            FailIfDue(directory);
             using IDiskFile file = disk.Files.Open(directory);
             file.Sync();
         };
     }
 
-    private void FailIfDue()
+    private void FailIfDue(string directory)
     {
         if (_failure is not { } failure || !MayFail() || --_writesToFailure != 0) return;
-        disk.IsHarmed = true;
+        disk.Failed.Add(directory);
         throw failure();
     }
 

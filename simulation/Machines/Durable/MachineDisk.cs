@@ -37,8 +37,11 @@ internal sealed class MachineDisk
 
     public SimulatedDisk Files { get; private init; } = new();
 
-    /// <summary>Whether a fault has been injected into the files, so that a replica may have reason to reject them.</summary>
-    public bool IsHarmed { get; set; }
+    /// <summary>The directories that have suffered a <see cref="FileFault"/>, including those that were lost.</summary>
+    public HashSet<string> Harmed { get; private init; } = [];
+
+    /// <summary>The directories in which a write or a sync was made to fail. That leaves their files intact.</summary>
+    public HashSet<string> Failed { get; private init; } = [];
 
     /// <summary>The directories that an operator has adopted although they did not match the log. The model does not know their state.</summary>
     public HashSet<string> Unmatched { get; private init; } = [];
@@ -46,11 +49,13 @@ internal sealed class MachineDisk
     /// <summary>The names of the directories, in ordinal order.</summary>
     public string[] Directories => [.. Files.Shown().Where(static name => !name.EndsWith(MarkSuffix, StringComparison.Ordinal))];
 
+    public static string NameOf(ulong directory) => $"{directory:x16}";
+
     public MachineDisk Copy()
     {
         SimulatedDisk files = Files.Copy();
         files.ProcessCrash();
-        return new MachineDisk { Files = files, IsHarmed = IsHarmed, Unmatched = [.. Unmatched], _syncFailed = [.. _syncFailed] };
+        return new MachineDisk { Files = files, Harmed = [.. Harmed], Failed = [.. Failed], Unmatched = [.. Unmatched], _syncFailed = [.. _syncFailed] };
     }
 
     public bool IsReferenced(string directory) => Files.Exists(directory + MarkSuffix);
@@ -65,7 +70,7 @@ internal sealed class MachineDisk
     {
         foreach (string name in Directories)
         {
-            IsHarmed = true;
+            Harmed.Add(name);
             int length = Files.Peek(name).Length;
             if (fault == FileFault.Lost) Files.Lose(name);
             else if (fault == FileFault.Stale) Replace(name, _earlier.GetValueOrDefault(name, []));
@@ -103,7 +108,7 @@ internal sealed class MachineDisk
         public StateDirectory Create()
         {
             ulong id = _random.NextUInt64();
-            var directory = new StateDirectory(id, $"{id:x16}") { IsBeingFilled = true };
+            var directory = new StateDirectory(id, NameOf(id)) { IsBeingFilled = true };
             disk.Files.Create(directory.Path).Dispose();
             _directories = [.. _directories, directory];
             return directory;

@@ -44,7 +44,7 @@ public sealed class ExcuseTests
         var stage = new Stage($"{Write}; {faults}; wait 100ms", settings);
         foreach (var node in stage.World.Nodes) node.LookAtDisk();
         ExcuseBook book = stage.World.Excuses;
-        book.DeadEnds.Take(makesNoProgress: true);
+        book.DeadEnds.Take("LIVE no progress");
         Assert.Equal(excuse, string.Join(' ', book.Taken));
     }
 

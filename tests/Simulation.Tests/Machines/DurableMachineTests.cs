@@ -4,6 +4,7 @@ using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Machines.Durable;
@@ -14,6 +15,7 @@ namespace DEngine.Simulation.Tests.Machines;
 public sealed class DurableMachineTests
 {
     private const string Settings = "own-machine releases; durable-machine 1; pages 128; retained-entries 0";
+    private const string NoProgress = "LIVE no progress", NotAtRest = "LIVE not at rest";
     private const string Command = "c0 add count0 proposing a; until c0 ok";
     private const string Checkpointed = $"wait 50ms; upgrade n1; wait 500ms; {Command}; wait 2s; snapshot n1; wait 200ms";
 
@@ -52,7 +54,7 @@ public sealed class DurableMachineTests
         var stage = new Stage($"wait 50ms; upgrade n1; wait 500ms; crash n3; wait 2s; {Checkpointed}; {Command}", $"{Settings}; snapshots no");
         Replica replica = stage[1].OwnReplica!;
         StateDirectory directory = replica.Code!.Durable!.Directories.Current!;
-        stage[1].Durability!.Disk.IsHarmed = true;
+        stage[1].Durability!.Disk.Harmed.Add(directory.Path);
         directory.Corruption = new StorageDamagedException("A read has failed once.");
         replica.CheckFiles(stage.Raft(1).Log.Last);
         directory.Corruption = null;
@@ -79,39 +81,104 @@ public sealed class DurableMachineTests
     public void Files_from_another_history_commit_nothing(int laterMs, ulong branch)
     {
         var stage = new Stage($"{Checkpointed}; isolate n1; propose n1; wait 20ms", Settings);
-        Entry uncommitted = stage.Raft(1).Log[stage.Raft(1).Log.LastIndex];
-        var context = new ApplyContext(uncommitted.Index, uncommitted.Position.Term, uncommitted.Stamp.Time + Stage.Ms(laterMs)) { History = branch };
+        ApplyContext context = LastEntryOf(stage, laterMs, branch);
         RestartWithCommandInFiles(stage, context);
-        Assert.InRange(stage.Raft(1).CommitIndex, 1, uncommitted.Index - 1);
+        Assert.InRange(stage.Raft(1).CommitIndex, 1, context.Index - 1);
+    }
+
+    /// <summary>The control for the previous test. No quorum has the entry, so the checker objects as soon as n1 commits it.</summary>
+    [Fact]
+    public void Files_from_the_same_history_commit_their_last_entry()
+    {
+        var stage = new Stage($"{Checkpointed}; isolate n1; propose n1; wait 20ms", Settings);
+        ApplyContext context = LastEntryOf(stage, laterMs: 0, branch: 0);
+        Stage.Red("CQ", $"n1 committed {stage.Raft(1).Log.Last}", () => RestartWithCommandInFiles(stage, context));
+    }
+
+    [Fact]
+    public void A_violated_invariant_that_a_replica_catches_fails_the_run()
+    {
+        var stage = new Stage(Checkpointed, Settings);
+        RecordCommand(stage, new ApplyContext(stage.Raft(1).Log.LastIndex + 10, stage.Raft(1).Term));
+        Stage.Red("INV", "receipts are in the order of the log", () => stage.Then(Command));
     }
 
     [Fact]
     public void Files_that_are_rejected_without_a_reason_fail_the_run()
     {
         var stage = new Stage(Checkpointed, Settings);
-        Assert.IsType<DurableHost>(stage[1].Durability);
-        stage[1].OwnReplica!.Code!.Durable!.Directories.Current!.Corruption = new StorageDamagedException("No fault has caused this.");
+        MachineDisk disk = Assert.IsType<DurableHost>(stage[1].Durability).Disk;
+
+        // Neither a harmed earlier directory nor a write that once failed is a reason.
+        disk.Harmed.Add(MachineDisk.NameOf(1));
+        disk.Failed.Add(DirectoryOf(stage).Path);
+        DirectoryOf(stage).Corruption = new StorageDamagedException("No fault has caused this.");
         Stage.Red("OWN", "rejects files to which nothing has happened", () => stage.World.RunUntil(stage.World.Queue.Now + Stage.Ms(1000)));
     }
 
     [Theory]
-    [InlineData(false, "")]
-    [InlineData(true, nameof(Excuse.DurableStateLost))]
-    public void A_state_may_stay_lost_only_if_no_node_has_usable_files(bool isCorrupted, string excuse)
+    [InlineData(false, NotAtRest, "")]
+    [InlineData(true, NotAtRest, nameof(Excuse.DurableStateLost))]
+    [InlineData(true, NoProgress, "")]
+    [InlineData(true, "LIVE a lease that no client renews does not end", "")]
+    public void Lost_files_excuse_only_the_outage_of_their_state_machine(bool isLost, string failure, string excuse)
     {
-        var stage = new Stage(Checkpointed, $"nodes 1; {Settings}");
-        stage[1].Durability!.Disk.IsHarmed = true;
-        if (isCorrupted) stage[1].OwnReplica!.Code!.Durable!.Directories.Current!.Corruption = new StorageDamagedException("A page is corrupted.");
-        stage.World.RunUntil(stage.World.Queue.Now + Stage.Ms(1000));
-        stage.World.Excuses.DeadEnds.Take(makesNoProgress: true);
-        Assert.Equal(excuse, string.Join(' ', stage.World.Excuses.Taken));
+        var stage = new Stage($"{Checkpointed}; crash n1", $"nodes 1; {Settings}");
+        MachineDisk disk = stage[1].Durability!.Disk;
+        DeterministicRandom random = default;
+        if (isLost) disk.Harm(FileFault.Lost, disk, ref random);
+        stage.Then("restart n1; wait 2s");
+        Assert.Equal(excuse, ExcuseFor(stage, failure));
     }
 
-    private static void RestartWithCommandInFiles(Stage stage, ApplyContext context)
+    [Fact]
+    public void Intact_files_in_which_a_write_has_failed_are_not_lost()
+    {
+        var stage = new Stage(Checkpointed, $"nodes 1; {Settings}");
+        stage[1].Durability!.Disk.Failed.Add(DirectoryOf(stage).Path);
+        DirectoryOf(stage).Corruption = new StorageDamagedException(DurableMeter.Injected);
+        stage.Then("wait 1s");
+        Assert.NotNull(stage[1].OwnReplica!.Fault);
+        Assert.Equal("", ExcuseFor(stage, NotAtRest));
+    }
+
+    /// <summary>Node n2 is gone, and n3 needs a snapshot. The wrong time in the files of n1 stands in for a bug that keeps it from committing.</summary>
+    [Theory]
+    [InlineData(0, "")]
+    [InlineData(10, nameof(Excuse.DurableStateLost))]
+    public void A_replica_may_wait_for_its_files_only_if_they_are_ahead_of_the_log(int entriesAhead, string excuse)
+    {
+        var stage = new Stage($"wait 50ms; upgrade n1; wait 500ms; crash n3; wait 2s; {Checkpointed}; crash n2; propose n1; wait 20ms", Settings);
+        ApplyContext last = LastEntryOf(stage, laterMs: 1, branch: 0);
+        RestartWithCommandInFiles(stage, last with { Index = last.Index + entriesAhead });
+        stage.Then("restart n3");
+        Assert.Equal(excuse, ExcuseFor(stage, NoProgress));
+    }
+
+    private static string ExcuseFor(Stage stage, string failure)
+    {
+        stage.World.Excuses.DeadEnds.Take(failure);
+        return string.Join(' ', stage.World.Excuses.Taken);
+    }
+
+    private static StateDirectory DirectoryOf(Stage stage) => stage[1].OwnReplica!.Code!.Durable!.Directories.Current!;
+
+    private static ApplyContext LastEntryOf(Stage stage, int laterMs, ulong branch)
+    {
+        Entry last = stage.Raft(1).Log[stage.Raft(1).Log.LastIndex];
+        return new ApplyContext(last.Index, last.Position.Term, last.Stamp.Time + Stage.Ms(laterMs)) { History = branch };
+    }
+
+    private static void RecordCommand(Stage stage, ApplyContext context)
     {
         DurableState files = stage[1].OwnReplica!.Code!.Durable!;
         files.Record(new MachineStep(StepKind.Command, context), replies: 0, reply: []);
         Assert.True(files.TryPublish(context.Index));
+    }
+
+    private static void RestartWithCommandInFiles(Stage stage, ApplyContext context)
+    {
+        RecordCommand(stage, context);
         stage.Then("crash n1; restart n1; wait 500ms");
         Assert.True(stage[1].OwnReplica!.IsReplaying);
     }
