@@ -20,12 +20,13 @@ public static class DurableStateMachineConformance
         Case("After a crash between any two calls, the directory has the state of its newest receipt", SurvivesCrashes),
         Case("A state that was opened after a crash continues like the original", ContinuesAfterCrash),
         Case("A version upgrade is stored together with its receipt", UpgradeIsAtomic),
-        Case("Receipts and batch boundaries are not part of a capture", CapturesLeaveReceiptsOut),
+        Case("Receipts and the timing of Publish are not part of a capture", CapturesLeaveReceiptsOut),
         Case("Open discards unpublished changes, and keeps published ones", OpenDiscardsUnpublished),
         Case("Dispose discards unpublished changes, and keeps the files", DisposeKeepsFiles),
         Case("A restore discards unpublished changes, and leaves the previous directory intact", RestoreLeavesPrevious),
         Case("Open does not mistake an empty directory for a state", RejectsEmptyDirectory),
         Case("A large receipt is stored", StoresLargeReceipt),
+        Case($"{BatchCases.Name} to the directory", BatchCases.StoresEveryCommand),
     ];
 
     /// <summary>Runs all test cases, each with a new fixture.</summary>
@@ -58,22 +59,22 @@ public static class DurableStateMachineConformance
         CrashAfterEveryCall(machine);
         for (int round = 0; round < 2; round++)
         {
-            machine.Run(batches: 3, commands: 1).Run(batches: 2, commands: 4).Run(batches: 1, commands: 0).Checkpoint();
-            _ = machine.Run(batches: 2, commands: 2);
+            machine.Run(groups: 3, commands: 1).Run(groups: 2, commands: 4).Run(groups: 1, commands: 0).Checkpoint();
+            _ = machine.Run(groups: 2, commands: 2);
         }
 
         List<byte[]> pieces = DurableUnderTest.PiecesOf(machine.Machine);
         machine.AfterCall = null;
         machine.Restore(pieces).Checkpoint();
         CrashAfterEveryCall(machine);
-        _ = machine.Run(batches: 2, commands: 2);
+        _ = machine.Run(groups: 2, commands: 2);
     }
 
     private static void ContinuesAfterCrash(StateMachineFixture fixture, TestFolder folder, DurableUnderTest machine)
     {
-        machine.Run(batches: 10, commands: 10).Checkpoint();
-        _ = machine.Run(batches: 2, commands: 5).Apply(3);
-        using DurableUnderTest restarted = machine.Crash("in the middle of a batch");
+        machine.Run(groups: 10, commands: 10).Checkpoint();
+        _ = machine.Run(groups: 2, commands: 5).Apply(3);
+        using DurableUnderTest restarted = machine.Crash("between Apply and Publish");
         machine.Publish();
         restarted.CatchUpWith(machine);
         Expect.That(
@@ -96,15 +97,15 @@ public static class DurableStateMachineConformance
         CrashAfterEveryCall(machine);
         machine.RaiseVersion(earlier.Version);
         machine.Publish();
-        _ = machine.Run(batches: 1, commands: 2);
+        _ = machine.Run(groups: 1, commands: 2);
     }
 
     private static void CapturesLeaveReceiptsOut(StateMachineFixture fixture, TestFolder folder, DurableUnderTest machine)
     {
         using var other = new DurableUnderTest(fixture, folder);
-        _ = machine.Run(batches: 60, commands: 1);
-        _ = other.Restore().Run(batches: 2, commands: 30);
-        MustBeEqual(machine, other, "The same commands in different batches gave different captures or digests. Leave the receipts out of both.");
+        _ = machine.Run(groups: 60, commands: 1);
+        _ = other.Restore().Run(groups: 2, commands: 30);
+        MustBeEqual(machine, other, "The same commands in different groups gave different captures or digests. Leave the receipts out of both.");
 
         IStateMachine scratch = fixture.Create();
         using var owned = scratch as IDisposable;
@@ -120,10 +121,10 @@ public static class DurableStateMachineConformance
     private static void OpenDiscardsUnpublished(StateMachineFixture fixture, TestFolder folder, DurableUnderTest machine)
     {
         using var other = new DurableUnderTest(fixture, folder);
-        machine.Run(batches: 3, commands: 5).Checkpoint();
+        machine.Run(groups: 3, commands: 5).Checkpoint();
         _ = machine.Apply(20);
         machine.Open("After Open of the directory that was already open");
-        _ = machine.Run(batches: 1, commands: 20);
+        _ = machine.Run(groups: 1, commands: 20);
         other.Restore().CatchUpWith(machine);
         MustBeEqual(machine, other, "Commands that were applied, but not published, had an effect after Open. Open must discard them.");
     }
@@ -131,7 +132,7 @@ public static class DurableStateMachineConformance
     private static void DisposeKeepsFiles(StateMachineFixture fixture, TestFolder folder, DurableUnderTest machine)
     {
         using var stopped = new DurableUnderTest(fixture, folder);
-        stopped.Restore().Run(batches: 3, commands: 5).Checkpoint();
+        stopped.Restore().Run(groups: 3, commands: 5).Checkpoint();
         _ = stopped.Apply(5);
         stopped.Dispose();
         stopped.Crash("that follows Dispose").Dispose();
@@ -140,7 +141,7 @@ public static class DurableStateMachineConformance
     private static void RestoreLeavesPrevious(StateMachineFixture fixture, TestFolder folder, DurableUnderTest machine)
     {
         List<byte[]> initial = DurableUnderTest.PiecesOf(machine.Machine);
-        machine.Run(batches: 3, commands: 5).Checkpoint();
+        machine.Run(groups: 3, commands: 5).Checkpoint();
         (string previous, List<byte[]> pieces) = (machine.Directory, DurableUnderTest.PiecesOf(machine.Machine));
         machine.Machine.BeginSync()();
         _ = machine.Apply(5);
@@ -166,7 +167,7 @@ public static class DurableStateMachineConformance
             // This is what the contract asks for.
         }
 
-        _ = machine.Restore(InitialPieces(fixture)).Run(batches: 1, commands: 3);
+        _ = machine.Restore(InitialPieces(fixture)).Run(groups: 1, commands: 3);
     }
 
     private static void StoresLargeReceipt(StateMachineFixture fixture, TestFolder folder, DurableUnderTest machine)

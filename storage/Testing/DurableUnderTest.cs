@@ -55,13 +55,13 @@ internal sealed class DurableUnderTest(StateMachineFixture fixture, TestFolder f
 
     /// <summary>Applies the next commands without publishing them.</summary>
     /// <returns>Their replies.</returns>
-    public List<byte[]> Apply(int count)
+    public List<byte[]> Apply(int count, bool isBatch = false)
     {
         List<byte[]> replies = [];
         for (int i = 0; i < count; i++)
         {
             var reply = new ArrayBufferWriter<byte>();
-            Machine.Apply(NextContext(), fixture.MakeCommand(ref _random), reply);
+            Machine.Apply(NextContext(batchPosition: isBatch ? i : 0), fixture.MakeCommand(ref _random), reply);
             replies.Add(reply.WrittenSpan.ToArray());
             AfterCall?.Invoke($"after Apply of entry {_index}");
         }
@@ -69,9 +69,9 @@ internal sealed class DurableUnderTest(StateMachineFixture fixture, TestFolder f
         return replies;
     }
 
-    public DurableUnderTest Run(int batches, int commands)
+    public DurableUnderTest Run(int groups, int commands)
     {
-        for (int i = 0; i < batches; i++)
+        for (int i = 0; i < groups; i++)
         {
             _ = Apply(commands);
             Publish();
@@ -129,7 +129,7 @@ internal sealed class DurableUnderTest(StateMachineFixture fixture, TestFolder f
     /// <param name="when">Begins the message of a failure.</param>
     public void Open(string when)
     {
-        const string atomic = "Store a batch and its receipt in one atomic write, and nothing before that.";
+        const string atomic = "Store a group of commands and its receipt in one atomic write, and nothing before that.";
         long newest = Machine.Open(Directory);
         Expect.That(newest > 0 && newest <= _receipts.Count, $"{when}, Open returned {newest}, but receipts 1 to {_receipts.Count} were published. {atomic}");
         Published expected = _receipts[(int)newest - 1];
@@ -137,7 +137,7 @@ internal sealed class DurableUnderTest(StateMachineFixture fixture, TestFolder f
             AreEqual(PiecesOf(Machine), expected.Pieces) && Machine.StateDigest == expected.Digest && fixture.ReadPublished(Machine) == expected.Visible,
             $"{when}, the newest receipt is number {newest}, but the state is not the one that was published with that receipt. {atomic}");
 
-        // A killed process loses nothing that it has handed to the operating system, but a state machine may buffer batches until the next sync.
+        // A killed process loses nothing that it has handed to the operating system, but a state machine may buffer its writes until the next sync.
         Expect.That(newest >= _deleteBefore, $"{when}, Open returned receipt {newest}, although receipt {_deleteBefore} had been flushed by BeginSync.");
         for (long number = Math.Max(1, _deleteBefore); number <= newest; number++)
         {
@@ -164,8 +164,9 @@ internal sealed class DurableUnderTest(StateMachineFixture fixture, TestFolder f
         _isDisposed = true;
     }
 
-    private ApplyContext NextContext() => new(++_index, Time: TimeSpan.FromMilliseconds(_index * 1379))
+    private ApplyContext NextContext(int batchPosition = 0) => new(batchPosition == 0 ? ++_index : _index, Time: TimeSpan.FromMilliseconds(_index * 1379))
     {
+        BatchPosition = batchPosition,
         Level = FeatureLevel.Newest,
         Version = Machine.Version,
         DateMs = FirstDateMs + (_index * 1379),

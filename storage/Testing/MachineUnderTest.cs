@@ -50,20 +50,30 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
         return this;
     }
 
+    /// <summary>Applies the next commands of the stream as one log entry, and publishes it.</summary>
+    public MachineUnderTest RunBatch(int count)
+    {
+        for (int position = 0; position < count; position++) Apply(fixture.MakeCommand(ref _random), position);
+        Publish();
+        return this;
+    }
+
     public void Publish() => Machine.Publish(Index);
 
     /// <summary>An entry that is not for the state machine: a leader's no-op.</summary>
     public void PublishNothing() => Machine.Publish(++Index);
 
     /// <summary>Applies one command and takes note of the reply. The command's bytes are spoilt afterwards: they were lent for the call.</summary>
-    public byte[] Apply(ReadOnlySpan<byte> command)
+    public byte[] Apply(ReadOnlySpan<byte> command, int batchPosition = 0)
     {
         byte[] lent = command.ToArray();
         var reply = new ArrayBufferWriter<byte>();
         reply.Write([Untouched]);
         int version = (Machine as IVersionedStateMachine)?.Version ?? 0;
-        var context = new ApplyContext(++Index, Time: TimeSpan.FromMilliseconds(TimeMsAt(Index)))
+        if (batchPosition == 0) Index++;
+        var context = new ApplyContext(Index, Time: TimeSpan.FromMilliseconds(TimeMsAt(Index)))
         {
+            BatchPosition = batchPosition,
             Level = FeatureLevel.Newest,
             Version = version,
             DateMs = DateMsAt(Index),

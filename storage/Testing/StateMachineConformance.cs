@@ -70,6 +70,7 @@ public static class StateMachineConformance
         new("A snapshot of many pieces restores the whole state", RoundTripCases.RestoresManyPieces),
         new("A state machine that is restored at any point continues like the original", RoundTripCases.RestoresAtAnyPoint),
         new("Long commands are rejected, or their effects survive a snapshot", RoundTripCases.RestoresLongCommands),
+        new(BatchCases.Name, BatchCases.AppliesEveryCommand),
     ];
 
     /// <summary>Runs all test cases, each with a new fixture.</summary>

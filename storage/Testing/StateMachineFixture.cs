@@ -37,6 +37,12 @@ public abstract class StateMachineFixture : IDisposable
     public virtual IReadOnlyList<byte[]> MalformedCommands => [];
 
     /// <summary>
+    /// Gets a value that indicates whether the application calls <c>ProposeBatchAsync</c>. If so, the suites also apply commands that share one
+    /// <see cref="ApplyContext.Index"/>. The default is false, because a state machine that gets no batches may rely on a new index for each command.
+    /// </summary>
+    public virtual bool UsesBatches => false;
+
+    /// <summary>
     /// Returns a representation of everything that can currently be read from the state machine without sending it a command. Equal visible states must produce
     /// equal strings. The default implementation returns null, which means that commands are the only way to read the state machine. The suite
     /// may miss the loss of a value that appears neither here nor in a reply, so include times at full precision.

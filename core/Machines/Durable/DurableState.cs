@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Durable;
 
 /// <summary>
-/// The engine's side of an <see cref="IDurableStateMachine"/> that has directories. It writes a receipt with every batch, and verifies the receipts of a
+/// The engine's side of an <see cref="IDurableStateMachine"/> that has directories. It writes a receipt with every group, and verifies the receipts of a
 /// directory before that is used (U15). Loop thread only.
 /// </summary>
 /// <param name="machine">The application's state machine.</param>
@@ -15,7 +15,7 @@ namespace DEngine.Core.StateMachine.Durable;
 /// <param name="calls">Observes the calls to the application, or null if the host does not monitor them.</param>
 internal sealed class DurableState(IDurableStateMachine machine, IStateDirectories directories, ICallObserver? calls)
 {
-    /// <summary>A batch is published early when its receipt reaches this size, as it does while a replica catches up.</summary>
+    /// <summary>A group is published early when its receipt reaches this size, as it does while a replica catches up.</summary>
     private const int ReceiptBytesMax = 1 << 20;
 
     private readonly ArrayBufferWriter<byte> _receipt = new();
@@ -94,7 +94,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
         return replies;
     }
 
-    /// <summary>Adds a step that the state machine has just taken to the receipt of the current batch.</summary>
+    /// <summary>Adds a step that the state machine has just taken to the receipt of the current group.</summary>
     public void Record(in MachineStep step, ulong replies, ReadOnlySpan<byte> reply)
     {
         Invariant.Holds(Replay?.Next is null, "a step is applied only when the files have no later one (U15)", step.Index, _newest.Number);
@@ -123,7 +123,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
         return false;
     }
 
-    /// <returns>False if the batch is empty, so that nothing was published.</returns>
+    /// <returns>False if the group is empty, so that nothing was published.</returns>
     public bool TryPublish(long appliedIndex)
     {
         _appliedIndex = appliedIndex;

@@ -1,7 +1,7 @@
 namespace DEngine;
 
 /// <summary>
-/// The engine's record of one batch of changes to an <see cref="IDurableStateMachine"/>, which stores it atomically with that batch. After a restart, the
+/// The engine's record of one group of changes to an <see cref="IDurableStateMachine"/>, which stores it atomically with that group. After a restart, the
 /// receipts prove that the files match the log, and provide the replies for retried commands.
 /// </summary>
 /// <param name="Number">The receipt's number. The receipts of a directory are numbered 1, 2, 3 and so on.</param>

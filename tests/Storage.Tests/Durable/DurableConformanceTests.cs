@@ -16,7 +16,7 @@ public sealed class DurableConformanceTests
     [InlineData(TallyMistake.StoresReceiptLater, "After a crash after Publish of receipt", "in one atomic write")]
     [InlineData(TallyMistake.StoresCommandsEarly, "After a crash after Apply of entry", "in one atomic write")]
     [InlineData(TallyMistake.CommitsItsMigration, "After a crash after OnVersionRaised", "in one atomic write")]
-    [InlineData(TallyMistake.CapturesReceipts, "in different batches", "Leave the receipts out")]
+    [InlineData(TallyMistake.CapturesReceipts, "in different groups", "Leave the receipts out")]
     [InlineData(TallyMistake.KeepsUnpublishedChanges, "but not published", "Open must discard them")]
     [InlineData(TallyMistake.KeepsOnlyNewestReceipt, "ReadReceipt", "Keep every receipt from DeleteBefore on")]
     public void A_mistake_is_found_and_explained(TallyMistake mistake, string symptom, string advice)
@@ -28,6 +28,8 @@ public sealed class DurableConformanceTests
 
     private sealed class Fixture(TallyMistake mistake) : DurableStateMachineFixture
     {
+        public override bool UsesBatches => true;
+
         public override IStateMachine Create() => new FileTally(version: 2) { Mistake = mistake };
 
         public override IVersionedStateMachine CreateEarlierVersion() => new FileTally(version: 1);
