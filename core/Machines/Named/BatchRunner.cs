@@ -11,8 +11,16 @@ internal sealed class BatchRunner(IStateMachine machine)
     /// <summary>Receives one command's reply, so that a state machine gets an empty writer as it does for a single command.</summary>
     private ArrayBufferWriter<byte> _reply = new();
 
-    /// <summary>The position of the command that was applied last. After an exception, that is the command that threw it.</summary>
-    public int Position { get; private set; }
+    /// <summary>The position of the command that is being applied. It outlasts <see cref="Apply"/> only if that command throws.</summary>
+    private int? _position;
+
+    /// <summary>Returns the position of the command that has just thrown, or null. It is returned only once, so a later failure cannot inherit it.</summary>
+    public int? TakeFailedPosition()
+    {
+        int? position = _position;
+        _position = null;
+        return position;
+    }
 
     /// <param name="context">The context of the log entry.</param>
     /// <param name="body">The body of the batch.</param>
@@ -20,16 +28,16 @@ internal sealed class BatchRunner(IStateMachine machine)
     /// <exception cref="InvalidDataException">The batch is malformed. None of its commands was applied.</exception>
     public void Apply(ApplyContext context, ReadOnlySpan<byte> body, ArrayBufferWriter<byte> replies)
     {
-        Position = 0;
         if (CommandBatch.CountIn(body) == 0) throw new InvalidDataException("The entry is not a valid batch.");
-        int next = 0;
+        int position = 0;
         foreach (ReadOnlySpan<byte> command in CommandBatch.CommandsIn(body))
         {
-            Position = next++;
             _reply.ResetWrittenCount();
             context.Events?.OnApplying();
             context.Scope?.Begin(ServiceData.Blank);
-            machine.Apply(context with { BatchPosition = Position }, command, _reply);
+            _position = position;
+            machine.Apply(context with { BatchPosition = position++ }, command, _reply);
+            _position = null;
             BatchReplies.Append(replies, _reply.WrittenSpan);
             if (_reply.WrittenCount > NamedStateMachine.ReplyBytesMax) _reply = new ArrayBufferWriter<byte>();
         }

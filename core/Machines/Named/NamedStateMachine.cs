@@ -100,9 +100,6 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// <summary>What the last command has thrown; null: nothing, or it was replayed after a halt.</summary>
     internal Exception? Failure => _events?.Failure;
 
-    /// <inheritdoc cref="BatchRunner.Position"/>
-    internal int BatchPosition => _batches.Position;
-
     /// <summary>The message of what the last command has thrown; null: nothing.</summary>
     private byte[]? FailureText => _events?.Failure?.Message is { } message ? Encoding.UTF8.GetBytes(message[..Math.Min(message.Length, FailureLengthMax)]) : null;
 
@@ -287,6 +284,9 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         else (Service ?? throw new InvalidDataException($"The entry is for a service, and {machine.GetType().Name} is none.")).Apply(context, step.Bytes, _reply);
         return _reply.WrittenSpan;
     }
+
+    /// <inheritdoc cref="BatchRunner.TakeFailedPosition"/>
+    internal int? TakeFailedBatchPosition() => _batches.TakeFailedPosition();
 
     /// <summary>Runs the application's hook.</summary>
     internal void OnVersionRaised(in MachineStep step, bool isReplay)

@@ -205,10 +205,12 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
         }
         catch (Exception failure) when (set.IsIsolating)
         {
-            if (step.IsBatch) Recent.OnBatchHalted(step, code.BatchPosition);
+            int? position = code.TakeFailedBatchPosition();
+            if (position is not null) Recent.OnBatchHalted(step, position.Value);
             (HaltKind kind, string what) = step.Kind switch
             {
-                _ when step.IsBatch => (HaltKind.Command, $"the application's code has failed on the command at position {code.BatchPosition} of the batch"),
+                _ when position is not null => (HaltKind.Command, $"the application's code has failed on the command at position {position} of the batch"),
+                _ when step.IsBatch => (HaltKind.Command, "the application's code has failed on the batch"),
                 StepKind.Command or StepKind.Service => (HaltKind.Command, "the application's code has failed on the command"),
                 StepKind.Version => (HaltKind.Command, "the application's OnVersionRaised has failed"),
                 StepKind.Begin => (HaltKind.Restore, "the application's code cannot read the initial state"),
@@ -252,7 +254,7 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
 
     private void RaiseVersion(in MachineStep step)
     {
-        // A migration may need settings that a database can change only between transactions, so it gets a batch to itself.
+        // A migration may need settings that a database can change only between transactions, so it is published on its own.
         DurableState? durable = code!.Durable;
         if (durable is not null) code.Publish(step.Index - 1);
         code.OnVersionRaised(step, isReplay: !IsRunning);
