@@ -15,7 +15,7 @@ namespace DEngine.Core.Nodes.Machines;
 /// <summary>Keeps a command out of the log unless every member can apply it (U7).</summary>
 internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceFeeds feeds, RaftNode raft, INetwork network, NodeOptions options)
 {
-    /// <summary>What an error message calls the feature that a member or the cluster's version lacks.</summary>
+    /// <summary>What an error message calls the feature that a member lacks.</summary>
     private const string BatchFeature = "ProposeBatchAsync";
 
     /// <summary>This program's words that the cluster's version or a member lacks, with the reason to refuse each.</summary>
@@ -23,9 +23,6 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     private readonly MachineRoom _room = new(set, replica, feeds, raft, network, options);
     private int _changes = -1;
     private int _version;
-
-    /// <summary>Whether the code of the cluster's version is a service or a JSON state machine. The application can still be rolled back to it.</summary>
-    private bool _isVersionOfService;
     private TimeSpan? _waitsUntil;
 
     /// <summary>Up to here the log of that term has no announcement that <see cref="FindOlderMemberInLog"/> looks for.</summary>
@@ -109,12 +106,6 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
                 return Refuse(RefusalCause.MemberOutdated) with { Subject = BatchFeature, Node = member.Id };
         }
 
-        if (_isVersionOfService)
-        {
-            RefusalCause cause = code.Version > _version ? RefusalCause.VersionNotRaised : RefusalCause.VersionNotDeclared;
-            return Refuse(cause) with { Subject = BatchFeature, Limit = _version };
-        }
-
         int needed = code.Version > _version ? BatchChecks.VersionOf(code, body) : 0;
         return needed > _version ? Refuse(RefusalCause.VersionNotRaised) with { Amount = needed, Limit = _version } : null;
     }
@@ -186,7 +177,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     {
         (_changes, _searched) = (set.Changes, default);
         MachineCode cluster = replica.Record.IsUsed ? replica.Record.Code : set.Registry.OldestOf(Name);
-        (_version, _isVersionOfService) = (cluster.Version, cluster.Words.Count > 0);
+        _version = cluster.Version;
         _unknown.Clear();
         foreach (string word in code.Commands?.Words ?? [])
         {

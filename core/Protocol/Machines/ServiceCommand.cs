@@ -67,7 +67,9 @@ internal abstract record ServiceCommand
     public static bool IsOfNode(ReadOnlySpan<byte> command) =>
         TryFind(command, out ReadOnlySpan<byte> named) && NamePrefix.After(named) is [not (byte)ServiceCommandKind.RemoteCall, ..];
 
-    public static bool IsCall(ReadOnlySpan<byte> body) => body is [(byte)ServiceCommandKind.RemoteCall or (byte)ServiceCommandKind.LocalCall, ..] || IsCallOfHandler(body);
+    /// <summary>Returns whether a body is a <see cref="Call"/>. A <see cref="CommandBatch"/> is one only to earlier releases.</summary>
+    public static bool IsCall(ReadOnlySpan<byte> body) =>
+        (body is [(byte)ServiceCommandKind.RemoteCall or (byte)ServiceCommandKind.LocalCall, ..] && !CommandBatch.IsIn(body)) || IsCallOfHandler(body);
 
     /// <inheritdoc cref="Call.IsOfHandler"/>
     public static bool IsCallOfHandler(ReadOnlySpan<byte> body) => body is [(byte)ServiceCommandKind.HandlerCall, ..];
@@ -79,9 +81,10 @@ internal abstract record ServiceCommand
     public static bool IsKey(string key) =>
         key.Length > 0 && Utf8.FromUtf16(key, stackalloc byte[KeyBytesMax], out _, out _, replaceInvalidSequences: false) == OperationStatus.Done;
 
-    /// <summary>Reads a body. The result refers to its bytes. Null: they are no body.</summary>
+    /// <summary>Reads a body. The result refers to its bytes. Null: they are malformed, or a <see cref="CommandBatch"/>.</summary>
     public static ServiceCommand? TryRead(ReadOnlyMemory<byte> body)
     {
+        if (CommandBatch.IsIn(body.Span)) return null;
         var fields = new FieldReader(body);
         ServiceCommand? read = (ServiceCommandKind)fields.Byte() switch
         {

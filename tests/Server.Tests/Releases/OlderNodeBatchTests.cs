@@ -14,11 +14,14 @@ namespace DEngine.Server.Tests.Releases;
 /// </summary>
 public sealed class OlderNodeBatchTests : IAsyncLifetime
 {
+    private const string HaltCause = "The entry is for a service";
+
     private static readonly ReadOnlyMemory<byte> Restock = Encoding.UTF8.GetBytes("""{"$type":"restock","Sku":"tea","Count":1}""");
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-batches-");
     private readonly int[] _ports = FreePorts.Take(4);
     private readonly List<EmbeddedEngine> _engines = [];
+    private uint[] _members = [1, 2, 3];
 
     private static string Folder => Path.GetDirectoryName(ReleasedTheoryAttribute.ProgramOf("0.6.0-sqlite"))!;
 
@@ -27,7 +30,7 @@ public sealed class OlderNodeBatchTests : IAsyncLifetime
     [InlineData(true)]
     public async Task Batches_are_rejected_while_it_runs_and_it_copies_the_state_if_it_has_missed_one(bool leadsFirst)
     {
-        Assembly example = new AssemblyLoadContext("0.6.0-sqlite").LoadFromAssemblyPath(Path.Combine(Folder, "replicated-sqlite.dll"));
+        Assembly example = LoadExample();
         for (uint node = 1; node <= 2; node++) _engines.Add(await StartCurrentAsync(node, example));
         IReplicated<IStateMachine> shop = _engines[0].StateMachine<IStateMachine>("shop");
         using (RealNode old = StartReleased())
@@ -40,7 +43,7 @@ public sealed class OlderNodeBatchTests : IAsyncLifetime
             // A linearizable read on node 3 proves that the current leader has heard from it.
             await Waiting.UntilAsync(async () => await StockOnReleasedAsync() == 1, () => old.Said);
             var rejected = await Assert.ThrowsAsync<InvalidRequestException>(async () => await shop.ProposeBatchAsync([Restock, Restock]));
-            Assert.Contains("node 3", rejected.Message, StringComparison.OrdinalIgnoreCase);
+            Assert.Contains(leadsFirst ? "does not support batches" : "node 3", rejected.Message, StringComparison.OrdinalIgnoreCase);
             await LeadAsync(2);
             await old.KillAsync();
         }
@@ -48,10 +51,34 @@ public sealed class OlderNodeBatchTests : IAsyncLifetime
         // The leader accepts the batch once it has noticed that node 3 is gone.
         await Waiting.UntilAsync(async () => await TrySendBatchAsync(shop));
         using RealNode returned = StartReleased();
-        await returned.UntilSaidAsync("has halted on node 3");
-        long? stock = null;
-        await Waiting.UntilAsync(async () => (stock = await StockOnReleasedAsync()) is not null, () => returned.Said);
-        Assert.Equal(3, stock);
+        await returned.UntilSaidAsync(HaltCause);
+        await AssertStockAsync(3, returned);
+    }
+
+    [ReleasedTheory]
+    [InlineData(3u)]
+    public async Task A_cluster_that_has_halted_after_a_rollback_recovers_on_the_current_release_and_can_roll_back_after_a_snapshot(uint node)
+    {
+        _members = [node];
+        Assembly example = LoadExample();
+        _engines.Add(await StartCurrentAsync(node, example));
+        await _engines[0].StateMachine<IStateMachine>("shop").ProposeBatchAsync([Restock, Restock]);
+        await _engines[0].StopAsync();
+        using (RealNode halted = StartReleased())
+        {
+            await halted.UntilSaidAsync(HaltCause);
+            await halted.KillAsync();
+        }
+
+        EmbeddedEngine engine = _engines[0] = await StartCurrentAsync(node, example, "[raft.snapshot]\nmax_log_entries_before_snapshot = 1");
+        IReplicated<IStateMachine> shop = engine.StateMachine<IStateMachine>("shop");
+        await Waiting.UntilAsync(async () => await Record.ExceptionAsync(async () => await shop.ReadAsync(Consistency.Linearizable, _ => 0)) is null);
+        long index = await engine.Client.PutAsync("filler", "");
+        await Waiting.UntilAsync(() => Task.FromResult(engine.Metrics.SnapshotIndex >= index));
+        await engine.StopAsync();
+        _engines.Clear();
+        using RealNode returned = StartReleased();
+        await AssertStockAsync(2, returned);
     }
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -61,6 +88,8 @@ public sealed class OlderNodeBatchTests : IAsyncLifetime
         await Task.WhenAll(_engines.Select(engine => engine.StopAsync()));
         _directory.Delete(recursive: true);
     }
+
+    private static Assembly LoadExample() => new AssemblyLoadContext("0.6.0-sqlite").LoadFromAssemblyPath(Path.Combine(Folder, "replicated-sqlite.dll"));
 
     private static async Task<bool> TrySendBatchAsync(IReplicated<IStateMachine> shop)
     {
@@ -74,6 +103,13 @@ public sealed class OlderNodeBatchTests : IAsyncLifetime
         }
     }
 
+    private async Task AssertStockAsync(long expected, RealNode released)
+    {
+        long? stock = null;
+        await Waiting.UntilAsync(async () => (stock = await StockOnReleasedAsync()) is not null, () => released.Said);
+        Assert.Equal(expected, stock);
+    }
+
     private Task LeadAsync(uint node) => Waiting.UntilAsync(async () =>
     {
         if (_engines.TrueForAll(engine => engine.Leader?.NodeId == node)) return true;
@@ -81,14 +117,14 @@ public sealed class OlderNodeBatchTests : IAsyncLifetime
         return false;
     });
 
-    private Task<EmbeddedEngine> StartCurrentAsync(uint node, Assembly example)
+    private Task<EmbeddedEngine> StartCurrentAsync(uint node, Assembly example, string settings = "")
     {
         object scratch = Activator.CreateInstance(example.GetType("ReplicatedSqlite.ScratchFolder")!, PathOf($"scratch-{node}"))!;
         var services = new EngineServices
         {
             StateMachines = { ["shop"] = () => (IStateMachine)Activator.CreateInstance(example.GetType("ReplicatedSqlite.Shop")!, scratch)! },
         };
-        return EmbeddedEngine.StartAsync(WriteConfiguration(node), services);
+        return EmbeddedEngine.StartAsync(WriteConfiguration(node, settings), services);
     }
 
     private RealNode StartReleased() => RealNode.Run(
@@ -111,20 +147,22 @@ public sealed class OlderNodeBatchTests : IAsyncLifetime
         }
     }
 
-    private string WriteConfiguration(uint node)
+    private string WriteConfiguration(uint node, string settings = "")
     {
         string path = PathOf($"{node}.toml");
         File.WriteAllText(path, $"""
             [cluster]
             node_id = {node}
             listen_address = "127.0.0.1:{_ports[node - 1]}"
-            initial_cluster = [{string.Join(", ", _ports[..3].Select((port, i) => $"{{ id = {i + 1}, address = \"127.0.0.1:{port}\" }}"))}]
+            initial_cluster = [{string.Join(", ", _members.Select(id => $"{{ id = {id}, address = \"127.0.0.1:{_ports[id - 1]}\" }}"))}]
             db_root_dir = '{PathOf("db")}'
             log_dir = '{PathOf("logs")}'
 
             [raft.election]
             election_timeout_min = {SteadyCluster.ElectionTimeoutMinMs}
             election_timeout_max = {SteadyCluster.ElectionTimeoutMaxMs}
+
+            {settings}
             """);
         return path;
     }

@@ -1,10 +1,12 @@
 using System.Buffers;
 using System.Text;
+using DEngine.Core.Service;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
@@ -18,13 +20,14 @@ public sealed class BatchTests : IStateMachineObserver, IDisposable
 
     private readonly Sum _sum = new();
     private readonly List<string> _events = [];
+    private readonly Wrapper _wrapper;
     private readonly NamedStateMachine _code;
     private readonly StateMachineSet _set;
     private readonly Applier _applier;
 
     public BatchTests()
     {
-        _set = new StateMachineSet(store: null, _code = new NamedStateMachine("sum", new Wrapper(_sum), this));
+        _set = new StateMachineSet(store: null, _code = new NamedStateMachine("sum", _wrapper = new Wrapper(_sum), this));
         _applier = new Applier(_set, new SessionOptions());
     }
 
@@ -60,11 +63,43 @@ public sealed class BatchTests : IStateMachineObserver, IDisposable
         Assert.Equal(shrinks, _code.Shrinks(Batch(first, second).Span[(Prefix.Length + 1)..], isOfService: true));
 
     [Fact]
-    public void A_batch_that_is_cut_within_a_command_is_rejected()
+    public void A_batch_that_is_cut_is_rejected()
     {
-        byte[] one = Batch(1).Span.ToArray(), two = Batch(1, 2).Span.ToArray();
-        for (int length = Prefix.Length + 2; length <= two.Length; length++)
-            Assert.Equal(length == one.Length || length == two.Length, _set.CanApply(two.AsSpan(0, length)));
+        byte[] batch = Batch(1, 2).Span.ToArray();
+        for (int length = Prefix.Length + 2; length <= batch.Length; length++) Assert.Equal(length == batch.Length, _set.CanApply(batch.AsSpan(0, length)));
+    }
+
+    [Fact]
+    public void A_request_from_the_network_cannot_hold_a_batch() =>
+        Assert.NotNull(new RequestLimits(new TxnRules(100, 100)).RefusalOf(EntryKind.Command, Batch(1).Fill(0, 0, 0).Span));
+
+    [Fact]
+    public void A_JSON_state_machine_applies_a_batch_from_before_its_application_was_rolled_back()
+    {
+        var unwrapped = new Sum();
+        using var set = new StateMachineSet(store: null, new NamedStateMachine("sum", unwrapped));
+        set.Apply(new ApplyContext(Index: 1) { Level = FeatureLevel.Newest }, Batch(1, 2, 3).Span, new ArrayBufferWriter<byte>());
+        set.Publish(1);
+        Assert.Equal(6, unwrapped.State);
+    }
+
+    [Fact]
+    public void A_service_may_have_a_message_with_the_name_that_a_batch_has_for_earlier_releases()
+    {
+        var service = new Namesake();
+        using var set = new StateMachineSet(store: null, new NamedStateMachine("sum", service));
+        CommandBuffer call = new ServiceCommand.Call("DEngine.Batch", "", """{"Change":5}"""u8.ToArray(), IsRemote: false).Encode(Prefix);
+        set.Apply(new ApplyContext(Index: 1) { Level = FeatureLevel.Newest }, call.Span, new ArrayBufferWriter<byte>());
+        set.Publish(1);
+        Assert.Equal(5, service.State);
+    }
+
+    [Fact]
+    public void A_halt_blames_no_command_if_the_code_throws_after_the_last_one()
+    {
+        _wrapper.FailsToDigest = true;
+        _ = Apply(EntryKind.Command, Batch(1, 2).Fill(0, 0, 0), ApplyStatus.Applied);
+        Assert.Contains("has failed on the batch at entry 1", _set.Find("sum")!.Outage, StringComparison.Ordinal);
     }
 
     public void Dispose() => _set.Dispose();
@@ -109,8 +144,21 @@ public sealed class BatchTests : IStateMachineObserver, IDisposable
         protected override bool Shrinks(int change) => change < 0;
     }
 
+    [MessageName("DEngine.Batch")]
+    private sealed record Add(int Change) : ICommand<int>;
+
+    private sealed class Namesake : ReplicatedService<int>
+    {
+        public Namesake()
+            : base(0) => AddCommand<Add, int>((sum, add, _) => (sum + add.Change, sum));
+    }
+
     private sealed class Wrapper(IStateMachine inner) : IStateMachine
     {
+        public bool FailsToDigest { get; set; }
+
+        public ulong StateDigest => FailsToDigest ? throw new InvalidOperationException("The digest is not available.") : 0ul;
+
         public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => inner.Apply(context, command, reply);
 
         public bool Shrinks(ReadOnlySpan<byte> command) => inner.Shrinks(command);

@@ -40,18 +40,18 @@ public sealed class BatchTests
         await using EngineCluster cluster = await StartAsync(1);
         int bytesMax = cluster.OptionsOf(1).Limits.MaxValueBytes;
         await AssertRejectedAsync("is empty");
-        await AssertRejectedAsync("1025 commands", [.. Enumerable.Repeat("a", 1025)]);
+        await AssertRejectedAsync("129 commands", [.. Enumerable.Repeat("a", 129)]);
         await AssertRejectedAsync("max_value_bytes", "a", new string('b', bytesMax - 8));
         await AssertRejectedAsync("position 1", "a", "invalid", "b");
         var ofService = await Assert.ThrowsAsync<InvalidRequestException>(
             async () => await cluster.Any.StateMachine<JobQueue>().ProposeBatchAsync([new byte[1]]));
         Assert.Contains("does not accept batches", ofService.Message, StringComparison.Ordinal);
-        Assert.Equal(1024, (await SendAsync(cluster.Any, [.. Enumerable.Repeat("a", 1024)])).Length);
+        Assert.Equal(128, (await SendAsync(cluster.Any, [.. Enumerable.Repeat("a", 128)])).Length);
 
         cluster.StateMachines["echo"] = () => new Echo(version: 2);
         await cluster.RestartAsync(1);
         await AssertRejectedAsync("needs version 2", "a", "new", "b");
-        Assert.Equal(1024, await CountAsync(cluster.Any));
+        Assert.Equal(128, await CountAsync(cluster.Any));
 
         async Task AssertRejectedAsync(string part, params string[] commands) => Assert.Contains(
             part, (await Assert.ThrowsAsync<InvalidRequestException>(() => SendAsync(cluster.Any, commands))).Message, StringComparison.Ordinal);

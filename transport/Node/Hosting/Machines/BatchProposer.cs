@@ -20,7 +20,19 @@ internal sealed class BatchProposer(StoreService service, HostedMachine hosted, 
         int count = commands.Count;
         CommandBuffer batch = CommandBatch.Encode(hosted.Prefix, commands);
         ReplyForm<byte[]> form = HandlerFlow.Machine is { } sender ? _reply with { Sender = sender } : _reply;
-        byte[] kept = await service.ExecuteAsync(context, batch, form, cancellationToken).ConfigureAwait(false);
+        byte[] kept;
+        try
+        {
+            kept = await service.ExecuteAsync(context, batch, form, cancellationToken).ConfigureAwait(false);
+        }
+        catch (InvalidRequestException rejected) when (rejected.Code == ErrorCodes.NotFound)
+        {
+            // Only a leader of an earlier release takes a batch for a call to a service that it does not have.
+            throw new InvalidRequestException(
+                "The batch was rejected, because the leader runs a release of DEngine that does not support batches. Nothing was written. "
+                + "Upgrade every member, or send the commands one by one.");
+        }
+
         return NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> replies) ? BatchReplies.Split(replies, count) : throw ErrorIn(kept);
     }
 

@@ -34,7 +34,7 @@ public interface IReplicated<out TMachine>
     /// command between them. The batch is retried across leader changes, and is applied exactly once.
     /// </summary>
     /// <param name="commands">
-    /// 1 to 1,024 commands, which are copied. Together, and with 4 extra bytes for each, they can be at most <c>raft.limits.max_value_bytes</c> long.
+    /// 1 to 128 commands, which are copied. Together, and with 4 extra bytes for each, they can be at most <c>raft.limits.max_value_bytes</c> long.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the wait. After a cancellation, the outcome of the batch is unknown.</param>
     /// <returns>The state machine's reply to each command, in order. The caller owns the memory.</returns>
