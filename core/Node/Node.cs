@@ -220,7 +220,6 @@ public sealed partial class Node
             Values = values,
             JsonChecks = _jsonChecks = new CommandChecks(_machineHolder, ports.SubmitCheck, patience: _options.Raft.HeartbeatInterval),
             Timer = _timer,
-            Backlog = backlog,
             Store = _storeKeeper,
         };
 

@@ -23,13 +23,6 @@ public sealed record NodeOptions
 
     public SessionClientOptions OwnSession { get; init; } = new();
 
-    /// <summary>
-    /// The maximum number of commands for one state machine that a node has in flight, and that a leader has proposed and not yet applied. The rest of the
-    /// session's window stays free for other writes. The default is 896: if that many commands suddenly take 5 ms each, they are still applied within the
-    /// default request timeout of 5 s.
-    /// </summary>
-    internal int MachineBacklogMax => OwnSession.WindowMax - (OwnSession.WindowMax / 8);
-
     /// <summary>Most commands that wait for their commit or for the leader's answer; more are answered Overloaded.</summary>
     public int PendingWritesMax { get; init; } = 10_000;
 

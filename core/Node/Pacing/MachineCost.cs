@@ -3,7 +3,8 @@ namespace DEngine.Core.Pacing;
 /// <summary>How long the last commands of one state machine took to apply on this node.</summary>
 /// <param name="name">Empty: the state machine that gets the commands without a name.</param>
 /// <param name="prefix">What its commands begin with.</param>
-internal sealed class MachineCost(string name, byte[] prefix)
+/// <param name="usePeriod">See <see cref="RecentUse"/>.</param>
+internal sealed class MachineCost(string name, byte[] prefix, TimeSpan usePeriod)
 {
     private const int SamplesMax = 16;
 
@@ -18,6 +19,8 @@ internal sealed class MachineCost(string name, byte[] prefix)
     public string Name => name;
 
     public ReadOnlySpan<byte> Prefix => prefix;
+
+    public RecentUse Use { get; } = new(usePeriod);
 
     public bool IsKnown => _count >= SamplesMin;
 

@@ -22,12 +22,15 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     private static readonly int NameHeaderBytes = MachineName.ToPrefix("a").Length - 1;
 
     private readonly List<MachineCost> _named = [];
-    private readonly MachineCost? _unnamed = options.TimesUnnamedCommands ? new MachineCost("", []) : null;
+    private readonly MachineCost? _unnamed = options.TimesUnnamedCommands ? new MachineCost("", [], UsePeriodOf(options)) : null;
     private TimeSpan _applying;
     private TimeSpan _checking;
     private TimeSpan _calledAt;
 
     public TimeSpan Slice { get; } = options.Raft.HeartbeatInterval / 4;
+
+    /// <summary>The ID of the session that this node uses for its own callers, or 0 if it has not sent a command yet.</summary>
+    public ulong OwnSessionId { get; set; }
 
     public bool MayApply => _applying <= Slice;
 
@@ -46,7 +49,7 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
 
         if (_named.Count == MachinesMax) return null;
         string name = MachineName.Of(command)!;
-        _named.Add(new MachineCost(name, command[..(NameHeaderBytes + name.Length)].ToArray()));
+        _named.Add(new MachineCost(name, command[..(NameHeaderBytes + name.Length)].ToArray(), UsePeriodOf(options)));
         return _named[^1];
     }
 
@@ -63,7 +66,9 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
         ApplyStatus status = applier.Apply(entry, out reply);
         TimeSpan took = End();
         _applying += took;
-        if (status == ApplyStatus.Applied) cost.Add(took);
+        if (status != ApplyStatus.Applied) return status;
+        cost.Add(took);
+        if (SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope sent) && sent.SessionId != 0) cost.Use.OnApplied(sent.SessionId == OwnSessionId);
         return status;
     }
 
@@ -99,6 +104,12 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     /// <summary>A command about a state machine, such as a raise, has the empty name in its prefix, and that of its state machine inside.</summary>
     private static MachineControl.OfMachine? ControlIn(ReadOnlySpan<byte> payload) =>
         MachineControl.TryRead(payload[SessionEnvelope.HeaderSize..]) as MachineControl.OfMachine;
+
+    /// <summary>
+    /// A window grows only to what the cluster has completed in two periods. That is less than the half of the timeout after which the leader rejects
+    /// commands, even if the time goes into <c>CanApply</c>, which a follower cannot measure.
+    /// </summary>
+    private static TimeSpan UsePeriodOf(NodeOptions options) => options.ForwardTimeout / 5;
 
     private static string? NameOf(MachineCost cost) => cost.Name.Length > 0 ? cost.Name : null;
 

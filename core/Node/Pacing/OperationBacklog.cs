@@ -10,6 +10,10 @@ namespace DEngine.Core.Pacing;
 /// known only once it has been applied. So each state machine has a window of operations in flight, which follows the measured cost, and further operations
 /// wait here in order, where a rejection is still certain. An operation waits for at most half of its timeout, and is rejected as soon as the measured cost
 /// predicts a longer wait.
+/// <para>
+/// Each member may always use an equal share of <see cref="SharedWindow"/>. A member that sends almost all commands may exceed its share: see
+/// <see cref="RecentUse"/>. So the senders limit the log's backlog, and the leader does not have to queue commands in front of other writes.
+/// </para>
 /// </summary>
 /// <param name="raft">Provides the leader and the number of members.</param>
 /// <param name="session">Receives each operation when the window has room for it.</param>
@@ -19,13 +23,20 @@ namespace DEngine.Core.Pacing;
 internal sealed class OperationBacklog(
     RaftNode raft, SessionClient session, NodeOptions options, TimeSpan sweepInterval, Action<ulong, Refusal> refuse)
 {
-    /// <summary>The window while a state machine's cost is not known yet.</summary>
+    /// <summary>The window while a state machine's cost is not known yet, or while other state machines fill the session.</summary>
     private const int InitialWindow = 8;
+
+    /// <summary>The windows of all members together, if all of them send. 768 commands that suddenly take 5 ms each are applied in 3.8 s.</summary>
+    private const int SharedWindow = 768;
 
     /// <summary>At the measured cost, the windows of all members together take at most a timeout divided by this number to apply.</summary>
     private const int TimeoutDivisor = 4;
 
-    private readonly int _windowMax = options.MachineBacklogMax;
+    /// <summary>The largest window, 896 by default. That many commands of 5 ms are still applied within the default request timeout of 5 s.</summary>
+    private readonly int _windowMax = options.OwnSession.WindowMax - (options.OwnSession.WindowMax / 8);
+
+    /// <summary>The limit for all state machines together, 960 by default. The rest of the session's window stays free for other writes.</summary>
+    private readonly int _totalMax = options.OwnSession.WindowMax - (options.OwnSession.WindowMax / 16);
     private readonly List<Lane> _lanes = [];
 
     /// <summary>The operations that were canceled in this pass. They are looked up together, so that the queues need no index.</summary>
@@ -36,16 +47,22 @@ internal sealed class OperationBacklog(
     private TimeSpan? _leaderSince;
 
     /// <summary>When the backlog next has something to do, or null if no operation is waiting.</summary>
-    public TimeSpan? NextDeadline => _canceled.Count > 0 || CanStartAny() ? TimeSpan.Zero : _waitingCount > 0 ? _sweepAt : null;
+    public TimeSpan? NextDeadline => _canceled.Count > 0 || NextLane() is not null ? TimeSpan.Zero : _waitingCount > 0 ? _sweepAt : null;
 
     /// <summary>The number of members that share the time budget. It is at least 3, because a small cluster may grow.</summary>
     private int Members => Math.Max(3, raft.Membership.Members.Length);
+
+    private int Share => SharedWindow / Members;
 
     public void Submit(ulong token, CommandBuffer command, TimeSpan deadline, long fence, MachineCost cost, TimeSpan now)
     {
         Lane lane = LaneOf(cost);
         var operation = new Operation(token, command, now, deadline, fence);
-        if (lane.Waiting.Count == 0 && HasRoom(lane, operation))
+        cost.Use.Tick(now);
+
+        // Beyond its share, a state machine must not take the room that others are waiting for.
+        bool isNext = _waitingCount == 0 || (lane.Waiting.Count == 0 && lane.InFlight.Count < Share);
+        if (isNext && HasRoom(lane, operation))
         {
             Start(lane, operation, now);
         }
@@ -100,10 +117,8 @@ internal sealed class OperationBacklog(
     {
         _leaderSince = raft.Leader.IsNone ? null : _leaderSince ?? now;
         if (now >= _sweepAt) Sweep(now);
-        foreach (Lane lane in _lanes)
-        {
-            while (CanStartNext(lane)) Start(lane, Dequeue(lane), now);
-        }
+        foreach (Lane lane in _lanes) lane.Cost.Use.Tick(now);
+        while (NextLane() is { } next) Start(next, Dequeue(next), now);
     }
 
     /// <summary>Rejects all waiting operations.</summary>
@@ -119,27 +134,36 @@ internal sealed class OperationBacklog(
     private bool IsFull(int bytes) =>
         session.Count + _waitingCount >= options.OwnSession.OperationsMax || session.Bytes + _waitingBytes + bytes > options.OwnSession.OperationBytesMax;
 
-    private bool CanStartAny()
+    /// <summary>Of the lanes that can start an operation, returns the one with the fewest in flight, so that busy ones share the session equally.</summary>
+    private Lane? NextLane()
     {
+        Lane? next = null;
         foreach (Lane lane in _lanes)
         {
-            if (CanStartNext(lane)) return true;
+            if (next is not null && next.InFlight.Count <= lane.InFlight.Count) continue;
+            if (lane.Waiting.TryPeek(out Operation first) && HasRoom(lane, first)) next = lane;
         }
 
-        return false;
+        return next;
     }
 
-    private bool CanStartNext(Lane lane) => lane.Waiting.TryPeek(out Operation next) && HasRoom(lane, next);
+    private int TotalInFlight()
+    {
+        int total = 0;
+        foreach (Lane lane in _lanes) total += lane.InFlight.Count;
+        return total;
+    }
 
     /// <summary>
     /// Whether a state machine's window has room for another operation. The window is at least 1. With the defaults and three members, it is
-    /// 2 s / 4 / 3 / 5 ms = 33 for commands of 5 ms, and reaches its maximum for commands of 0.18 ms or less.
+    /// 2 s / 4 / 3 / 5 ms = 33 for commands of 5 ms, and can reach its maximum for commands of 0.18 ms or less.
     /// </summary>
     private bool HasRoom(Lane lane, in Operation next)
     {
         int inFlight = lane.InFlight.Count;
         if (inFlight == 0) return true;
-        if (inFlight >= _windowMax || (inFlight >= InitialWindow && !lane.Cost.IsKnown)) return false;
+        if (inFlight >= Math.Min(_windowMax, Math.Max(Share, lane.Cost.Use.Count))) return false;
+        if (inFlight >= InitialWindow && (!lane.Cost.IsKnown || TotalInFlight() >= _totalMax)) return false;
         long timeout = Math.Min(options.ForwardTimeout.Ticks, (next.Deadline - next.SubmittedAt).Ticks);
         return (inFlight + 1) * lane.Cost.Mean.Ticks * Members * TimeoutDivisor <= timeout;
     }

@@ -77,6 +77,7 @@ internal sealed class OwnSession : ISessionPort
     void ISessionPort.Send(ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
         if (kind == EntryKind.RegisterSession) payload = _access.Published.IsEnabled ? CallerMark.Trusted.ToArray() : default;
+        else if (SessionEnvelope.TryRead(payload.Span, out SessionEnvelope envelope)) _timer.OwnSessionId = envelope.SessionId;
         _submit(ReplyTarget.OwnSession(attempt), kind, payload, now);
     }
 

@@ -38,9 +38,6 @@ internal sealed class Proposer(
 
     public required MachineTimer Timer { private get; init; }
 
-    /// <summary>Makes a command wait in line while the log holds too many for its state machine.</summary>
-    public required LeaderBacklog Backlog { private get; init; }
-
     /// <summary>Null: the node has no key-value store.</summary>
     public required StoreKeeper? Store { private get; init; }
 
@@ -60,7 +57,7 @@ internal sealed class Proposer(
         }
 
         CommandCheck? jsonCheck = raft.IsLeader ? JsonChecks.Begin(write.Command, now) : null;
-        bool mustQueue = raft.IsLeader && (_line.Count > 0 || !Timer.MayCheck || jsonCheck is not null || Backlog.MustWait(write.Machine, TimeSpan.Zero));
+        bool mustQueue = raft.IsLeader && (_line.Count > 0 || !Timer.MayCheck || jsonCheck is not null);
         if (!mustQueue && Judge(write, now) is { Wait: GateWait.None } verdict)
         {
             CarryOut(write, verdict, now);
@@ -78,7 +75,7 @@ internal sealed class Proposer(
         {
             Write write = _line.Peek();
             TimeSpan resumedAt = _resumedAt ?? now;
-            Verdict verdict = Judge(write with { Delay = DelayOf(write, now) }, now);
+            Verdict verdict = Judge(write with { Delay = now - (resumedAt > write.ArrivedAt ? resumedAt : write.ArrivedAt) }, now);
             if (verdict.Wait != GateWait.None)
             {
                 Values.OnWaiting(verdict.Wait, _line, now);
@@ -100,11 +97,7 @@ internal sealed class Proposer(
         if (Values.WaitsForLog) DecideWaiting(now);
     }
 
-    private bool IsFirstReady(TimeSpan now) =>
-        _line.TryPeek(out Write first) && AwaitedJsonCheck(now) is null && !Values.IsClosed && !Backlog.MustWait(first.Machine, DelayOf(first, now));
-
-    private TimeSpan DelayOf(in Write write, TimeSpan now) =>
-        _resumedAt is { } resumedAt ? now - (resumedAt > write.ArrivedAt ? resumedAt : write.ArrivedAt) : TimeSpan.Zero;
+    private bool IsFirstReady(TimeSpan now) => _line.Count > 0 && AwaitedJsonCheck(now) is null && !Values.IsClosed;
 
     /// <summary>The job on another thread that the first write in line waits for; null: there is none.</summary>
     private CheckJob? AwaitedJsonCheck(TimeSpan now) => _line.TryPeek(out Write first) && first.JsonCheck?.Job is { } job && job.IsAwaited(now) ? job : null;

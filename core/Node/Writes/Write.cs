@@ -15,7 +15,7 @@ internal readonly record struct Write(ReplyTarget Target, UnwrappedCommand Comma
     /// <summary>Another thread reads its JSON while it waits in line; null: the loop reads it.</summary>
     public CommandCheck? JsonCheck { get; init; }
 
-    /// <summary>How long slow state machines, or a full <see cref="LeaderBacklog"/>, have kept it in line.</summary>
+    /// <summary>How long slow state machines have kept it in line.</summary>
     public TimeSpan Delay { get; init; }
 
     public int Bytes => Command.Payload.Length;

@@ -30,9 +30,6 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
     public void OnRead(ulong token, ReadConsistency consistency) =>
         _open.Add(new Open(token, TimeSpan.MinValue) { HasRoom = consistency != ReadConsistency.Eventual && node.PendingReads < options.PendingReadsMax });
 
-    /// <summary>Whether a write has waited long enough to be rejected for a full backlog, which happens even to fast commands if commits stall.</summary>
-    public bool HasWaitedInLine(ulong token, TimeSpan now) => _open.Exists(open => open.Token == token && now - open.NotBefore > options.ForwardTimeout / 4);
-
     public void OnAnswered(ulong token, bool isServed = false, bool isOverloaded = false)
     {
         reads.OnAnswered(token, isServed);

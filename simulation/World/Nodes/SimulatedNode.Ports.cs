@@ -396,8 +396,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _conduct!.Requests.OnAnswered(token, isFailed: !mayRefuse && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
         bool areKeysFull = OwnReplica?.Code?.Service is { } service && service.Applied.Keys.Bytes > service.KeyBounds.BytesMax;
         bool isOfQuota = RefusalCodec.CauseIn(status, reply) == RefusalCause.QuotaUndecided;
-        bool isOfSlowCode = RefusalCodec.CauseIn(status, reply) == RefusalCause.SlowMachine
-            && (_applicationClock is { HasBeenSlow: true } || _conduct.Deadlines.HasWaitedInLine(token, Now));
+        bool isOfSlowCode = RefusalCodec.CauseIn(status, reply) == RefusalCause.SlowMachine && _applicationClock is { HasBeenSlow: true };
         if (isOfSlowCode) _world.Contents.Add(Quantity.SlowMachineRefusals);
         _conduct.Deadlines.OnAnswered(token, isOverloaded: status == CommandStatus.Overloaded && !areKeysFull && !isOfQuota && !isOfSlowCode);
         if (status == CommandStatus.Applied && IsLeader) DivergenceChecker.OnServed(this, Running);

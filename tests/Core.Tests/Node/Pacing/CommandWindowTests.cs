@@ -1,4 +1,6 @@
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
 using static DEngine.Core.Tests.Pacing.TimedCluster;
 
 namespace DEngine.Core.Tests.Pacing;
@@ -6,8 +8,11 @@ namespace DEngine.Core.Tests.Pacing;
 /// <summary>Fast commands use most of the session's window, and callers still get exact outcomes if they become slow. All times are simulated.</summary>
 public sealed class CommandWindowTests
 {
-    /// <summary>The worst backlog, as the state machine guide states it.</summary>
-    private const int BacklogMax = 896;
+    /// <summary>The worst backlogs, as the state machine guide states them.</summary>
+    private const int BacklogOfOneNode = 896, BacklogOfAllNodes = 768, BacklogInTransition = 1408;
+
+    /// <summary>The log also has a few entries of the nodes themselves.</summary>
+    private const int InternalEntries = 10;
 
     private static readonly TimeSpan RoundTrip = TimeSpan.FromMilliseconds(100);
 
@@ -17,6 +22,7 @@ public sealed class CommandWindowTests
     public void Fast_commands_are_applied_at_more_than_800_per_window(string at, int roundTripsPerCommand)
     {
         TimedCluster cluster = WarmCluster(RoundTrip);
+        OpenWindow(cluster, HostsAt(cluster, at)[0]);
         Call[] calls = HostsAt(cluster, at)[0].Burst(8000, applyMs: 0);
         cluster.RunUntilAnswered(calls);
 
@@ -28,6 +34,7 @@ public sealed class CommandWindowTests
     public void A_busy_state_machine_leaves_room_in_the_session_for_other_writes()
     {
         TimedCluster cluster = WarmCluster(RoundTrip);
+        OpenWindow(cluster, cluster.Leader);
         cluster.Leader.Burst(5000, applyMs: 0);
         Call[] puts = [.. Enumerable.Range(0, 100).Select(_ => cluster.Leader.Put())];
         cluster.RunUntilAnswered(puts);
@@ -37,32 +44,100 @@ public sealed class CommandWindowTests
     }
 
     [Fact]
-    public void Full_windows_at_all_members_share_one_backlog_and_no_fast_command_is_rejected()
+    public void A_state_machine_that_is_busy_at_all_members_delays_neither_puts_nor_other_state_machines()
+    {
+        TimedCluster cluster = WarmCluster(RoundTrip);
+        OpenWindow(cluster, cluster.Leader);
+        foreach (Host host in cluster.Hosts) host.Burst(3000, applyMs: 0);
+        cluster.Run(seconds: 0.06);
+        Call[] others = [cluster.Leader.Put(), .. cluster.Leader.BurstForSecondMachine(20)];
+        cluster.RunUntilAnswered(others);
+
+        Assert.All(others, call => Assert.Equal(OperationOutcome.Applied, call.Outcome));
+        Assert.InRange(others.Max(call => call.Took) / RoundTrip, 0, 1.2);
+    }
+
+    [Fact]
+    public void Two_busy_state_machines_share_the_session_equally_and_leave_room_for_puts()
     {
         TimedCluster cluster = WarmCluster(RoundTrip);
         Host leader = cluster.Leader;
-        Call[] calls = [.. cluster.Hosts.SelectMany(host => host.Burst(3000, applyMs: 0))];
-        long backlog = 0;
-        cluster.RunUntil(() =>
-        {
-            backlog = Math.Max(backlog, leader.Node.Raft.Log.LastIndex - leader.Node.AppliedIndex);
-            return calls.All(call => call.Outcome is not null);
-        });
+        (Call[] first, Call[] second) = (leader.Burst(4500, applyMs: 0), leader.BurstForSecondMachine(4500));
+        cluster.Run(seconds: 0.55);
+        Call put = leader.Put();
+        cluster.RunUntilAnswered([put, .. first, .. second]);
+
+        Assert.All([put, .. first, .. second], call => Assert.Equal(OperationOutcome.Applied, call.Outcome));
+        Assert.InRange(put.Took / RoundTrip, 0, 1.2);
+        Assert.InRange((first[^1].Took - second[^1].Took) / RoundTrip, -1.2, 1.2);
+    }
+
+    [Fact]
+    public void Fast_commands_from_members_and_clients_are_not_rejected_when_commits_stall()
+    {
+        TimedCluster cluster = WarmCluster(TimeSpan.FromMilliseconds(10));
+        Host leader = cluster.Leader;
+        cluster.StallDisks(seconds: 1.2);
+        Call[] calls = [.. cluster.Hosts.SelectMany(host => host.Burst(1000, applyMs: 0))];
+        ReadOnlyMemory<byte> payload = Host.Work(0, applyMs: 0).Fill(0, 0, 0);
+        for (int i = 0; i < 1000; i++) leader.Post(now => leader.Node.SubmitCommand(1, EntryKind.Command, payload, now));
+        cluster.RunUntilAnswered(calls);
 
         Assert.All(calls, call => Assert.Equal(OperationOutcome.Applied, call.Outcome));
-
-        // The log also has a few entries of the nodes themselves.
-        Assert.InRange(backlog, BacklogMax, BacklogMax + 10);
+        Assert.Equal(1000, leader.Commands.Count(status => status == CommandStatus.Applied));
     }
 
     [Theory]
-    [InlineData("leader", 5)]
-    [InlineData("follower", 5)]
-    [InlineData("all", 5)]
-    [InlineData("all", 1)]
-    public void Commands_that_suddenly_become_slow_cause_no_election_and_no_unknown_outcome(string at, byte applyMs)
+    [InlineData("leader")]
+    [InlineData("follower")]
+    public void Commands_with_a_slow_CanApply_wait_at_their_node_and_are_not_rejected(string at)
     {
         TimedCluster cluster = WarmCluster(TimeSpan.FromMilliseconds(10));
+        Call[] calls = HostsAt(cluster, at)[0].Burst(900, applyMs: 0, checkMs: 3);
+        cluster.RunUntilAnswered(calls);
+
+        Assert.All(calls, call => Assert.Equal(OperationOutcome.Applied, call.Outcome));
+    }
+
+    [Theory]
+    [InlineData("leader")]
+    [InlineData("follower")]
+    public void A_node_gives_up_its_large_window_when_other_nodes_start_to_send(string at)
+    {
+        TimedCluster cluster = WarmCluster(RoundTrip);
+        Host first = HostsAt(cluster, at)[0];
+        OpenWindow(cluster, first);
+        Call[] ofFirst = first.Burst(3500, applyMs: 0);
+        Call[] ofOthers = [.. cluster.Hosts.Where(host => host != first).SelectMany(host => host.Burst(2000, applyMs: 0))];
+        TimeSpan settledAt = cluster.Now + (4 * RoundTrip);
+
+        Assert.InRange(LargestBacklogUntil(cluster, () => cluster.Now >= settledAt), BacklogOfOneNode, BacklogInTransition + InternalEntries);
+        Assert.InRange(LargestBacklogUntil(cluster, () => cluster.Now >= settledAt + (4 * RoundTrip)), 0, BacklogOfAllNodes + InternalEntries);
+        cluster.RunUntilAnswered([.. ofFirst, .. ofOthers]);
+        Assert.All([.. ofFirst, .. ofOthers], call => Assert.Equal(OperationOutcome.Applied, call.Outcome));
+    }
+
+    [Fact]
+    public void An_idle_node_gives_up_its_large_window()
+    {
+        TimedCluster cluster = WarmCluster(RoundTrip);
+        OpenWindow(cluster, cluster.Leader);
+        cluster.Run(seconds: 1);
+        Call[] calls = [.. cluster.Hosts.SelectMany(host => host.Burst(1000, applyMs: 0))];
+
+        Assert.InRange(LargestBacklogUntil(cluster, () => calls.All(call => call.Outcome is not null)), 0, BacklogOfAllNodes + InternalEntries);
+    }
+
+    [Theory]
+    [InlineData("leader", 5, BacklogOfOneNode)]
+    [InlineData("follower", 5, BacklogOfOneNode)]
+    [InlineData("all", 5, BacklogOfAllNodes)]
+    [InlineData("all", 1, BacklogOfAllNodes)]
+    [InlineData("all", 3, BacklogInTransition)]
+    public void Commands_that_suddenly_become_slow_cause_no_election_and_no_unknown_outcome(string at, byte applyMs, int backlog)
+    {
+        TimedCluster cluster = WarmCluster(TimeSpan.FromMilliseconds(10));
+        if (backlog != BacklogOfAllNodes) OpenWindow(cluster, HostsAt(cluster, at)[0]);
         (long term, int before) = (cluster.Term, cluster.Leader.Applied.Count);
         List<Call> calls = [.. HostsAt(cluster, at).SelectMany(host => host.Burst(2000, applyMs))];
 
@@ -79,7 +154,7 @@ public sealed class CommandWindowTests
         Assert.Empty(calls.Select(call => call.Outcome).Except([OperationOutcome.Applied, OperationOutcome.Overloaded]));
         Assert.InRange(calls.Max(call => call.Took), TimeSpan.Zero, RequestTimeout);
         int applied = calls.Count(call => call.Outcome == OperationOutcome.Applied);
-        Assert.InRange(applied, BacklogMax, calls.Count);
+        Assert.InRange(applied, backlog, calls.Count);
         Assert.All(cluster.Hosts, host => Assert.Equal(before + applied, host.Applied.Count));
     }
 
@@ -102,10 +177,26 @@ public sealed class CommandWindowTests
     /// <summary>Returns a cluster in which every member has a session, and has measured fast commands.</summary>
     private static TimedCluster WarmCluster(TimeSpan roundTrip)
     {
-        var cluster = new TimedCluster(latency: roundTrip / 2);
+        var cluster = new TimedCluster(latency: roundTrip / 2, hasSecondMachine: true);
+        cluster.RunUntilAnswered(cluster.Leader.BurstForSecondMachine(20));
         cluster.RunUntilAnswered([.. cluster.Hosts.SelectMany(host => host.Burst(20, applyMs: 0))]);
         cluster.Run(seconds: 0.5);
         return cluster;
+    }
+
+    /// <summary>Sends fast commands from one node only, until it has the largest window.</summary>
+    private static void OpenWindow(TimedCluster cluster, Host host) => cluster.RunUntilAnswered(host.Burst(3000, applyMs: 0));
+
+    /// <summary>Runs the cluster until a condition holds, and returns the largest number of entries that the leader had not applied.</summary>
+    private static long LargestBacklogUntil(TimedCluster cluster, Func<bool> isDone)
+    {
+        (Host leader, long largest) = (cluster.Leader, 0);
+        cluster.RunUntil(() =>
+        {
+            largest = Math.Max(largest, leader.Node.Raft.Log.LastIndex - leader.Node.AppliedIndex);
+            return isDone();
+        });
+        return largest;
     }
 
     private static Host[] HostsAt(TimedCluster cluster, string at) => at == "all" ? cluster.Hosts : [at == "leader" ? cluster.Leader : cluster.Follower];

@@ -39,9 +39,7 @@ public sealed class SlowCommandTests
         Assert.Equal(term, _cluster.Term);
         Assert.Empty(calls.Select(call => call.Outcome).Except([OperationOutcome.Applied, OperationOutcome.Overloaded]));
         int applied = calls.Count(call => call.Outcome == OperationOutcome.Applied);
-
-        // Commands wait for Apply at their own node, for half of their timeout. They wait for CanApply at the leader, for one second.
-        Assert.InRange(applied, applyMs > 0 ? 2000 / applyMs : 1000 / checkMs, 1000);
+        Assert.InRange(applied, 2000 / (applyMs + checkMs), 1000);
         Assert.All(_cluster.Hosts, host => Assert.Equal(before + applied, host.Applied.Count));
     }
 

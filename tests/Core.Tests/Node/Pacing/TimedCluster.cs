@@ -29,13 +29,17 @@ internal sealed class TimedCluster
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(1);
 
     private readonly TimeSpan _latency;
+    private readonly string[] _machineNames;
+    private TimeSpan _disksResumeAt;
 
     /// <param name="options">Of every node.</param>
     /// <param name="latency">How long a frame takes.</param>
     /// <param name="hasIdentities">Whether the nodes form a cluster at the newest feature level, and so compare their state machines.</param>
-    public TimedCluster(NodeOptions? options = null, TimeSpan? latency = null, bool hasIdentities = false)
+    /// <param name="hasSecondMachine">Whether the nodes have a second state machine, for <see cref="Host.BurstForSecondMachine"/>.</param>
+    public TimedCluster(NodeOptions? options = null, TimeSpan? latency = null, bool hasIdentities = false, bool hasSecondMachine = false)
     {
         _latency = latency ?? Step;
+        _machineNames = hasSecondMachine ? ["work", "second"] : ["work"];
         NodeId[] ids = [new(1), new(2), new(3)];
         Hosts = [.. ids.Select(id => new Host(this, id, ids, options ?? new NodeOptions(), hasIdentities))];
         RunUntil(() => Hosts.All(host => host.Node.AppliedIndex > 0));
@@ -56,6 +60,9 @@ internal sealed class TimedCluster
         TimeSpan end = Now + TimeSpan.FromSeconds(seconds);
         RunUntil(() => Now >= end);
     }
+
+    /// <summary>Lets no sync finish on any node for a while.</summary>
+    public void StallDisks(double seconds) => _disksResumeAt = Now + TimeSpan.FromSeconds(seconds);
 
     public void RunUntilAnswered(params IEnumerable<Call> calls) => RunUntil(() => calls.All(call => call.Outcome is not null));
 
@@ -99,7 +106,7 @@ internal sealed class TimedCluster
         public Host(TimedCluster cluster, NodeId id, NodeId[] voters, NodeOptions options, bool hasIdentities)
         {
             _cluster = cluster;
-            var machines = new StateMachineSet(new KeyValueStore(), new NamedStateMachine("work", this));
+            var machines = new StateMachineSet(new KeyValueStore(), [.. cluster._machineNames.Select(name => new NamedStateMachine(name, this))]);
             var members = new Membership(voters.Select(voter => new Member(voter, MembershipRole.Voter)), isInitial: hasIdentities);
             DirectoryStamp directory = hasIdentities
                 ? new(new NodeIdentity(id.Value), new Incarnation(1, id.Value, FeatureLevel.Newest), HistoryId.None) : default;
@@ -124,6 +131,9 @@ internal sealed class TimedCluster
 
         public Call[] Burst(int count, byte applyMs, byte checkMs = 0, long fence = 0) =>
             [.. Enumerable.Range(0, count).Select(number => Submit(Work(number, applyMs, checkMs), fence))];
+
+        public Call[] BurstForSecondMachine(int count) =>
+            [.. Enumerable.Range(0, count).Select(_ => Submit(CommandBuffer.Copy([.. MachineName.ToPrefix("second"), .. new byte[6]])))];
 
         public Call Put(long fence = 0)
         {
@@ -167,7 +177,7 @@ internal sealed class TimedCluster
         public void Submit(PersistBatch batch)
         {
             long ticket = batch.Ticket;
-            Enqueue(_clock + Step, now => Node.OnPersisted(ticket, now));
+            Enqueue((_clock > _cluster._disksResumeAt ? _clock : _cluster._disksResumeAt) + Step, now => Node.OnPersisted(ticket, now));
         }
 
         public void Submit(SnapshotRequest request) => Assert.Fail($"{request} should not be asked for");
