@@ -524,7 +524,7 @@ public sealed partial class Node
     }
 
     private Write Unwrap(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, long term, TimeSpan now) =>
-        new(target, new UnwrappedCommand(kind, payload), _timer.CostOf(payload.Span), term, now);
+        new(target, new UnwrappedCommand(kind, payload), _timer.CostOf(payload.Span, out int commands), term, now) { Commands = commands };
 
     private void Submit(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now) => Route(Unwrap(target, kind, payload, _raft.Term, now), now);
 

@@ -1,6 +1,6 @@
 namespace DEngine.Core.Pacing;
 
-/// <summary>How long the last commands of one state machine took to apply on this node.</summary>
+/// <summary>How long the last commands of one state machine took to apply on this node. A batch adds one sample: its time per command.</summary>
 /// <param name="name">Empty: the state machine that gets the commands without a name.</param>
 /// <param name="prefix">What its commands begin with.</param>
 /// <param name="usePeriod">See <see cref="RecentUse"/>.</param>

@@ -37,11 +37,18 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     public bool MayCheck => _checking <= Slice;
 
     /// <summary>The cost of the state machine that a log entry's payload is for; null: it is not timed.</summary>
-    public MachineCost? CostOf(ReadOnlySpan<byte> payload)
+    public MachineCost? CostOf(ReadOnlySpan<byte> payload) => CostOf(payload, out _);
+
+    /// <summary>Returns the cost per command of the state machine that a log entry's payload is for, or null if it is not timed.</summary>
+    /// <param name="payload">The payload, including its session envelope.</param>
+    /// <param name="commands">The number of commands in the entry, which is 1 unless it is a batch.</param>
+    public MachineCost? CostOf(ReadOnlySpan<byte> payload, out int commands)
     {
+        commands = 1;
         if (clock is null || payload.Length <= SessionEnvelope.HeaderSize) return null;
-        _ = ServiceCommand.TryFind(payload[SessionEnvelope.HeaderSize..], out ReadOnlySpan<byte> command);
+        bool hasBody = ServiceCommand.TryFind(payload[SessionEnvelope.HeaderSize..], out ReadOnlySpan<byte> command);
         if (!NamePrefix.IsIn(command)) return _unnamed;
+        if (hasBody) commands = CommandCountOf(NamePrefix.After(command));
         foreach (MachineCost known in _named)
         {
             if (command.StartsWith(known.Prefix)) return known;
@@ -59,7 +66,7 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     /// <summary><see cref="Applier.Apply"/>, timed.</summary>
     public ApplyStatus Apply(Applier applier, in Entry entry, out ReadOnlySpan<byte> reply)
     {
-        if (entry.Kind != EntryKind.Command || CostOf(entry.Payload.Span) is not { } cost) return applier.Apply(entry, out reply);
+        if (entry.Kind != EntryKind.Command || CostOf(entry.Payload.Span, out int commands) is not { } cost) return applier.Apply(entry, out reply);
         MachineControl.OfMachine? control = ControlIn(entry.Payload.Span);
         string member = control is MachineControl.Raise ? nameof(IVersionedStateMachine.OnVersionRaised) : nameof(IStateMachine.Apply);
         Begin(member, entry.Index, control?.Name ?? NameOf(cost));
@@ -67,7 +74,7 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
         TimeSpan took = End();
         _applying += took;
         if (status != ApplyStatus.Applied) return status;
-        cost.Add(took);
+        cost.Add(new TimeSpan(took.Ticks / commands));
         if (SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope sent) && sent.SessionId != 0) cost.Use.OnApplied(sent.SessionId == OwnSessionId);
         return status;
     }
@@ -110,6 +117,9 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     /// commands, even if the time goes into <c>CanApply</c>, which a follower cannot measure.
     /// </summary>
     private static TimeSpan UsePeriodOf(NodeOptions options) => options.ForwardTimeout / 5;
+
+    /// <summary>A malformed batch counts as one command until the leader rejects it.</summary>
+    private static int CommandCountOf(ReadOnlySpan<byte> body) => CommandBatch.IsIn(body) ? Math.Max(1, CommandBatch.CountIn(body)) : 1;
 
     private static string? NameOf(MachineCost cost) => cost.Name.Length > 0 ? cost.Name : null;
 

@@ -54,10 +54,10 @@ internal sealed class OperationBacklog(
 
     private int Share => SharedWindow / Members;
 
-    public void Submit(ulong token, CommandBuffer command, TimeSpan deadline, long fence, MachineCost cost, TimeSpan now)
+    public void Submit(ulong token, CommandBuffer command, int commands, TimeSpan deadline, long fence, MachineCost cost, TimeSpan now)
     {
         Lane lane = LaneOf(cost);
-        var operation = new Operation(token, command, now, deadline, fence);
+        var operation = new Operation(token, command, commands, now, deadline, fence);
         cost.Use.Tick(now);
 
         // Beyond its share, a state machine must not take the room that others are waiting for.
@@ -70,7 +70,7 @@ internal sealed class OperationBacklog(
         {
             refuse(token, Refusal.TooManyWrites);
         }
-        else if (_leaderSince is not null && IsLate(operation, cost, ahead: lane.Waiting.Count, now))
+        else if (_leaderSince is not null && IsLate(operation, cost, ahead: lane.WaitingCommands, now))
         {
             refuse(token, Refusal.SlowMachine(cost.Name));
         }
@@ -156,7 +156,8 @@ internal sealed class OperationBacklog(
 
     /// <summary>
     /// Whether a state machine's window has room for another operation. The window is at least 1. With the defaults and three members, it is
-    /// 2 s / 4 / 3 / 5 ms = 33 for commands of 5 ms, and can reach its maximum for commands of 0.18 ms or less.
+    /// 2 s / 4 / 3 / 5 ms = 33 for commands of 5 ms, and can reach its maximum for commands of 0.18 ms or less. A batch takes one place in the
+    /// session, and the time of all its commands.
     /// </summary>
     private bool HasRoom(Lane lane, in Operation next)
     {
@@ -165,7 +166,7 @@ internal sealed class OperationBacklog(
         if (inFlight >= Math.Min(_windowMax, Math.Max(Share, lane.Cost.Use.Count))) return false;
         if (inFlight >= InitialWindow && (!lane.Cost.IsKnown || TotalInFlight() >= _totalMax)) return false;
         long timeout = Math.Min(options.ForwardTimeout.Ticks, (next.Deadline - next.SubmittedAt).Ticks);
-        return (inFlight + 1) * lane.Cost.Mean.Ticks * Members * TimeoutDivisor <= timeout;
+        return (lane.InFlight.Commands + next.Commands) * lane.Cost.Mean.Ticks * Members * TimeoutDivisor <= timeout;
     }
 
     /// <summary>
@@ -195,7 +196,7 @@ internal sealed class OperationBacklog(
 
                 Enqueue(lane, operation);
                 ScheduleSweep(operation, now);
-                ahead++;
+                ahead += operation.Commands;
             }
         }
     }
@@ -204,11 +205,12 @@ internal sealed class OperationBacklog(
         _sweepAt = new TimeSpan(Math.Min(_sweepAt.Ticks, Math.Min(operation.Deadline.Ticks, (now + sweepInterval).Ticks)));
 
     private void Start(Lane lane, in Operation operation, TimeSpan now) =>
-        session.SubmitFenced(operation.Token, operation.Command, operation.Deadline, operation.Fence, now, lane.InFlight);
+        session.SubmitFenced(operation.Token, operation.Command, operation.Deadline, operation.Fence, now, lane.InFlight.For(operation.Commands));
 
     private void Enqueue(Lane lane, in Operation operation)
     {
         lane.Waiting.Enqueue(operation);
+        lane.WaitingCommands += operation.Commands;
         _waitingCount++;
         _waitingBytes += operation.Command.Length;
     }
@@ -216,6 +218,7 @@ internal sealed class OperationBacklog(
     private Operation Dequeue(Lane lane)
     {
         Operation operation = lane.Waiting.Dequeue();
+        lane.WaitingCommands -= operation.Commands;
         _waitingCount--;
         _waitingBytes -= operation.Command.Length;
         return operation;
@@ -239,8 +242,11 @@ internal sealed class OperationBacklog(
 
         public Queue<Operation> Waiting { get; } = new();
 
+        /// <summary>The number of commands in <see cref="Waiting"/>. A batch has several.</summary>
+        public int WaitingCommands { get; set; }
+
         public OperationCounter InFlight { get; } = new();
     }
 
-    private readonly record struct Operation(ulong Token, CommandBuffer Command, TimeSpan SubmittedAt, TimeSpan Deadline, long Fence);
+    private readonly record struct Operation(ulong Token, CommandBuffer Command, int Commands, TimeSpan SubmittedAt, TimeSpan Deadline, long Fence);
 }

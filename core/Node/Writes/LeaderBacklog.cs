@@ -1,3 +1,4 @@
+using System.Globalization;
 using DEngine.Core.Nodes;
 using DEngine.Core.Pacing;
 using DEngine.Core.Raft;
@@ -16,17 +17,35 @@ internal sealed class LeaderBacklog(RaftNode raft, Applier applier, WriteLedger 
     /// <summary>A follower must get its result, or its rejection, well before it stops waiting for the leader.</summary>
     private readonly TimeSpan _backlogMax = options.ForwardTimeout / 2;
 
+    /// <summary>The leader sends no heartbeat while it applies a batch.</summary>
+    private readonly TimeSpan _batchMax = options.Raft.ElectionTimeoutMin / 2;
+
     /// <summary>The commands in the log after <see cref="_indexedAfter"/>, up to <see cref="_indexedThrough"/>. It is filled only under overload.</summary>
     private readonly HashSet<(ulong Session, ulong Sequence)> _unapplied = [];
     private (long Term, long AppliedIndex) _indexedAfter;
     private long _indexedThrough;
 
     /// <summary>
-    /// Rejects a command that would be applied too late, unless it is a retry of one that is in the log. Such a retry costs the state machine nothing, and is
-    /// the only way for its caller to learn the outcome.
+    /// Rejects a command that would be applied too late, or a batch that would block the event loop for too long. The retry of a write that is in the log is
+    /// never rejected: it costs the state machine nothing, and is the only way for its caller to learn the outcome.
     /// </summary>
-    public Refusal? RefusalOf(in Write write) =>
-        write.Machine is { } machine && IsLate(machine, write.Delay) && !IsRetry(write.Command.Envelope) ? Refusal.SlowMachine(machine.Name) : null;
+    public Refusal? RefusalOf(in Write write)
+    {
+        if (write.Machine is not { } machine) return null;
+        bool isTooLong = write.Commands > 1 && write.Commands * machine.Median.Ticks > _batchMax.Ticks;
+        if (!(isTooLong || IsLate(machine, write.Delay)) || IsRetry(write.Command.Envelope)) return null;
+        return isTooLong ? RefusalOfBatch(machine, write.Commands) : Refusal.SlowMachine(machine.Name);
+    }
+
+    private Refusal RefusalOfBatch(MachineCost machine, int commands)
+    {
+        string reason = string.Create(
+            CultureInfo.InvariantCulture,
+            $"The batch is too large: recent commands of the state machine \"{machine.Name}\" took {machine.Median.TotalMilliseconds:0.###} ms each, so its "
+            + $"{commands} commands would block the event loop for more than {_batchMax.TotalMilliseconds:0} ms, which could cause an election. Nothing was "
+            + $"written. Split it into batches of at most {Math.Max(1, _batchMax.Ticks / machine.Median.Ticks)} commands.");
+        return Refusal.BeyondLimits(reason) with { Machine = machine.Name };
+    }
 
     private bool IsLate(MachineCost machine, TimeSpan delay) => delay.Ticks + (ledger.CountFor(machine) * machine.Median.Ticks) > _backlogMax.Ticks;
 

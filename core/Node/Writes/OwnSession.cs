@@ -46,7 +46,7 @@ internal sealed class OwnSession : ISessionPort
     {
         _now = now;
         if (!_condition.ServesAsMember || (fence != 0 && !_raft.LeadsIn(fence))) _replies.OnOperationResult(token, OperationOutcome.NoLeader, default);
-        else if (_timer.CostOf(command.Payload.Span) is { } cost) _backlog.Submit(token, command, deadline, fence, cost, now);
+        else if (_timer.CostOf(command.Payload.Span, out int commands) is { } cost) _backlog.Submit(token, command, commands, deadline, fence, cost, now);
         else _session.SubmitFenced(token, command, deadline, fence, now);
     }
 

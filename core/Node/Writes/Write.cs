@@ -18,6 +18,9 @@ internal readonly record struct Write(ReplyTarget Target, UnwrappedCommand Comma
     /// <summary>How long slow state machines have kept it in line.</summary>
     public TimeSpan Delay { get; init; }
 
+    /// <summary>The number of commands that <see cref="Machine"/> applies for this write. A batch has several.</summary>
+    public int Commands { get; init; }
+
     public int Bytes => Command.Payload.Length;
 
     /// <summary>Such a command changes no key, so the limits of the key-value store do not apply to it.</summary>

@@ -9,8 +9,11 @@ namespace DEngine.Core.Writes;
 /// <param name="DeletionBytes">The memory that its deletions take: see <see cref="DeletionCost"/>.</param>
 /// <param name="Machine">The state machine whose time it takes.</param>
 /// <param name="Values">The values that a lone node keeps in memory for it.</param>
-internal readonly record struct WriteCost(StoreSize Growth = default, long DeletionBytes = 0, MachineCost? Machine = null, HeldValues? Values = null)
+/// <param name="Commands">The number of commands that the state machine applies for it.</param>
+internal readonly record struct WriteCost(
+    StoreSize Growth = default, long DeletionBytes = 0, MachineCost? Machine = null, HeldValues? Values = null, int Commands = 0)
 {
-    public static WriteCost operator +(in WriteCost left, in WriteCost right) =>
-        new(left.Growth + right.Growth, left.DeletionBytes + right.DeletionBytes, left.Machine ?? right.Machine, left.Values ?? right.Values);
+    public static WriteCost operator +(in WriteCost left, in WriteCost right) => new(
+        left.Growth + right.Growth, left.DeletionBytes + right.DeletionBytes, left.Machine ?? right.Machine, left.Values ?? right.Values,
+        left.Commands + right.Commands);
 }

@@ -28,7 +28,7 @@ internal sealed class WriteLedger(NodeOptions options)
     /// <summary>The sum of <see cref="WriteCost.DeletionBytes"/>.</summary>
     public long DeletionBytes { get; private set; }
 
-    /// <summary>How many of the writes in the log are for a state machine.</summary>
+    /// <summary>The number of commands that the writes in the log have for a state machine.</summary>
     public int CountFor(MachineCost machine) => _countsByMachine.GetValueOrDefault(machine);
 
     /// <returns>False: there is no room for the write.</returns>
@@ -53,14 +53,14 @@ internal sealed class WriteLedger(NodeOptions options)
     {
         Invariant.Holds(ProposedCount < Count, "a proposed write has been entered", ProposedCount, Count);
         (ProposedCount, Growth, DeletionBytes) = (ProposedCount + 1, Growth + cost.Growth, DeletionBytes + cost.DeletionBytes);
-        if (cost.Machine is { } machine) _countsByMachine[machine] = CountFor(machine) + 1;
+        if (cost.Machine is { } machine) _countsByMachine[machine] = CountFor(machine) + cost.Commands;
     }
 
     /// <summary>The entry of a proposed write has been applied, or its term has ended.</summary>
     public void Release(in WriteCost cost)
     {
         (ProposedCount, Growth, DeletionBytes) = (ProposedCount - 1, Growth - cost.Growth, DeletionBytes - cost.DeletionBytes);
-        if (cost.Machine is { } machine) _countsByMachine[machine]--;
+        if (cost.Machine is { } machine) _countsByMachine[machine] -= cost.Commands;
         bool isSettled = ProposedCount == 0 && Growth == default && DeletionBytes == 0;
         Invariant.Holds(ProposedCount > 0 || isSettled, "no cost is left when no write is proposed (S5)", Growth, DeletionBytes);
     }

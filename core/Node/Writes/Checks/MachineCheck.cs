@@ -16,7 +16,7 @@ internal sealed class MachineCheck(
     {
         if (!write.Command.HasEnvelope) return default;
         if ((RefusalByGate(write.Command, now) ?? backlog.RefusalOf(write) ?? RefusalByCode(write)) is not { } refusal)
-            return new Verdict(Cost: new WriteCost(Machine: write.Machine));
+            return new Verdict(Cost: new WriteCost(Machine: write.Machine, Commands: write.Commands));
         return machines is null ? refusal : NewerCode.Explain(refusal, holder!.PartOf(write.Command.Marked), machines.Set.Registry, id);
     }
 

@@ -13,6 +13,7 @@ using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
 
@@ -84,10 +85,12 @@ internal sealed class TimedCluster
 
         public TimeSpan Took { get; private set; }
 
-        public void Answer(OperationOutcome outcome, TimeSpan now)
+        public Refusal? Refusal { get; private set; }
+
+        public void Answer(OperationOutcome outcome, ReadOnlySpan<byte> reply, TimeSpan now)
         {
             Assert.Null(Outcome);
-            (Outcome, Took) = (outcome, now - madeAt);
+            (Outcome, Refusal, Took) = (outcome, RefusalCodec.Read(outcome, reply), now - madeAt);
         }
     }
 
@@ -134,6 +137,9 @@ internal sealed class TimedCluster
 
         public Call[] BurstForSecondMachine(int count) =>
             [.. Enumerable.Range(0, count).Select(_ => Submit(CommandBuffer.Copy([.. MachineName.ToPrefix("second"), .. new byte[6]])))];
+
+        public Call Batch(int commands, byte applyMs) =>
+            Submit(CommandBatch.Encode(Prefix, [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(new byte[] { applyMs, 0, 0, 0, 0, 0 }, commands)]));
 
         public Call Put(long fence = 0)
         {
@@ -184,7 +190,7 @@ internal sealed class TimedCluster
 
         public void OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply) => Commands.Add(status);
 
-        public void OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply) => _calls[(int)token].Answer(outcome, _clock);
+        public void OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply) => _calls[(int)token].Answer(outcome, reply, _clock);
 
         public void OnReadResult(ulong token, ReadStatus status, long appliedIndex) => Assert.Fail("no read was submitted");
 

@@ -1,0 +1,67 @@
+using DEngine.Protocol.Client;
+using static DEngine.Core.Tests.Pacing.TimedCluster;
+
+namespace DEngine.Core.Tests.Pacing;
+
+/// <summary>A batch is paced by the time of all its commands. All times are simulated.</summary>
+public sealed class BatchPacingTests
+{
+    private static readonly TimeSpan RoundTrip = TimeSpan.FromMilliseconds(20);
+
+    private readonly TimedCluster _cluster = new(latency: RoundTrip / 2, hasIdentities: true);
+
+    public BatchPacingTests() => _cluster.Run(seconds: 2);
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_burst_of_batches_after_single_commands_causes_no_unknown_outcome(bool isAtLeader)
+    {
+        Host host = isAtLeader ? _cluster.Leader : _cluster.Follower;
+        _cluster.RunUntilAnswered(host.Burst(20, applyMs: 1));
+        Call[] batches = [.. Enumerable.Range(0, 200).Select(_ => host.Batch(commands: 50, applyMs: 1))];
+        _cluster.RunUntilAnswered(batches);
+
+        Assert.Equal([OperationOutcome.Applied, OperationOutcome.Overloaded], batches.Select(batch => batch.Outcome).Distinct());
+        Assert.InRange(batches.Count(batch => batch.Outcome == OperationOutcome.Applied), 30, 60);
+    }
+
+    [Fact]
+    public void Single_commands_after_batches_are_not_mistaken_for_slow_ones()
+    {
+        Host leader = _cluster.Leader;
+        _cluster.RunUntilAnswered([.. Enumerable.Range(0, 16).Select(_ => leader.Batch(commands: 50, applyMs: 1))]);
+        Call[] calls = leader.Burst(1000, applyMs: 1);
+        _cluster.RunUntilAnswered(calls);
+
+        Assert.All(calls, call => Assert.Equal(OperationOutcome.Applied, call.Outcome));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_batch_that_would_block_the_event_loop_is_rejected_with_a_size_that_is_accepted(bool isAtLeader)
+    {
+        Host host = isAtLeader ? _cluster.Leader : _cluster.Follower;
+        _cluster.RunUntilAnswered(host.Burst(20, applyMs: 20));
+        long term = _cluster.Term;
+        Call[] batches = [host.Batch(commands: 120, applyMs: 20), host.Batch(commands: 25, applyMs: 20)];
+        _cluster.RunUntilAnswered(batches);
+
+        Assert.Equal([OperationOutcome.Malformed, OperationOutcome.Applied], batches.Select(batch => batch.Outcome));
+        Assert.Contains("Split it into batches of at most 25 commands", batches[0].Refusal!.Subject, StringComparison.Ordinal);
+        Assert.Equal((term, 20 + 25), (_cluster.Term, host.Applied.Count));
+    }
+
+    [Fact]
+    public void Batches_of_fast_commands_are_not_held_back()
+    {
+        Host leader = _cluster.Leader;
+        _cluster.RunUntilAnswered(leader.Burst(20, applyMs: 0));
+        Call[] batches = [.. Enumerable.Range(0, 125).Select(_ => leader.Batch(commands: 16, applyMs: 0))];
+        _cluster.RunUntilAnswered(batches);
+
+        Assert.All(batches, batch => Assert.Equal(OperationOutcome.Applied, batch.Outcome));
+        Assert.InRange(batches[^1].Took / RoundTrip, 0, 1.5);
+    }
+}
