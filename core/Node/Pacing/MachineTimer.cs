@@ -22,23 +22,33 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     private static readonly int NameHeaderBytes = MachineName.ToPrefix("a").Length - 1;
 
     private readonly List<MachineCost> _named = [];
-    private readonly MachineCost? _unnamed = options.TimesUnnamedCommands ? new MachineCost("", []) : null;
+    private readonly MachineCost? _unnamed = options.TimesUnnamedCommands ? new MachineCost("", [], UsePeriodOf(options)) : null;
     private TimeSpan _applying;
     private TimeSpan _checking;
     private TimeSpan _calledAt;
 
     public TimeSpan Slice { get; } = options.Raft.HeartbeatInterval / 4;
 
+    /// <summary>The ID of the session that this node uses for its own callers, or 0 if it has not sent a command yet.</summary>
+    public ulong OwnSessionId { get; set; }
+
     public bool MayApply => _applying <= Slice;
 
     public bool MayCheck => _checking <= Slice;
 
     /// <summary>The cost of the state machine that a log entry's payload is for; null: it is not timed.</summary>
-    public MachineCost? CostOf(ReadOnlySpan<byte> payload)
+    public MachineCost? CostOf(ReadOnlySpan<byte> payload) => CostOf(payload, out _);
+
+    /// <summary>Returns the cost per command of the state machine that a log entry's payload is for, or null if it is not timed.</summary>
+    /// <param name="payload">The payload, including its session envelope.</param>
+    /// <param name="commands">The number of commands in the entry, which is 1 unless it is a batch.</param>
+    public MachineCost? CostOf(ReadOnlySpan<byte> payload, out int commands)
     {
+        commands = 1;
         if (clock is null || payload.Length <= SessionEnvelope.HeaderSize) return null;
-        _ = ServiceCommand.TryFind(payload[SessionEnvelope.HeaderSize..], out ReadOnlySpan<byte> command);
+        bool hasBody = ServiceCommand.TryFind(payload[SessionEnvelope.HeaderSize..], out ReadOnlySpan<byte> command);
         if (!NamePrefix.IsIn(command)) return _unnamed;
+        if (hasBody) commands = CommandCountOf(NamePrefix.After(command));
         foreach (MachineCost known in _named)
         {
             if (command.StartsWith(known.Prefix)) return known;
@@ -46,7 +56,7 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
 
         if (_named.Count == MachinesMax) return null;
         string name = MachineName.Of(command)!;
-        _named.Add(new MachineCost(name, command[..(NameHeaderBytes + name.Length)].ToArray()));
+        _named.Add(new MachineCost(name, command[..(NameHeaderBytes + name.Length)].ToArray(), UsePeriodOf(options)));
         return _named[^1];
     }
 
@@ -56,14 +66,16 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     /// <summary><see cref="Applier.Apply"/>, timed.</summary>
     public ApplyStatus Apply(Applier applier, in Entry entry, out ReadOnlySpan<byte> reply)
     {
-        if (entry.Kind != EntryKind.Command || CostOf(entry.Payload.Span) is not { } cost) return applier.Apply(entry, out reply);
+        if (entry.Kind != EntryKind.Command || CostOf(entry.Payload.Span, out int commands) is not { } cost) return applier.Apply(entry, out reply);
         MachineControl.OfMachine? control = ControlIn(entry.Payload.Span);
         string member = control is MachineControl.Raise ? nameof(IVersionedStateMachine.OnVersionRaised) : nameof(IStateMachine.Apply);
         Begin(member, entry.Index, control?.Name ?? NameOf(cost));
         ApplyStatus status = applier.Apply(entry, out reply);
         TimeSpan took = End();
         _applying += took;
-        if (status == ApplyStatus.Applied) cost.Add(took);
+        if (status != ApplyStatus.Applied) return status;
+        cost.Add(new TimeSpan(took.Ticks / commands));
+        if (SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope sent) && sent.SessionId != 0) cost.Use.OnApplied(sent.SessionId == OwnSessionId);
         return status;
     }
 
@@ -99,6 +111,15 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     /// <summary>A command about a state machine, such as a raise, has the empty name in its prefix, and that of its state machine inside.</summary>
     private static MachineControl.OfMachine? ControlIn(ReadOnlySpan<byte> payload) =>
         MachineControl.TryRead(payload[SessionEnvelope.HeaderSize..]) as MachineControl.OfMachine;
+
+    /// <summary>
+    /// A window grows only to what the cluster has completed in two periods. That is less than the half of the timeout after which the leader rejects
+    /// commands, even if the time goes into <c>CanApply</c>, which a follower cannot measure.
+    /// </summary>
+    private static TimeSpan UsePeriodOf(NodeOptions options) => options.ForwardTimeout / 5;
+
+    /// <summary>A malformed batch counts as one command until the leader rejects it.</summary>
+    private static int CommandCountOf(ReadOnlySpan<byte> body) => CommandBatch.IsIn(body) ? Math.Max(1, CommandBatch.CountIn(body)) : 1;
 
     private static string? NameOf(MachineCost cost) => cost.Name.Length > 0 ? cost.Name : null;
 

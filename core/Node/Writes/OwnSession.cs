@@ -46,7 +46,7 @@ internal sealed class OwnSession : ISessionPort
     {
         _now = now;
         if (!_condition.ServesAsMember || (fence != 0 && !_raft.LeadsIn(fence))) _replies.OnOperationResult(token, OperationOutcome.NoLeader, default);
-        else if (_timer.CostOf(command.Payload.Span) is { } cost) _backlog.Submit(token, command, deadline, fence, cost, now);
+        else if (_timer.CostOf(command.Payload.Span, out int commands) is { } cost) _backlog.Submit(token, command, commands, deadline, fence, cost, now);
         else _session.SubmitFenced(token, command, deadline, fence, now);
     }
 
@@ -77,6 +77,7 @@ internal sealed class OwnSession : ISessionPort
     void ISessionPort.Send(ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
         if (kind == EntryKind.RegisterSession) payload = _access.Published.IsEnabled ? CallerMark.Trusted.ToArray() : default;
+        else if (SessionEnvelope.TryRead(payload.Span, out SessionEnvelope envelope)) _timer.OwnSessionId = envelope.SessionId;
         _submit(ReplyTarget.OwnSession(attempt), kind, payload, now);
     }
 

@@ -13,6 +13,7 @@ using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
 
@@ -29,13 +30,17 @@ internal sealed class TimedCluster
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(1);
 
     private readonly TimeSpan _latency;
+    private readonly string[] _machineNames;
+    private TimeSpan _disksResumeAt;
 
     /// <param name="options">Of every node.</param>
     /// <param name="latency">How long a frame takes.</param>
     /// <param name="hasIdentities">Whether the nodes form a cluster at the newest feature level, and so compare their state machines.</param>
-    public TimedCluster(NodeOptions? options = null, TimeSpan? latency = null, bool hasIdentities = false)
+    /// <param name="hasSecondMachine">Whether the nodes have a second state machine, for <see cref="Host.BurstForSecondMachine"/>.</param>
+    public TimedCluster(NodeOptions? options = null, TimeSpan? latency = null, bool hasIdentities = false, bool hasSecondMachine = false)
     {
         _latency = latency ?? Step;
+        _machineNames = hasSecondMachine ? ["work", "second"] : ["work"];
         NodeId[] ids = [new(1), new(2), new(3)];
         Hosts = [.. ids.Select(id => new Host(this, id, ids, options ?? new NodeOptions(), hasIdentities))];
         RunUntil(() => Hosts.All(host => host.Node.AppliedIndex > 0));
@@ -57,6 +62,9 @@ internal sealed class TimedCluster
         RunUntil(() => Now >= end);
     }
 
+    /// <summary>Lets no sync finish on any node for a while.</summary>
+    public void StallDisks(double seconds) => _disksResumeAt = Now + TimeSpan.FromSeconds(seconds);
+
     public void RunUntilAnswered(params IEnumerable<Call> calls) => RunUntil(() => calls.All(call => call.Outcome is not null));
 
     public void RunUntil(Func<bool> isDone)
@@ -77,10 +85,12 @@ internal sealed class TimedCluster
 
         public TimeSpan Took { get; private set; }
 
-        public void Answer(OperationOutcome outcome, TimeSpan now)
+        public Refusal? Refusal { get; private set; }
+
+        public void Answer(OperationOutcome outcome, ReadOnlySpan<byte> reply, TimeSpan now)
         {
             Assert.Null(Outcome);
-            (Outcome, Took) = (outcome, now - madeAt);
+            (Outcome, Refusal, Took) = (outcome, RefusalCodec.Read(outcome, reply), now - madeAt);
         }
     }
 
@@ -99,7 +109,7 @@ internal sealed class TimedCluster
         public Host(TimedCluster cluster, NodeId id, NodeId[] voters, NodeOptions options, bool hasIdentities)
         {
             _cluster = cluster;
-            var machines = new StateMachineSet(new KeyValueStore(), new NamedStateMachine("work", this));
+            var machines = new StateMachineSet(new KeyValueStore(), [.. cluster._machineNames.Select(name => new NamedStateMachine(name, this))]);
             var members = new Membership(voters.Select(voter => new Member(voter, MembershipRole.Voter)), isInitial: hasIdentities);
             DirectoryStamp directory = hasIdentities
                 ? new(new NodeIdentity(id.Value), new Incarnation(1, id.Value, FeatureLevel.Newest), HistoryId.None) : default;
@@ -124,6 +134,12 @@ internal sealed class TimedCluster
 
         public Call[] Burst(int count, byte applyMs, byte checkMs = 0, long fence = 0) =>
             [.. Enumerable.Range(0, count).Select(number => Submit(Work(number, applyMs, checkMs), fence))];
+
+        public Call[] BurstForSecondMachine(int count) =>
+            [.. Enumerable.Range(0, count).Select(_ => Submit(CommandBuffer.Copy([.. MachineName.ToPrefix("second"), .. new byte[6]])))];
+
+        public Call Batch(int commands, byte applyMs) =>
+            Submit(CommandBatch.Encode(Prefix, [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(new byte[] { applyMs, 0, 0, 0, 0, 0 }, commands)]));
 
         public Call Put(long fence = 0)
         {
@@ -167,14 +183,14 @@ internal sealed class TimedCluster
         public void Submit(PersistBatch batch)
         {
             long ticket = batch.Ticket;
-            Enqueue(_clock + Step, now => Node.OnPersisted(ticket, now));
+            Enqueue((_clock > _cluster._disksResumeAt ? _clock : _cluster._disksResumeAt) + Step, now => Node.OnPersisted(ticket, now));
         }
 
         public void Submit(SnapshotRequest request) => Assert.Fail($"{request} should not be asked for");
 
         public void OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply) => Commands.Add(status);
 
-        public void OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply) => _calls[(int)token].Answer(outcome, _clock);
+        public void OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply) => _calls[(int)token].Answer(outcome, reply, _clock);
 
         public void OnReadResult(ulong token, ReadStatus status, long appliedIndex) => Assert.Fail("no read was submitted");
 
