@@ -41,7 +41,7 @@ internal sealed class MachineCommands : IWorkload, IDisposable
     {
         var counter = new Counter();
         MessageType type = ((IServiceHolder)counter).Service.Messages.Find(typeof(Add))!;
-        byte[] json = type.Format.WriteCommand(new Add(1, new string('x', Sizes.Payload))).Json;
+        byte[] json = type.Format.Write(new Add(1, new string('x', Sizes.Payload)), "command");
         return new(counter, new ServiceCommand.Call(type.Name, IdempotencyKey: "", json, IsRemote: false).Encode(NamePrefix.Of(Name)));
     }
 
