@@ -78,7 +78,9 @@ public sealed class ClusterTests
             EmbeddedEngine engine = second.Services.GetRequiredService<EmbeddedEngine>();
             await Waiting.UntilAsync(async () => await Record.ExceptionAsync(async () => Assert.Equal(2, await engine.RaiseVersionAsync("db"))) is null);
             await Waiting.UntilAsync(() => logs.LinesOf("DEngine.Sqlite").Any(line => line.Contains("version 2 failed", StringComparison.Ordinal)));
-            Assert.True((await Assert.ThrowsAsync<SqlCommandException>(async () => await database.MigrateAsync())).IsConstraintViolation);
+            SqlCommandException failure = await Assert.ThrowsAsync<SqlCommandException>(async () => await database.MigrateAsync());
+            Assert.True(failure.IsConstraintViolation);
+            Assert.StartsWith("The migration from version 1 to 2 was rolled back", failure.Message, StringComparison.Ordinal);
             await Assert.ThrowsAsync<InvalidRequestException>(async () => await database.SendAsync(new GetVersion(IsNew: true)));
             Assert.Equal(1, await database.SendAsync(new GetVersion()));
 

@@ -60,6 +60,15 @@ public sealed class MigrationTests
         Assert.Equal(23, replica.Reject("SELECT 1").SqliteErrorCode);
     }
 
+    [Theory]
+    [InlineData("not sql")]
+    [InlineData("SELECT ?1")]
+    public void The_first_command_of_a_cluster_names_the_migration_that_has_failed(string sql)
+    {
+        using var replica = new Replica(sql);
+        Assert.StartsWith("The migration from version 0 to 1", Assert.ThrowsAny<Exception>(() => replica.Run("SELECT 1")).Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_new_cluster_runs_all_migrations_up_to_its_version()
     {

@@ -26,7 +26,8 @@ public static class ReplicatedDatabaseExtensions
         ArgumentNullException.ThrowIfNull(database);
         ArgumentNullException.ThrowIfNull(command);
         CommandTable commands = database.Local.Commands;
-        return commands.ReadReply<TReply>((await database.ProposeCheckedAsync(commands.Write(command), cancellationToken).ConfigureAwait(false)).Span);
+        ReadOnlyMemory<byte> result = await database.ProposeCheckedAsync(commands.Write(command), isMigration: false, cancellationToken).ConfigureAwait(false);
+        return commands.ReadReply<TReply>(result.Span);
     }
 
     /// <summary>Runs a query on a read-only connection to this node's copy of the database. All statements of the query see the same state.</summary>
@@ -80,36 +81,36 @@ public static class ReplicatedDatabaseExtensions
     /// </summary>
     /// <param name="database">The replicated database.</param>
     /// <param name="cancellationToken">Cancels the wait. The migrations may still run.</param>
-    /// <returns>The version of the schema.</returns>
+    /// <returns>The version of the schema, which is still the old one if the version has not been raised.</returns>
     /// <exception cref="SqlCommandException">A statement failed. The schema is unchanged.</exception>
     /// <exception cref="ApplyFailedException">A migration threw an exception. The schema is unchanged.</exception>
     public static async ValueTask<int> MigrateAsync(this IReplicated<ReplicatedDatabase> database, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(database);
-        return Reply.ReadVersion((await database.ProposeCheckedAsync(CommandFormat.Migrate, cancellationToken).ConfigureAwait(false)).Span);
+        return Reply.ReadVersion((await database.ProposeCheckedAsync(CommandFormat.Migrate, isMigration: true, cancellationToken).ConfigureAwait(false)).Span);
     }
 
     private static bool IsTask(Type type) =>
         type.IsAssignableTo(typeof(Task)) || type == typeof(ValueTask) || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ValueTask<>));
 
     private static async ValueTask<ReadOnlyMemory<byte>> ProposeCheckedAsync(
-        this IReplicated<ReplicatedDatabase> database, byte[] command, CancellationToken cancellationToken)
+        this IReplicated<ReplicatedDatabase> database, byte[] command, bool isMigration, CancellationToken cancellationToken)
     {
         ReadOnlyMemory<byte> reply = await database.ProposeBytesAsync(command, cancellationToken).ConfigureAwait(false);
         if (Reply.ReadRejection(reply.Span) is not { } rejection) return Reply.ResultOf(reply);
 
         RecentFailures failures = database.Local.Runner.Failures;
-        Exception? cause = failures.Find(rejection.Index);
+        LocalFailure? local = failures.Find(rejection.Index);
         try
         {
             // A follower can receive the reply before it has run the command itself.
-            cause ??= await database.ReadAsync(Consistency.Linearizable, _ => failures.Find(rejection.Index), cancellationToken).ConfigureAwait(false);
+            local ??= await database.ReadAsync(Consistency.Linearizable, _ => failures.Find(rejection.Index), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error) when (error is DEngineException or OperationCanceledException)
         {
             // The outcome is known, and only its details are missing.
         }
 
-        throw rejection.ToException(cause);
+        throw rejection.ToException(local, isMigration);
     }
 }

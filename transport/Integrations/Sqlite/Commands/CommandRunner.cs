@@ -36,7 +36,7 @@ internal sealed class CommandRunner(CommandTable commands)
 
     /// <summary>Runs the migrations up to the entry's version, all or none.</summary>
     /// <returns>The reason that they were rolled back, or null if the schema is current.</returns>
-    public Exception? Migrate(WriteConnection writer, ApplyContext context)
+    public LocalFailure? Migrate(WriteConnection writer, ApplyContext context)
     {
         int from = writer.SchemaVersion, to = Math.Max(context.Version, 1);
         if (from >= to) return null;
@@ -45,8 +45,9 @@ internal sealed class CommandRunner(CommandTable commands)
         {
             for (int version = from + 1; version <= to; version++) Migrations.Find(version, to)?.Invoke(database, new DatabaseContext(context, version));
         });
-        if (failure is not null) MigrationFailed?.Invoke(to, failure);
-        return failure;
+        if (failure is null) return null;
+        MigrationFailed?.Invoke(to, failure);
+        return new LocalFailure(failure, (from, to));
     }
 
     private void Run(WriteConnection writer, ApplyContext context, string name, ReadOnlySpan<byte> json, IBufferWriter<byte> reply)
@@ -69,12 +70,12 @@ internal sealed class CommandRunner(CommandTable commands)
                 throw new NotSupportedException($"The reply has {result.Length} bytes as JSON, and must be smaller than 32 KiB. Read the rest with a query.");
         });
         if (failure is null) Reply.WriteResult(reply, result);
-        else Reject(context.Index, failure, reply);
+        else Reject(context.Index, new LocalFailure(failure), reply);
     }
 
-    private void Reject(long index, Exception failure, IBufferWriter<byte> reply)
+    private void Reject(long index, LocalFailure failure, IBufferWriter<byte> reply)
     {
         Failures.Add(index, failure);
-        Reply.WriteRejection(reply, Rejection.Of(index, failure));
+        Reply.WriteRejection(reply, Rejection.Of(index, failure.Cause));
     }
 }

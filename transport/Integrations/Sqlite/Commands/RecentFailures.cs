@@ -5,9 +5,9 @@ internal sealed class RecentFailures
 {
     private const int Capacity = 256;
 
-    private readonly Queue<(long Index, Exception Failure)> _failures = [];
+    private readonly Queue<(long Index, LocalFailure Failure)> _failures = [];
 
-    public void Add(long index, Exception failure)
+    public void Add(long index, LocalFailure failure)
     {
         lock (_failures)
         {
@@ -16,7 +16,7 @@ internal sealed class RecentFailures
         }
     }
 
-    public Exception? Find(long index)
+    public LocalFailure? Find(long index)
     {
         lock (_failures) return _failures.LastOrDefault(entry => entry.Index == index).Failure;
     }

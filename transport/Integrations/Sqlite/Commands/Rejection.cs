@@ -26,25 +26,36 @@ internal enum RejectionKind
 /// <param name="Detail">See <see cref="RejectionKind"/>.</param>
 internal sealed record Rejection(RejectionKind Kind, long Index, string Detail = "")
 {
+    private const string MigrationAdvice = " The schema is unchanged. Fix the rows and call MigrateAsync, or add a migration that replaces the failed one.";
+
     public static Rejection Of(long index, Exception failure) => failure is SqliteException sql
         ? new(RejectionKind.Sql, index, sql.SqliteExtendedErrorCode.ToString(CultureInfo.InvariantCulture))
         : new(RejectionKind.Exception, index, failure.GetType().Name);
 
-    /// <param name="cause">The exception that the command threw on this node, if it is known.</param>
-    public Exception ToException(Exception? cause) => Kind switch
+    /// <param name="local">What this node knows about the failure, or null if it has not run the command.</param>
+    /// <param name="isMigration">Whether the caller asked for a migration. The first command of a cluster runs one too.</param>
+    public Exception ToException(LocalFailure? local, bool isMigration = false)
     {
-        RejectionKind.Sql => ToSqlException(int.Parse(Detail, CultureInfo.InvariantCulture), cause),
-        RejectionKind.Exception => new ApplyFailedException($"The command threw {Detail}, and was rolled back. {cause?.Message}".TrimEnd())
+        string subject = local?.Migration is { } versions ? $"The migration from version {versions.From} to {versions.To}"
+            : isMigration ? "The migration" : "The command";
+        string advice = isMigration || local?.Migration is not null ? MigrationAdvice : "";
+        Exception? cause = local?.Cause;
+        return Kind switch
         {
-            ExceptionType = Detail,
-            ExceptionMessage = cause?.Message,
-        },
-        RejectionKind.Version => new InvalidRequestException(
-            $"The command requires version {Detail} of the schema, but the migration has failed. Call MigrateAsync, which retries it and reports the cause."),
-        _ => new InvalidRequestException("The bytes are not a command of this database. Send commands with SendAsync."),
-    };
+            RejectionKind.Sql => ToSqlException(int.Parse(Detail, CultureInfo.InvariantCulture), subject, advice, cause),
+            RejectionKind.Exception => new ApplyFailedException($"{subject} threw {Detail}, and was rolled back.{advice} {cause?.Message}".TrimEnd())
+            {
+                ExceptionType = Detail,
+                ExceptionMessage = cause?.Message,
+            },
+            RejectionKind.Version => new InvalidRequestException(
+                $"The command requires version {Detail} of the schema, but the migration has failed. Call MigrateAsync, which retries it and reports the "
+                + "cause."),
+            _ => new InvalidRequestException("The bytes are not a command of this database. Send commands with SendAsync."),
+        };
+    }
 
-    private static SqlCommandException ToSqlException(int code, Exception? cause)
+    private static SqlCommandException ToSqlException(int code, string subject, string advice, Exception? cause)
     {
         string reason = code switch
         {
@@ -57,6 +68,6 @@ internal sealed record Rejection(RejectionKind Kind, long Index, string Detail =
             _ when (code & 0xFF) == raw.SQLITE_CONSTRAINT => "it violates a constraint",
             _ => "an SQL statement failed",
         };
-        return new SqlCommandException($"The command was rolled back, because {reason} (SQLite result code {code}).", code, cause);
+        return new SqlCommandException($"{subject} was rolled back, because {reason} (SQLite result code {code}).{advice}", code, cause);
     }
 }
