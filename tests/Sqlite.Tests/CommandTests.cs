@@ -160,6 +160,18 @@ public sealed partial class CommandTests
         Assert.ThrowsAny<Exception>(() => old.Apply(newer.Write(new NewerCount("SELECT 1", 5))));
     }
 
+    [Theory]
+    [InlineData("SELECT @title")]
+    [InlineData("SELECT ?")]
+    [InlineData("SELECT 1; SELECT ?1")]
+    public void The_error_for_a_parameter_without_a_value_shows_the_syntax(string sql)
+    {
+        using var replica = new Replica(Schema);
+        ApplyFailedException error = Assert.Throws<ApplyFailedException>(() => replica.Run(sql));
+        Assert.Equal(nameof(InvalidOperationException), error.ExceptionType);
+        Assert.Contains("?1, ?2", error.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_command_that_nodes_would_read_differently_is_rejected_before_it_is_sent()
     {

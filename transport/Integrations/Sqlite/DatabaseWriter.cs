@@ -106,6 +106,11 @@ public sealed class DatabaseWriter
         {
             _statements.Remove(sql);
             if (failure is SqliteException && _rules.Violation is { } violation) throw WriteRules.Reject(violation);
+
+            // Microsoft.Data.Sqlite has no exception type for a missing parameter, and its message does not say which syntax works here.
+            if (failure is InvalidOperationException && failure.Message.StartsWith("Must add values", StringComparison.Ordinal))
+                throw new InvalidOperationException(
+                    "A parameter in the SQL has no value. Write parameters as ?1, ?2 and so on, not as ? or @name, and pass one argument for each.", failure);
             throw;
         }
         finally

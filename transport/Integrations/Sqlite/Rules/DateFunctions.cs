@@ -72,7 +72,7 @@ internal sealed class DateFunctions : IDisposable
         if (isModifier && (Ascii.EqualsIgnoreCase(text, "localtime") || Ascii.EqualsIgnoreCase(text, "utc")))
             throw WriteRules.Reject("The modifiers 'localtime' and 'utc' depend on the node's time zone. Store dates in UTC.");
         if (!isModifier && (Ascii.EqualsIgnoreCase(text, "now") || Ascii.EqualsIgnoreCase(text, "subsec") || Ascii.EqualsIgnoreCase(text, "subsecond")))
-            throw WriteRules.Reject("'now' is not allowed. Use CURRENT_TIMESTAMP in its place, or pass context.UtcNow as a parameter.");
+            throw WriteRules.Reject("The time values 'now' and 'subsec' read the node's clock. Use CURRENT_TIMESTAMP, or pass context.UtcNow as a parameter.");
     }
 
     private static void CopyResult(sqlite3_stmt call, sqlite3_context result)
