@@ -16,6 +16,9 @@ internal sealed class SpareChecker(NodeId node, SimulatedDisk disk, long deadByt
     private readonly HashSet<string> _deletedPages = [];
     private readonly List<SimulatedInode> _deletedSnapshots = [];
 
+    /// <summary>This step has deleted a snapshot that startup could have loaded.</summary>
+    private bool _hasDeletedFallback;
+
     /// <summary>The node has lost its snapshot, and has known no leader and accepted no loss since. Its files may be the last copy of the data.</summary>
     public bool KeepsAll { get; set; }
 
@@ -28,7 +31,9 @@ internal sealed class SpareChecker(NodeId node, SimulatedDisk disk, long deadByt
         if (KeepsAll && (CheckpointFile.IsPage(operation.File) || CheckpointFile.IsSnapshot(operation.File) || CheckpointFile.IsSetAside(operation.File)))
             throw new ViolationException($"SPARE {node} has lost its snapshot, and deletes {operation.File} before it knows a leader");
         if (CheckpointFile.IsPage(operation.File)) _deletedPages.Add(operation.File);
-        if (CheckpointFile.IsSnapshot(operation.File)) _deletedSnapshots.Add(disk.InodeOf(operation.File));
+        if (!CheckpointFile.IsSnapshot(operation.File)) return;
+        _deletedSnapshots.Add(disk.InodeOf(operation.File));
+        _hasDeletedFallback |= CheckpointFile.Read(disk, operation.File).Pages.TrueForAll(ExistedInThisStep);
     }
 
     /// <summary>A step of the snapshots is over.</summary>
@@ -36,10 +41,18 @@ internal sealed class SpareChecker(NodeId node, SimulatedDisk disk, long deadByt
     public void OnStep(bool owesOlder)
     {
         if (_deletedPages.Count > 0) JudgeDeletedPages();
-        if (owesOlder && _deletedSnapshots.Count > 0) JudgeDeletedSnapshots();
+        if (owesOlder && _hasDeletedFallback) JudgeDeletedSnapshots();
         _deletedPages.Clear();
         _deletedSnapshots.Clear();
+        _hasDeletedFallback = false;
     }
+
+    /// <summary>
+    /// After a failed directory sync, a power loss can bring back a deleted checkpoint without its pages, and a new page may reuse one of their numbers.
+    /// Startup cannot load such a checkpoint, so the node need not keep it.
+    /// </summary>
+    private bool ExistedInThisStep(NamedPage page) =>
+        _deletedPages.Contains(page.File) || (disk.Exists(page.File) && disk.InodeOf(page.File).Length == page.Bytes);
 
     /// <summary>A checkpoint that was set aside counts until a snapshot reaches as far, because the operator may put its missing page back.</summary>
     private void JudgeDeletedPages()

@@ -103,6 +103,27 @@ public sealed class SaveCheckerTests
         Red("SPARE", "keeps no checkpoint before", () => node.Faults.Spares!.OnStep(owesOlder: true));
     }
 
+    /// <summary>After a failed directory sync, a power loss can bring back a deleted checkpoint without its pages. Their numbers may then be reused.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_older_checkpoint_whose_page_is_gone_may_be_deleted(bool isNumberReused)
+    {
+        var node = new Stage(SavedTwice, "pages 128")[1];
+        node.Disk.Delete(Page);
+        if (isNumberReused)
+        {
+            using IDiskFile other = node.Disk.Create(Page);
+            other.Write(0, [1]);
+        }
+
+        var afterRestart = new SpareChecker(N1, node.Disk, deadBytesMin: 256);
+        node.Faults.Spares = afterRestart;
+        node.Disk.Delete(node.Disk.Shown().First(CheckpointFile.IsSnapshot));
+
+        Assert.Null(Record.Exception(() => afterRestart.OnStep(owesOlder: true)));
+    }
+
     [Fact]
     public void A_node_that_has_lost_its_snapshot_deletes_no_page_before_it_knows_a_leader()
     {
