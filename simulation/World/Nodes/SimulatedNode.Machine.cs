@@ -185,6 +185,9 @@ internal sealed partial class SimulatedNode
 
         // A replica catches every exception around the application's code, including those of the engine's own checks.
         if (halted.Failure is InvariantViolationException broken) throw new ViolationException($"INV {Id}: {broken.Message}", broken);
+
+        // Lost files can make the operator adopt a state even though the code never fails. The other replicas then halt, and copy that state.
+        if (Durability is not null && OwnReplica?.Fault?.Kind == HaltKind.Overruled) return;
         if (Durability is not null && DurableHost.IsOfFiles(OwnReplica?.Fault)) Durability.JudgeHalt(OwnReplica!);
         else if (!Home.Machine!.Own.MayFail && !(RunsOldCode && OwnReplica?.Fault?.Kind is HaltKind.Outdated or null && halted.Failure is null))
             throw new ViolationException($"OWN {halted.Reason.ReplaceLineEndings(" ")}", halted.Failure);
