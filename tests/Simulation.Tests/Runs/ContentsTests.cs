@@ -59,7 +59,10 @@ public sealed class ContentsTests
         Assert.InRange(contents.Percentile(Quantity.TreeLevels, 95), 3, long.MaxValue);
 
         // Lost values come back singly long before a whole state does. The scenario lost-value-does-not-come-back has that transfer.
-        Assert.DoesNotContain(Enum.GetValues<Quantity>().Except([Quantity.MendedStates]), quantity => contents.RunsWith(quantity) < RunsOfAPathMin);
+        // About 1.4% of all seeds have a message from an outdated program. Three such runs would be missing by chance after one change in seven.
+        Assert.Empty(Enum.GetValues<Quantity>().Except([Quantity.MendedStates])
+            .Where(quantity => contents.RunsWith(quantity) < (quantity == Quantity.OutdatedMessages ? 1 : RunsOfAPathMin))
+            .Select(quantity => $"{quantity}: {contents.RunsWith(quantity)} runs").ToList());
     }
 
     private static (ulong Seed, RunScript Recording, RunResult Result) Run(int seed)
