@@ -13,7 +13,6 @@ namespace DEngine.Core.Log;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RaftLog
 {
-    private readonly PayloadSlabs _slabs = new();
     private Entry[] _ring;
     private int _head;
     private int _count;
@@ -74,9 +73,12 @@ public sealed class RaftLog
 
     public bool Contains(LogPosition position) => TryTermAt(position.Index, out long term) && term == position.Term;
 
+    /// <summary>Holds the short commands that this node proposes.</summary>
+    internal PayloadSlabs Slabs { get; } = new();
+
     /// <summary>The payload for an entry of this node's own. A short command moves into a slab, so that its caller's array dies young.</summary>
     internal ReadOnlyMemory<byte> Keep(EntryKind kind, ReadOnlyMemory<byte> payload) =>
-        kind == EntryKind.Command && payload.Length < PayloadSlabs.OwnArrayBytesMin ? _slabs.Copy(payload.Span) : payload;
+        kind == EntryKind.Command && payload.Length < PayloadSlabs.OwnArrayBytesMin ? Slabs.Copy(payload.Span) : payload;
 
     public void Append(in Entry entry)
     {

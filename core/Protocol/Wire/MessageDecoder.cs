@@ -20,8 +20,10 @@ public sealed partial class MessageDecoder
     /// <summary>A larger array of entries is let go after the frame that needed it.</summary>
     private const int EntriesKeptMax = 16 * 1024;
 
-    private readonly PayloadSlabs _slabs = new();
     private Entry[] _entries = new Entry[64];
+
+    /// <summary>Holds the short commands of the decoded entries.</summary>
+    internal PayloadSlabs Slabs { get; } = new();
 
     /// <summary>The highest term that a peer may speak of.</summary>
     public long TermMax { get; set; } = BodyReader.NumberMax;
@@ -112,7 +114,8 @@ public sealed partial class MessageDecoder
         {
             EntryHeader header = EntryHeader.Read(headers[(i * Entry.HeaderSize)..]);
             int payloadBytes = (int)header.PayloadBytes;
-            ReadOnlyMemory<byte> payload = (EntryKind)header.Kind == EntryKind.Command ? _slabs.Copy(payloads[..payloadBytes]) : payloads[..payloadBytes].ToArray();
+            ReadOnlyMemory<byte> payload =
+                (EntryKind)header.Kind == EntryKind.Command ? Slabs.Copy(payloads[..payloadBytes]) : payloads[..payloadBytes].ToArray();
             _entries[i] = new Entry(header.Position, (EntryKind)header.Kind, payload, header.Stamp);
             payloads = payloads[payloadBytes..];
         }
