@@ -98,6 +98,19 @@ public sealed class MachineReplayTests : IDisposable
     }
 
     [Fact]
+    public async Task A_different_reply_in_a_batch_is_reported_with_its_command_and_position()
+    {
+        await WriteAsync(() => new Tape(), async engine =>
+            await engine.StateMachine<Tape>().ProposeBatchAsync(["tea"u8.ToArray(), "milk"u8.ToArray(), "rum"u8.ToArray()]));
+
+        ReplayResult same = Replay(() => new Tape(), () => new Tape());
+        Assert.Equal((null, 3), (same.Difference, same.Commands));
+        ReplayDifference found = Replay(() => new Tape(echoed: "milk"), () => new Tape()).Difference!;
+        Assert.Equal((ReplayDifferenceKind.Reply, "milk", ""), (found.Kind, found.Today, found.Before));
+        Assert.Equal(("position 1 in a batch of 3", "milk"), (found.Command!.Message, $"{found.Command.Command}"));
+    }
+
+    [Fact]
     public async Task A_command_that_an_operator_has_skipped_is_left_out()
     {
         await WriteAsync(() => new Hall(), async engine =>
@@ -207,13 +220,14 @@ public sealed class MachineReplayTests : IDisposable
     }
 
     /// <summary>Keeps each command, behind 256 KiB of blanks.</summary>
-    private sealed class Tape(string? dropped = null, Action? onSave = null) : IStateMachine
+    private sealed class Tape(string? dropped = null, Action? onSave = null, string? echoed = null) : IStateMachine
     {
         private string _notes = new(' ', 256 << 10);
 
         public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
         {
             if (Encoding.UTF8.GetString(command) is var note && note != dropped) _notes += note;
+            if (note == echoed) reply.Write(command);
         }
 
         public void Publish(long appliedIndex)

@@ -19,7 +19,7 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
     private readonly Replica _replica;
     private readonly ArrayBufferWriter<byte> _reply = new();
     private ServiceData _dataBefore = ServiceData.Blank;
-    private StepKind _kind;
+    private MachineStep _step;
 
     /// <param name="name">Of the state machine.</param>
     /// <param name="machine">Empty.</param>
@@ -62,8 +62,14 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
     /// <summary>What came of the last step. Of an exception only the type counts, as between nodes.</summary>
     public ReadOnlyMemory<byte> Answer => Halt is { } halt ? Encoding.UTF8.GetBytes($"halts: {halt}")
         : Thrown is { } thrown ? Encoding.UTF8.GetBytes($"throws {thrown.GetType().Name}")
-        : _kind == StepKind.Service && ServiceReply.TryRead(_reply.WrittenMemory) is { } reply ? reply.Status == ServiceStatus.Ok ? reply.Body : Encoding.UTF8.GetBytes($"{reply.Status}")
+        : _step is { Kind: StepKind.Service, IsBatch: false } && ServiceReply.TryRead(_reply.WrittenMemory) is { } reply
+            ? reply.Status == ServiceStatus.Ok ? reply.Body : Encoding.UTF8.GetBytes($"{reply.Status}")
         : NamedStateMachine.TryReadReply(_reply.WrittenMemory, out ReadOnlyMemory<byte> own) ? own : default;
+
+    /// <summary>The reply to each command, if the last step was a batch whose caller would have received them. Otherwise it is empty.</summary>
+    public ReadOnlyMemory<byte>[] BatchAnswers =>
+        _step.IsBatch && Halt is null && NamedStateMachine.TryReadReply(_reply.WrittenMemory, out ReadOnlyMemory<byte> all)
+            ? BatchReplies.Split(all, _step.CommandCount) : [];
 
     /// <summary>Covers all timers that were set or cancelled, all calls and all stored events.</summary>
     public ulong DataDigest => Data.Digest;
@@ -74,7 +80,7 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
     {
         MachineStep step = archived.Step;
         _reply.ResetWrittenCount();
-        (Index, _kind, _dataBefore, Thrown) = (step.Index, step.Kind, Data, null);
+        (Index, _step, _dataBefore, Thrown) = (step.Index, step, Data, null);
         if (!archived.IsSkipped) _replica.Take(step, _reply);
         else if (step.Kind == StepKind.Service) _code.Service?.Skip(step.Context, step.Bytes);
 
@@ -83,6 +89,20 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
         _replica.OnSnapshot(Index - 1);
         if (step.Kind == StepKind.Check && _replica.IsRunning) HashState();
         NoteHalt();
+    }
+
+    /// <summary>Describes one command of the last step, which was a batch that has <see cref="BatchAnswers"/>.</summary>
+    public StateMachineCommand CommandAt(int position)
+    {
+        ReadOnlyMemory<byte> reply = BatchAnswers[position];
+        return Command! with
+        {
+            Message = $"position {position} in a batch of {_step.CommandCount}",
+            Command = Excerpt(CommandBatch.CommandAt(_step.Bytes.Span, position), RecentCommands.CommandBytesMax),
+            Reply = reply.IsEmpty ? null : Excerpt(reply.Span, RecentCommands.AnswerBytesMax),
+        };
+
+        static ByteExcerpt Excerpt(ReadOnlySpan<byte> bytes, int lengthMax) => new(bytes[..Math.Min(bytes.Length, lengthMax)].ToArray(), bytes.Length);
     }
 
     /// <summary>Halts if this code gives a stored member another default than the cluster's.</summary>
