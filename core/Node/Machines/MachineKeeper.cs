@@ -250,7 +250,8 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     public Refusal? RefusalOf(ReadOnlySpan<byte> command, TimeSpan now, string? sender = null, string? user = null)
     {
         bool isOfService = ServiceCommand.TryFind(command, out command);
-        if (isOfService && raft.Membership.Level < FeatureLevel.Fourth) return Refusal.ServicesNeedUpgrade;
+        if (isOfService && raft.Membership.Level < FeatureLevel.Fourth)
+            return CommandBatch.IsIn(NamePrefix.After(command)) ? Refusal.BatchesNeedUpgrade : Refusal.ServicesNeedUpgrade;
         if (set.Find(command) is not { } replica) return null;
         if (raft.IsLeader && (_appliedTerm != raft.Term || !set.IsIsolating) && raft.Membership.Level >= FeatureLevel.Second)
             return Refusal.LeaderCatchingUp;
@@ -269,7 +270,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         bool isOfService = ServiceCommand.TryFind(command, out command);
         if (set.Find(command) is not { Code: { } code } replica) return false;
         command = command[replica.Prefix.Length..];
-        return (isOfService && !ServiceCommand.IsCall(command)) || code.Shrinks(command, isOfService);
+        return (isOfService && !ServiceCommand.IsCall(command) && !CommandBatch.IsIn(command)) || code.Shrinks(command, isOfService);
     }
 
     /// <inheritdoc cref="StateMachine.Services.ServiceCore.Remembers"/>

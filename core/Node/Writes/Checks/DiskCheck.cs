@@ -7,7 +7,6 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
-using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Writes;
 
@@ -37,11 +36,5 @@ internal sealed class DiskCheck(
     }
 
     private bool AddsData(in UnwrappedCommand command) =>
-        DiskGrowth.IsCausedBy(command) && !(command.HasEnvelope && machines is not null && MakesRoom(machines, holder!.PartOf(command.Marked)));
-
-    /// <summary>A batch has the envelope of the engine's own entries for a service, which always pass, but its commands are the application's.</summary>
-    private static bool MakesRoom(MachineKeeper keeper, ReadOnlySpan<byte> command) =>
-        ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named) && CommandBatch.IsIn(NamePrefix.After(named))
-            ? keeper.Set.Find(named)?.Code is { } code && BatchChecks.Shrinks(code, NamePrefix.After(named))
-            : keeper.MakesRoom(command);
+        DiskGrowth.IsCausedBy(command) && !(command.HasEnvelope && machines is not null && machines.MakesRoom(holder!.PartOf(command.Marked)));
 }

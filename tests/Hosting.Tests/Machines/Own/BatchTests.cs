@@ -81,13 +81,16 @@ public sealed class BatchTests
             Assert.Equal(command, (await cluster.Any.StateMachine<Echo>().ProposeBytesAsync(command)).ToArray());
     }
 
-    [Fact]
-    public async Task A_cluster_at_an_older_feature_level_rejects_batches()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_cluster_at_an_older_feature_level_rejects_batches(bool hasServices)
     {
-        await using EngineCluster cluster = await StartAsync(1, FeatureLevel.Fourth);
+        await using EngineCluster cluster = await StartAsync(1, hasServices ? FeatureLevel.Fourth : FeatureLevel.Third);
         cluster.KnownLevel = FeatureLevel.Newest;
         await cluster.RestartAsync(1);
         var rejected = await Assert.ThrowsAsync<InvalidRequestException>(() => SendAsync(cluster.Any, "a"));
+        Assert.Contains("Batches", rejected.Message, StringComparison.Ordinal);
         Assert.Contains("dengine upgrade", rejected.Message, StringComparison.Ordinal);
     }
 
