@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using DEngine.Core.StateMachine.Control;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
@@ -69,6 +70,8 @@ internal sealed class StepJournal
         int unused = _rows.Count > 0 ? _rows[0].Template : _templates.Count;
         _templates.RemoveRange(0, unused);
         foreach (ref Row row in CollectionsMarshal.AsSpan(_rows)) row = row with { Template = row.Template - unused };
+        int used = _rows.Count > 0 ? _rows[^1].Template + 1 : 0;
+        Invariant.Holds(used == _templates.Count, "a journal keeps only the templates of its steps", used, _templates.Count);
     }
 
     public void Clear() => RemoveFirst(Count);

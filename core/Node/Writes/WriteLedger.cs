@@ -60,8 +60,8 @@ internal sealed class WriteLedger(NodeOptions options)
     public void Release(in WriteCost cost)
     {
         (ProposedCount, Growth, DeletionBytes) = (ProposedCount - 1, Growth - cost.Growth, DeletionBytes - cost.DeletionBytes);
-        if (cost.Machine is { } machine) _countsByMachine[machine] -= cost.Commands;
-        bool isSettled = ProposedCount == 0 && Growth == default && DeletionBytes == 0;
+        int commandsLeft = cost.Machine is { } machine ? _countsByMachine[machine] -= cost.Commands : 0;
+        bool isSettled = ProposedCount == 0 && Growth == default && DeletionBytes == 0 && commandsLeft == 0;
         Invariant.Holds(ProposedCount > 0 || isSettled, "no cost is left when no write is proposed (S5)", Growth, DeletionBytes);
     }
 }

@@ -1,3 +1,5 @@
+using DEngine.Protocol.Primitives;
+
 namespace DEngine.Protocol.Client;
 
 /// <summary>Counts the operations that a <see cref="SessionClient"/> has accepted with this counter, and has not completed yet.</summary>
@@ -34,5 +36,7 @@ internal sealed class OperationCounter
     {
         _total.Count += operations;
         _total.Commands += operations * _commandsEach;
+        bool isConsistent = _total.Count > 0 ? _total.Commands >= _total.Count : (_total.Count, _total.Commands) == (0, 0);
+        Invariant.Holds(isConsistent, "an operation is completed once, with as many commands as it was accepted with", _total.Count, _total.Commands);
     }
 }
