@@ -30,14 +30,20 @@ internal sealed class MachineCost(string name, byte[] prefix, TimeSpan usePeriod
     /// <summary>Ignores a garbage collection or a first call, so it decides what is refused. Zero until <see cref="IsKnown"/>.</summary>
     public TimeSpan Median => _median ??= ComputeMedian();
 
+    /// <summary>The newest sample.</summary>
+    public TimeSpan Latest { get; private set; }
+
+    /// <summary>When <see cref="Latest"/> was measured.</summary>
+    public TimeSpan MeasuredAt { get; private set; }
+
     private int Samples => (int)Math.Min(_count, SamplesMax);
 
-    public void Add(TimeSpan took)
+    public void Add(TimeSpan took, TimeSpan now)
     {
         ref long oldest = ref _ticks[_count++ % SamplesMax];
         _sum += took.Ticks - oldest;
         oldest = took.Ticks;
-        _median = null;
+        (Latest, MeasuredAt, _median) = (took, now, null);
     }
 
     private TimeSpan ComputeMedian()

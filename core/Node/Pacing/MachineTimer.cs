@@ -25,7 +25,13 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     private readonly MachineCost? _unnamed = options.TimesUnnamedCommands ? new MachineCost("", [], UsePeriodOf(options)) : null;
     private TimeSpan _applying;
     private TimeSpan _checking;
-    private TimeSpan _calledAt;
+    private TimeSpan _passBeganAt;
+
+    /// <summary>The latest reading of the clock.</summary>
+    private TimeSpan _readAt;
+
+    /// <summary>The loop has just applied a timed command. Its end is the start of the next one, which saves a reading of the clock.</summary>
+    private bool _followsCommand;
 
     public TimeSpan Slice { get; } = options.Raft.HeartbeatInterval / 4;
 
@@ -61,20 +67,25 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     }
 
     /// <summary>Both slices begin anew.</summary>
-    public void Renew() => _applying = _checking = TimeSpan.Zero;
+    public void Renew(TimeSpan now) => (_applying, _checking, _passBeganAt, _followsCommand) = (TimeSpan.Zero, TimeSpan.Zero, now, false);
 
     /// <summary><see cref="Applier.Apply"/>, timed.</summary>
     public ApplyStatus Apply(Applier applier, in Entry entry, out ReadOnlySpan<byte> reply)
     {
-        if (entry.Kind != EntryKind.Command || CostOf(entry.Payload.Span, out int commands) is not { } cost) return applier.Apply(entry, out reply);
+        if (entry.Kind != EntryKind.Command || CostOf(entry.Payload.Span, out int commands) is not { } cost)
+        {
+            _followsCommand = false;
+            return applier.Apply(entry, out reply);
+        }
+
         MachineControl.OfMachine? control = ControlIn(entry.Payload.Span);
         string member = control is MachineControl.Raise ? nameof(IVersionedStateMachine.OnVersionRaised) : nameof(IStateMachine.Apply);
-        Begin(member, entry.Index, control?.Name ?? NameOf(cost));
+        Begin(member, entry.Index, control?.Name ?? NameOf(cost), readsClock: !_followsCommand);
         ApplyStatus status = applier.Apply(entry, out reply);
         TimeSpan took = End();
-        _applying += took;
+        (_applying, _followsCommand) = (_applying + took, true);
         if (status != ApplyStatus.Applied) return status;
-        cost.Add(new TimeSpan(took.Ticks / commands));
+        cost.Add(new TimeSpan(took.Ticks / commands), _passBeganAt);
         if (SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope sent) && sent.SessionId != 0) cost.Use.OnApplied(sent.SessionId == OwnSessionId);
         return status;
     }
@@ -123,17 +134,19 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
 
     private static string? NameOf(MachineCost cost) => cost.Name.Length > 0 ? cost.Name : null;
 
-    private void Begin(string member, long index, string? machine)
+    private void Begin(string member, long index, string? machine, bool readsClock = true)
     {
         if (clock is null) return;
+        if (readsClock) _readAt = clock();
         watcher?.OnCall(new MachineCall(member, machine, index));
-        _calledAt = clock();
     }
 
     private TimeSpan End()
     {
         if (clock is null) return TimeSpan.Zero;
-        TimeSpan took = clock() - _calledAt;
+        TimeSpan calledAt = _readAt;
+        _readAt = clock();
+        TimeSpan took = _readAt - calledAt;
         watcher?.OnReturn(took);
         return took;
     }

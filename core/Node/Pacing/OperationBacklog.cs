@@ -2,6 +2,7 @@ using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Pacing;
 
@@ -37,6 +38,12 @@ internal sealed class OperationBacklog(
 
     /// <summary>The limit for all state machines together, 960 by default. The rest of the session's window stays free for other writes.</summary>
     private readonly int _totalMax = options.OwnSession.WindowMax - (options.OwnSession.WindowMax / 16);
+
+    /// <summary>
+    /// The most operations that leave the queues in one pass, 256 by default. If a whole window left at once, the leader, the disks and the followers would
+    /// take turns working on it. In smaller groups, their work overlaps.
+    /// </summary>
+    private readonly int _startsPerPass = Math.Max(1, options.OwnSession.WindowMax / 4);
     private readonly List<Lane> _lanes = [];
 
     /// <summary>The operations that were canceled in this pass. They are looked up together, so that the queues need no index.</summary>
@@ -118,7 +125,8 @@ internal sealed class OperationBacklog(
         _leaderSince = raft.Leader.IsNone ? null : _leaderSince ?? now;
         if (now >= _sweepAt) Sweep(now);
         foreach (Lane lane in _lanes) lane.Cost.Use.Tick(now);
-        while (NextLane() is { } next) Start(next, Dequeue(next), now);
+        for (int left = _startsPerPass; left > 0 && NextLane() is { } next; left--) Start(next, Dequeue(next), now);
+        CheckInvariants();
     }
 
     /// <summary>Rejects all waiting operations.</summary>
@@ -129,6 +137,13 @@ internal sealed class OperationBacklog(
         {
             while (lane.Waiting.Count > 0) refuse(Dequeue(lane).Token, Refusal.NoLeader);
         }
+    }
+
+    private void CheckInvariants()
+    {
+        int inFlight = TotalInFlight();
+        Invariant.Holds(inFlight <= session.Count, "an operation that is counted as in flight is in the session (S3)", inFlight, session.Count);
+        Invariant.Holds(_waitingCount > 0 || _waitingBytes == 0, "empty queues hold no bytes (S3)", _waitingCount, _waitingBytes);
     }
 
     private bool IsFull(int bytes) =>
@@ -164,7 +179,8 @@ internal sealed class OperationBacklog(
         int inFlight = lane.InFlight.Count;
         if (inFlight == 0) return true;
         if (inFlight >= Math.Min(_windowMax, Math.Max(Share, lane.Cost.Use.Count))) return false;
-        if (inFlight >= InitialWindow && (!lane.Cost.IsKnown || TotalInFlight() >= _totalMax)) return false;
+        if (!lane.Cost.IsKnown && lane.InFlight.Commands + next.Commands > InitialWindow) return false;
+        if (inFlight >= InitialWindow && TotalInFlight() >= _totalMax) return false;
         long timeout = Math.Min(options.ForwardTimeout.Ticks, (next.Deadline - next.SubmittedAt).Ticks);
         return (lane.InFlight.Commands + next.Commands) * lane.Cost.Mean.Ticks * Members * TimeoutDivisor <= timeout;
     }

@@ -53,6 +53,30 @@ public sealed class BatchPacingTests
         Assert.Equal((term, 20 + 25), (_cluster.Term, host.Applied.Count));
     }
 
+    [Theory]
+    [InlineData(0, OperationOutcome.Applied)]
+    [InlineData(6, OperationOutcome.Malformed)]
+    public void After_a_slowdown_one_batch_is_tried_again_and_decides_about_the_next_ones(byte applyMs, OperationOutcome ofNext)
+    {
+        Host leader = _cluster.Leader;
+        _cluster.RunUntilAnswered(leader.Burst(20, applyMs: 6));
+        Assert.Equal(OperationOutcome.Malformed, OutcomeOf(leader.Batch(commands: 128, applyMs)));
+
+        _cluster.Run(seconds: 11);
+        Assert.Equal(OperationOutcome.Applied, OutcomeOf(leader.Batch(commands: 128, applyMs)));
+        Assert.Equal(ofNext, OutcomeOf(leader.Batch(commands: 128, applyMs)));
+    }
+
+    [Fact]
+    public void The_first_batches_are_sent_one_at_a_time_until_their_cost_is_known()
+    {
+        Call[] batches = [.. Enumerable.Range(0, 8).Select(_ => _cluster.Leader.Batch(commands: 128, applyMs: 6))];
+        _cluster.RunUntilAnswered(batches);
+
+        Assert.DoesNotContain(batches, batch => batch.Outcome == OperationOutcome.Unknown);
+        Assert.InRange(_cluster.Leader.Applied.Count, 128, 3 * 128);
+    }
+
     [Fact]
     public void Batches_of_fast_commands_are_not_held_back()
     {
@@ -63,5 +87,11 @@ public sealed class BatchPacingTests
 
         Assert.All(batches, batch => Assert.Equal(OperationOutcome.Applied, batch.Outcome));
         Assert.InRange(batches[^1].Took / RoundTrip, 0, 1.5);
+    }
+
+    private OperationOutcome? OutcomeOf(Call call)
+    {
+        _cluster.RunUntilAnswered(call);
+        return call.Outcome;
     }
 }

@@ -102,6 +102,23 @@ public sealed class CommandWindowTests
     [Theory]
     [InlineData("leader")]
     [InlineData("follower")]
+    public void A_CanApply_that_suddenly_becomes_slow_causes_no_election_and_no_unknown_outcome(string at)
+    {
+        TimedCluster cluster = WarmCluster(TimeSpan.FromMilliseconds(10));
+        Host host = HostsAt(cluster, at)[0];
+        OpenWindow(cluster, host);
+        (long term, int before) = (cluster.Term, cluster.Leader.Applied.Count);
+        Call[] calls = host.Burst(900, applyMs: 0, checkMs: 3);
+        cluster.RunUntilAnswered(calls);
+
+        Assert.Equal(term, cluster.Term);
+        Assert.Empty(calls.Select(call => call.Outcome).Except([OperationOutcome.Applied, OperationOutcome.Overloaded]));
+        Assert.Equal(before + calls.Count(call => call.Outcome == OperationOutcome.Applied), cluster.Leader.Applied.Count);
+    }
+
+    [Theory]
+    [InlineData("leader")]
+    [InlineData("follower")]
     public void A_node_gives_up_its_large_window_when_other_nodes_start_to_send(string at)
     {
         TimedCluster cluster = WarmCluster(RoundTrip);
@@ -140,6 +157,8 @@ public sealed class CommandWindowTests
         if (backlog != BacklogOfAllNodes) OpenWindow(cluster, HostsAt(cluster, at)[0]);
         (long term, int before) = (cluster.Term, cluster.Leader.Applied.Count);
         List<Call> calls = [.. HostsAt(cluster, at).SelectMany(host => host.Burst(2000, applyMs))];
+        TimeSpan filledAt = cluster.Now + TimeSpan.FromMilliseconds(50);
+        Assert.InRange(LargestBacklogUntil(cluster, () => cluster.Now >= filledAt), backlog * 3 / 4, backlog + InternalEntries);
 
         // New commands keep arriving at every member, and compete with the retries of those that are in the log.
         for (int i = 0; i < 50; i++)
@@ -154,7 +173,6 @@ public sealed class CommandWindowTests
         Assert.Empty(calls.Select(call => call.Outcome).Except([OperationOutcome.Applied, OperationOutcome.Overloaded]));
         Assert.InRange(calls.Max(call => call.Took), TimeSpan.Zero, RequestTimeout);
         int applied = calls.Count(call => call.Outcome == OperationOutcome.Applied);
-        Assert.InRange(applied, backlog, calls.Count);
         Assert.All(cluster.Hosts, host => Assert.Equal(before + applied, host.Applied.Count));
     }
 
