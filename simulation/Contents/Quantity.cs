@@ -304,6 +304,9 @@ internal enum Quantity : byte
     /// <summary>Batches of commands that have reached a replica, counted on each node.</summary>
     CommandBatches,
 
+    /// <summary>The most entries that a leader had not applied, in a run whose commands suddenly become slow.</summary>
+    CommandBacklog,
+
     /// <summary>The most at any time; see <see cref="Invariants.FloodChecker"/>.</summary>
     UnexplainedEntries,
 }

@@ -20,4 +20,7 @@ internal enum Hardship : byte
 
     /// <summary>A follower's disk is replaced by an empty one that is too small for the state, until the operator has deleted keys.</summary>
     SmallerDisk,
+
+    /// <summary>Fast commands fill the nodes' windows, and then suddenly become slow. See <see cref="Hardships.SlowdownRun"/>.</summary>
+    SlowCommands,
 }

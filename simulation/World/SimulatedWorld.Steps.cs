@@ -22,6 +22,9 @@ internal sealed partial class SimulatedWorld
     /// <summary>The safety phase is over: nothing goes wrong any more in a quorum.</summary>
     public bool IsSettled { get; private set; }
 
+    /// <summary>Whether the slowdown of a <see cref="Hardships.SlowdownRun"/> has begun.</summary>
+    public bool AreCommandsSlow { get; set; }
+
     /// <summary>The leader of the highest term, or <paramref name="other"/> when there is none; by position.</summary>
     public int LeaderOr(int other)
     {

@@ -1,6 +1,8 @@
 using DEngine.Core.Memory;
+using DEngine.Core.Nodes;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Hardships;
 using DEngine.Simulation.Plans.Regimes;
 
 namespace DEngine.Simulation.Plans.Drawing;
@@ -14,6 +16,9 @@ internal static class HardshipDraw
     /// <summary>The kinds take turns at fixed distances, so that every sweep of 150 seeds has them all.</summary>
     private const ulong FirstSeed = 25, Spacing = 18, Kinds = 7;
 
+    /// <summary>Runs with slow commands have thousands of entries, so they are rarer than the other kinds.</summary>
+    private const ulong FirstSlowSeed = 52, SlowSpacing = 4 * Spacing;
+
     private const int SegmentBytes = 8 << 10;
 
     /// <summary>Every real node has a memory budget. This one is never reached.</summary>
@@ -22,6 +27,7 @@ internal static class HardshipDraw
     /// <summary>Null: the seed has no hardship.</summary>
     public static RunPlan? Draw(ulong seed)
     {
+        if (seed % SlowSpacing == FirstSlowSeed) return DrawSlowCommands(seed);
         if (seed < FirstSeed || (seed - FirstSeed) % Spacing != 0) return null;
         DeterministicRandom random = new Draws(seed).Of(Concern.Hardship);
         RunPlan plan = DrawCluster(seed, ref random);
@@ -81,6 +87,38 @@ internal static class HardshipDraw
                 SegmentBytes = SegmentBytes,
             },
             Pages = new PagePlan(PageBytes: 1024 << (int)random.Next(3), CacheBytes: random.Chance(0.5) ? 0 : 4096, InMemory: 0),
+        };
+    }
+
+    /// <summary>The limits are those of a real node, because the promise to callers depends on their size.</summary>
+    private static RunPlan DrawSlowCommands(ulong seed)
+    {
+        DeterministicRandom random = new Draws(seed).Of(Concern.Hardship);
+        (RunPlan plan, var real) = (DrawCluster(seed, ref random), new NodeOptions());
+        TimeSpan commandTimeMax = SlowdownRun.PromiseFor(seed).CommandTime;
+        return plan with
+        {
+            Hardship = Hardship.SlowCommands,
+            NodeCount = 3,
+            Aftermath = new Aftermath[3],
+            Pages = default,
+            Application = plan.Application with { SlowCallMax = random.Chance(0.5) ? commandTimeMax : random.Between(commandTimeMax / 5, commandTimeMax) },
+            Disk = plan.Disk with { SegmentBytes = 1 << 20 },
+            Node = plan.Node with
+            {
+                Raft = plan.Node.Raft with
+                {
+                    AppendEntriesMax = real.Raft.AppendEntriesMax,
+                    AppendBytesMax = real.Raft.AppendBytesMax,
+                    InflightMessagesMax = real.Raft.InflightMessagesMax,
+                    InflightBytesMax = real.Raft.InflightBytesMax,
+                },
+                Sessions = real.Sessions,
+                OwnSession = real.OwnSession,
+                PendingWritesMax = real.PendingWritesMax,
+                ApplyEntriesMax = real.ApplyEntriesMax,
+                Snapshots = new SnapshotPolicy { EntriesMax = random.Between(1000, 10_000) },
+            },
         };
     }
 

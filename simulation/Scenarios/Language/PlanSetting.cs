@@ -33,7 +33,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     private static readonly ScrubLimits DefaultScrub = new(1_000_000, TimeSpan.FromMilliseconds(100), 4096);
 
     /// <summary>Indexed by <see cref="Hardship"/>.</summary>
-    private static readonly string[] HardshipWords = ["no", "lost-disk", "full-disks", "missing-pages", "failing-reads", "smaller-disk"];
+    private static readonly string[] HardshipWords = ["no", "lost-disk", "full-disks", "missing-pages", "failing-reads", "smaller-disk", "slow-commands"];
 
     public static IReadOnlyList<PlanSetting> All { get; } =
     [
@@ -130,6 +130,8 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("retained-snapshots", p => p.Disk.SnapshotsRetained, (p, n) => p with { Disk = p.Disk with { SnapshotsRetained = n } }, 1, 100),
         Count("recycled-segments", p => p.Disk.RecycledSegmentsMax, (p, n) => p with { Disk = p.Disk with { RecycledSegmentsMax = n } }, 0, 64),
         Count("read-ahead", p => p.Disk.ReadAheadBytes, (p, n) => p with { Disk = p.Disk with { ReadAheadBytes = n } }, 32, 1 << 26),
+        Count("send-window", p => p.Node.OwnSession.WindowMax,
+            (p, n) => WithNode(p, p.Node with { OwnSession = p.Node.OwnSession with { WindowMax = n } }), 1, 1 << 20),
         Period("retry", p => p.Node.OwnSession.RetryInterval,
             (p, t) => WithNode(p, p.Node with { OwnSession = p.Node.OwnSession with { RetryInterval = t } })),
         Period("attempt", p => p.Node.OwnSession.AttemptTimeout,

@@ -2,6 +2,7 @@ using DEngine.Core.Pacing;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
+using DEngine.Simulation.Model;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
 
@@ -9,7 +10,8 @@ namespace DEngine.Simulation.World.Nodes;
 
 /// <summary>
 /// The clock with which one process times its state machines. Each call takes a random time. Most calls are cheap and a few are slow. In some periods every
-/// command is slow, on one node or on all, so the engine's estimate of the cost is suddenly wrong. All calls are cheap once the faults have ended.
+/// command is slow, on one node or on all, so the engine's estimate of the cost is suddenly wrong. All calls are cheap once the faults have ended,
+/// except in a <see cref="Hardships.SlowdownRun"/>.
 /// </summary>
 internal sealed class ApplicationClock(SimulatedWorld world, RunPlan plan, SimulatedNode node) : IMachineCallWatcher
 {
@@ -24,7 +26,6 @@ internal sealed class ApplicationClock(SimulatedWorld world, RunPlan plan, Simul
     private DeterministicRandom _random = new Draws(plan.Seed).Of(Concern.CallTimes, node.Position, node.Life);
     private (long Number, Slowdown Kind) _period = (-1, Slowdown.None);
     private TimeSpan _elapsed;
-    private TimeSpan _currentCall;
     private TimeSpan _slowTime;
 
     private enum Slowdown
@@ -39,13 +40,8 @@ internal sealed class ApplicationClock(SimulatedWorld world, RunPlan plan, Simul
     /// <summary>Whether any call of this process has been slow. Until then, the node has no reason to reject a command for its cost.</summary>
     public bool HasBeenSlow { get; private set; }
 
-    /// <summary>The engine reads the clock before and after each call, and the call's time passes between the two readings.</summary>
-    public TimeSpan Read()
-    {
-        TimeSpan shown = _elapsed;
-        (_elapsed, _currentCall) = (_elapsed + _currentCall, TimeSpan.Zero);
-        return shown;
-    }
+    /// <summary>Returns the total time of all calls so far.</summary>
+    public TimeSpan Read() => _elapsed;
 
     /// <summary>Returns the time of the slow calls since this was last asked. Cheap calls fit into the fixed time of a pass.</summary>
     public TimeSpan TakeSlowTime()
@@ -57,14 +53,15 @@ internal sealed class ApplicationClock(SimulatedWorld world, RunPlan plan, Simul
 
     void IMachineCallWatcher.OnCall(in MachineCall call)
     {
-        if (world.IsSettled || !IsSlow(call.Member))
+        bool isHardship = world.AreCommandsSlow && call.Member == nameof(IStateMachine.Apply) && !IsRetry(call.Index);
+        if (!isHardship && (world.IsSettled || !IsSlow(call.Member)))
         {
-            _currentCall = _random.Between(TimeSpan.Zero, CheapCallMax);
+            _elapsed += _random.Between(TimeSpan.Zero, CheapCallMax);
             return;
         }
 
-        _currentCall = _random.Between(plan.Application.SlowCallMax / 2, plan.Application.SlowCallMax);
-        _slowTime += _currentCall;
+        TimeSpan took = isHardship ? plan.Application.SlowCallMax : _random.Between(plan.Application.SlowCallMax / 2, plan.Application.SlowCallMax);
+        (_elapsed, _slowTime) = (_elapsed + took, _slowTime + took);
         HasBeenSlow = true;
         world.Contents.Add(Quantity.SlowMachineCalls);
     }
@@ -72,6 +69,9 @@ internal sealed class ApplicationClock(SimulatedWorld world, RunPlan plan, Simul
     void IMachineCallWatcher.OnReturn(TimeSpan took)
     {
     }
+
+    /// <summary>The session responds to the retry of an applied command without calling the state machine.</summary>
+    private bool IsRetry(long index) => index <= world.States.LastIndex && world.States.At(index).Outcome.Status != ModelOutcome.Applied;
 
     private bool IsSlow(string member) => _random.Chance(SlowCallChance) || CurrentSlowdown() switch
     {

@@ -30,6 +30,7 @@ internal sealed partial class SimulatedNode
 
     /// <summary>The tokens of what the application has submitted, until the node answers.</summary>
     private readonly HashSet<ulong> _unansweredOfHost = [];
+    private readonly Dictionary<ulong, Action<OperationOutcome>> _operationsOfHost = [];
     private ulong _lastOfHost = OfNobody;
 
     /// <summary>The node was restarted with <c>handlers.hold</c>. The hold ends with the faults.</summary>
@@ -79,6 +80,15 @@ internal sealed partial class SimulatedNode
         _unansweredOfHost.Add(++_lastOfHost);
         Running.SubmitCommand(_lastOfHost, EntryKind.Command, payload, Now);
         return _lastOfHost;
+    }
+
+    /// <summary>The embedding application sends a command through the node's own session.</summary>
+    public void SubmitOperation(byte[] command, TimeSpan timeout, Action<OperationOutcome> onOutcome)
+    {
+        _conduct!.Begin(Now);
+        _operationsOfHost.Add(++_lastOfHost, onOutcome);
+        Running.SubmitOperation(_lastOfHost, CommandBuffer.Copy(command), Now + timeout, Now);
+        OnInput();
     }
 
     /// <summary>The end of the log does not tell this, because a command may wait in line before it is proposed.</summary>

@@ -408,6 +408,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         CountEffect();
         _conduct!.Deadlines.OnAnswered(token);
+        if (_operationsOfHost.Remove(token, out Action<OperationOutcome>? onOutcome)) onOutcome(outcome);
         if (RefusalCodec.Read(outcome, reply) is { Cause: RefusalCause.SlowMachine }) _world.Contents.Add(Quantity.SlowMachineRefusals);
         _world.Answer(this, (long)token, new Answer { Outcome = outcome, Reply = reply.ToArray() });
         if (outcome == OperationOutcome.Applied) _world.OnMoment(this, Moment.Answer);

@@ -1,0 +1,54 @@
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Hardships;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Runs;
+using DEngine.Simulation.Scenarios;
+using DEngine.Simulation.Scenarios.Language;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Runs;
+
+/// <summary>Fast commands fill the nodes' windows and then become slow, in a <see cref="SlowdownRun"/>.</summary>
+[Trait("Size", "Medium")]
+public sealed class SlowdownTests
+{
+    private const ulong AllSend = 52, OneSends = 124, OthersJoin = 268;
+
+    [Theory]
+    [InlineData(AllSend, 700)]
+    [InlineData(OneSends, 896)]
+    [InlineData(OthersJoin, 1000)]
+    public void Callers_get_exact_outcomes_when_a_full_window_becomes_as_slow_as_the_guide_allows(ulong seed, int backlogMin)
+    {
+        RunResult result = Run(seed, SlowdownRun.PromiseFor(seed).CommandTime);
+
+        Assert.Equal("passed", result.Describe());
+        Assert.InRange(result.Contents[Quantity.CommandBacklog], backlogMin, long.MaxValue);
+    }
+
+    [Fact]
+    public void An_unknown_outcome_is_found() => Red("SLOW", "has the outcome Unknown", Run(OneSends, Ms(10)).Reason);
+
+    [Fact]
+    public void A_backlog_beyond_the_limit_is_found()
+    {
+        RunPlan plan = RunPlan.Draw(OneSends);
+        plan = plan with { Node = plan.Node with { OwnSession = plan.Node.OwnSession with { WindowMax = 2048 } } };
+        Red("SLOW", "the leader had a backlog of", Simulator.Run(plan).Reason);
+    }
+
+    [Fact]
+    public void A_drawn_slowdown_can_be_written_as_a_scenario_and_replayed()
+    {
+        (RunPlan plan, var recording) = (RunPlan.Draw(OneSends), new RunScript());
+        RunResult run = Simulator.Run(plan, new RunOptions { Recording = recording });
+        Assert.Equal(run.Summary, ScenarioRunner.Run("replay", ScenarioWriter.Write(plan, [], recording, [])).Run.Summary);
+    }
+
+    private static RunResult Run(ulong seed, TimeSpan commandTime)
+    {
+        RunPlan plan = RunPlan.Draw(seed);
+        Assert.Equal(Hardship.SlowCommands, plan.Hardship);
+        return Simulator.Run(plan with { Application = plan.Application with { SlowCallMax = commandTime } });
+    }
+}
