@@ -158,7 +158,7 @@ public sealed partial class Node
         if (Machines is not null) _services = new ServiceKeeper(Machines, _raft, _timer, _options.Limits);
 
         // Pinned slabs are freed only by a full collection, so a node that runs only the key-value store keeps its smaller heap.
-        _raft.Log.Slabs.IsPinned = _decoder.Slabs.IsPinned = RunsOwnStateMachine;
+        _raft.Log.Slabs.IsPinned = _decoder.Slabs.IsPinned = !_applier.HasStore || Machines is { Set.Program.Count: > 0 };
         Memory = new MemoryKeeper(_raft, () => Store, _ledger, _options, _sender);
         _fullDisks = new FullDisks(_raft, ports.Network, _sender, _options.Raft.ElectionTimeoutMin);
 
