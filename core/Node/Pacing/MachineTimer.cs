@@ -22,7 +22,7 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     private static readonly int NameHeaderBytes = MachineName.ToPrefix("a").Length - 1;
 
     private readonly List<MachineCost> _named = [];
-    private readonly MachineCost? _unnamed = options.TimesUnnamedCommands ? new MachineCost("", [], UsePeriodOf(options)) : null;
+    private readonly MachineCost? _unnamed = options.TimesUnnamedCommands ? new MachineCost("", [], options) : null;
     private TimeSpan _applying;
     private TimeSpan _checking;
     private TimeSpan _passBeganAt;
@@ -62,7 +62,7 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
 
         if (_named.Count == MachinesMax) return null;
         string name = MachineName.Of(command)!;
-        _named.Add(new MachineCost(name, command[..(NameHeaderBytes + name.Length)].ToArray(), UsePeriodOf(options)));
+        _named.Add(new MachineCost(name, command[..(NameHeaderBytes + name.Length)].ToArray(), options));
         return _named[^1];
     }
 
@@ -85,7 +85,7 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
         TimeSpan took = End();
         (_applying, _followsCommand) = (_applying + took, true);
         if (status != ApplyStatus.Applied) return status;
-        cost.Add(new TimeSpan(took.Ticks / commands), _passBeganAt);
+        cost.Add(took, commands, _passBeganAt);
         if (SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope sent) && sent.SessionId != 0) cost.Use.OnApplied(sent.SessionId == OwnSessionId);
         return status;
     }
@@ -122,12 +122,6 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     /// <summary>A command about a state machine, such as a raise, has the empty name in its prefix, and that of its state machine inside.</summary>
     private static MachineControl.OfMachine? ControlIn(ReadOnlySpan<byte> payload) =>
         MachineControl.TryRead(payload[SessionEnvelope.HeaderSize..]) as MachineControl.OfMachine;
-
-    /// <summary>
-    /// A window grows only to what the cluster has completed in two periods. That is less than the half of the timeout after which the leader rejects
-    /// commands, even if the time goes into <c>CanApply</c>, which a follower cannot measure.
-    /// </summary>
-    private static TimeSpan UsePeriodOf(NodeOptions options) => options.ForwardTimeout / 5;
 
     /// <summary>A malformed batch counts as one command until the leader rejects it.</summary>
     private static int CommandCountOf(ReadOnlySpan<byte> body) => CommandBatch.IsIn(body) ? Math.Max(1, CommandBatch.CountIn(body)) : 1;

@@ -14,14 +14,8 @@ namespace DEngine.Core.Writes;
 /// </summary>
 internal sealed class LeaderBacklog(RaftNode raft, Applier applier, WriteLedger ledger, NodeOptions options)
 {
-    /// <summary>How long the cost of earlier commands is a reason to reject batches, if nothing is measured in that time.</summary>
-    private static readonly TimeSpan CostLifetime = TimeSpan.FromSeconds(10);
-
     /// <summary>A follower must get its result, or its rejection, well before it stops waiting for the leader.</summary>
     private readonly TimeSpan _backlogMax = options.ForwardTimeout / 2;
-
-    /// <summary>The leader sends no heartbeat while it applies a batch.</summary>
-    private readonly TimeSpan _batchMax = options.Raft.ElectionTimeoutMin / 2;
 
     /// <summary>The commands in the log after <see cref="_indexedAfter"/>, up to <see cref="_indexedThrough"/>. It is filled only under overload.</summary>
     private readonly HashSet<(ulong Session, ulong Sequence)> _unapplied = [];
@@ -35,28 +29,24 @@ internal sealed class LeaderBacklog(RaftNode raft, Applier applier, WriteLedger 
     public Refusal? RefusalOf(in Write write)
     {
         if (write.Machine is not { } machine) return null;
-        bool isTooLong = write.Commands > 1 && write.Commands * PredictedCost(machine, write.ArrivedAt).Ticks > _batchMax.Ticks;
+        bool isTooLong = write.Commands > 1 && IsTooLong(machine, write);
         if (!(isTooLong || IsLate(machine, write.Delay)) || IsRetry(write.Command.Envelope)) return null;
-        return isTooLong ? RefusalOfBatch(machine.Name, PredictedCost(machine, write.ArrivedAt), write.Commands) : Refusal.SlowMachine(machine.Name);
+        return isTooLong ? RefusalOfBatch(machine, write.Commands) : Refusal.SlowMachine(machine.Name);
     }
 
-    /// <summary>
-    /// A rejected batch is never measured, so a temporary slowdown must not be remembered forever. An outdated cost lets one batch through, and if that is
-    /// fast, the next ones follow.
-    /// </summary>
-    private TimeSpan PredictedCost(MachineCost machine, TimeSpan now) => now - machine.MeasuredAt > CostLifetime && ledger.CountFor(machine) == 0
-        ? TimeSpan.Zero
-        : new TimeSpan(Math.Min(machine.Median.Ticks, machine.Latest.Ticks));
-
-    private Refusal RefusalOfBatch(string machine, TimeSpan cost, int commands)
+    private static Refusal RefusalOfBatch(MachineCost machine, int commands)
     {
         string reason = string.Create(
             CultureInfo.InvariantCulture,
-            $"The batch is too large: recent commands of the state machine \"{machine}\" took {cost.TotalMilliseconds:0.###} ms each, so its "
-            + $"{commands} commands would block the event loop for more than {_batchMax.TotalMilliseconds:0} ms, which could cause an election. Nothing was "
-            + $"written. Split it into batches of at most {Math.Max(1, _batchMax.Ticks / cost.Ticks)} commands.");
-        return Refusal.BeyondLimits(reason) with { Machine = machine };
+            $"The batch is too large: recent commands of the state machine \"{machine.Name}\" took {machine.Median.TotalMilliseconds:0.###} ms each, so its "
+            + $"{commands} commands would block the event loop for more than {machine.BatchTimeMax.TotalMilliseconds:0} ms, which could cause an election. "
+            + $"Nothing was written. Split it into batches of at most {Math.Max(1, machine.BatchTimeMax.Ticks / machine.Median.Ticks)} commands.");
+        return Refusal.BeyondLimits(reason) with { Machine = machine.Name };
     }
+
+    /// <summary>Once the measured cost has expired, one batch is accepted so that it is measured again.</summary>
+    private bool IsTooLong(MachineCost machine, in Write batch) =>
+        batch.Commands * machine.Median.Ticks > machine.BatchTimeMax.Ticks && (!machine.HasExpired(batch.ArrivedAt) || ledger.CountFor(machine) > 0);
 
     private bool IsLate(MachineCost machine, TimeSpan delay) => delay.Ticks + (ledger.CountFor(machine) * machine.Median.Ticks) > _backlogMax.Ticks;
 

@@ -68,6 +68,30 @@ public sealed class BatchPacingTests
     }
 
     [Fact]
+    public void A_batch_that_is_always_too_slow_is_tried_less_and_less_often()
+    {
+        Host leader = _cluster.Leader;
+        _cluster.RunUntilAnswered(leader.Burst(20, applyMs: 6));
+        int accepted = 0;
+        for (int i = 0; i < 7; i++)
+        {
+            _cluster.Run(seconds: 11);
+            if (OutcomeOf(leader.Batch(commands: 128, applyMs: 6)) == OperationOutcome.Applied) accepted++;
+        }
+
+        Assert.InRange(accepted, 2, 3);
+    }
+
+    [Fact]
+    public void One_fast_command_among_slow_ones_does_not_let_a_slow_batch_through()
+    {
+        Host leader = _cluster.Leader;
+        _cluster.RunUntilAnswered([.. leader.Burst(20, applyMs: 20), .. leader.Burst(1, applyMs: 0)]);
+
+        Assert.Equal(OperationOutcome.Malformed, OutcomeOf(leader.Batch(commands: 128, applyMs: 20)));
+    }
+
+    [Fact]
     public void The_first_batches_are_sent_one_at_a_time_until_their_cost_is_known()
     {
         Call[] batches = [.. Enumerable.Range(0, 8).Select(_ => _cluster.Leader.Batch(commands: 128, applyMs: 6))];
