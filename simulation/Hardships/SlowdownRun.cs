@@ -30,15 +30,18 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
     /// <summary>A command is retried after each forward timeout, until its own timeout ends.</summary>
     private const int AttemptsMax = 3;
 
+    /// <summary>The worst backlog while other nodes join a single sender.</summary>
+    private const int BacklogInTransition = 1408;
+
     /// <summary>The log also has a few entries of the nodes themselves.</summary>
     private const int InternalEntries = 10;
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5), Step = TimeSpan.FromMilliseconds(10);
 
     private readonly int[] _inFlight = new int[plan.NodeCount];
+    private readonly int[] _applied = new int[plan.NodeCount];
     private readonly Senders _senders = SendersOf(plan.Seed);
     private int _sent;
-    private int _applied;
     private long _largestBacklog;
 
     private enum Senders
@@ -55,7 +58,7 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
     {
         Senders.One => (896, TimeSpan.FromMilliseconds(5)),
         Senders.All => (768, TimeSpan.FromMilliseconds(6)),
-        _ => (1408, TimeSpan.FromMilliseconds(3)),
+        _ => (BacklogInTransition, TimeSpan.FromMilliseconds(3)),
     };
 
     public Ending Run()
@@ -65,17 +68,19 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Hardship, 6);
         SimulatedNode[] all = [.. world.Nodes.ToArray().Where(world.TakesPart)];
         SimulatedNode[] first = _senders == Senders.All ? all : [all[random.Next(all.Length)]];
-        (long term, long fastCommands) = (world.HighestTerm(), random.Between(1500, 3000));
+        (long term, long fastCommands) = (world.HighestTerm(), random.Between(2400, 3000));
 
-        while (_applied < fastCommands && world.HighestTerm() == term) SendAndWait(first, Callers);
-        world.AreCommandsSlow = true;
+        // The leader's commands are applied first, so it counts as a single sender until the followers have been sending for a few round trips.
+        while (first.Any(node => _applied[node.Position] < fastCommands / first.Length) && world.HighestTerm() == term) SendAndWait(first, Callers);
+        JudgeBacklog(BacklogInTransition);
+        (world.AreCommandsSlow, _largestBacklog) = (true, 0);
         SimulatedNode[] senders = _senders == Senders.One ? first : all;
         SendAndWait(senders, Callers);
         TimeSpan slowedAt = world.Queue.Now;
         while (world.Queue.Now < slowedAt + (plan.Node.ForwardTimeout / 2)) SendAndWait(senders, ArrivalsPerStep);
 
         // Retries are in the log from here on. They take no time to apply, so they are not part of the backlog.
-        JudgeBacklog();
+        JudgeBacklog(PromiseFor(plan.Seed).Backlog);
         while (world.Queue.Now < slowedAt + RequestTimeout) SendAndWait(senders, ArrivalsPerStep);
         bool isAtRest = ComesToRest();
         if (world.HighestTerm() != term)
@@ -116,7 +121,7 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
         node.SubmitOperation(WorkloadCommand.Add(Encoding.UTF8.GetBytes(Counter), Encoding.UTF8.GetBytes($"{Counter}{number}")), RequestTimeout, outcome =>
         {
             _inFlight[node.Position]--;
-            if (outcome == OperationOutcome.Applied) _applied++;
+            if (outcome == OperationOutcome.Applied) _applied[node.Position]++;
             bool isExact = outcome == OperationOutcome.Applied || (outcome == OperationOutcome.Overloaded && world.AreCommandsSlow);
             TimeSpan took = world.Queue.Now - sentAt;
             if (!isExact || took > RequestTimeout)
@@ -124,10 +129,10 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
         });
     }
 
-    private void JudgeBacklog()
+    private void JudgeBacklog(int limit)
     {
         world.Contents.Reach(Quantity.CommandBacklog, _largestBacklog);
-        if (PromiseFor(plan.Seed).Backlog is var limit && _largestBacklog > limit + InternalEntries)
+        if (_largestBacklog > limit + InternalEntries)
             throw new ViolationException($"SLOW the leader had a backlog of {_largestBacklog} entries, and the limit is {limit}");
     }
 
@@ -135,8 +140,8 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
     {
         foreach (SimulatedNode node in nodes)
         {
-            if (node.ValueOf(Counter) is var count && count != _applied.ToString(CultureInfo.InvariantCulture))
-                throw new ViolationException($"SLOW {node.Id} has applied {count} commands, and callers were told of {_applied}");
+            if (node.ValueOf(Counter) is var count && count != _applied.Sum().ToString(CultureInfo.InvariantCulture))
+                throw new ViolationException($"SLOW {node.Id} has applied {count} commands, and callers were told of {_applied.Sum()}");
         }
     }
 }

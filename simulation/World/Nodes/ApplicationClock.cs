@@ -10,8 +10,8 @@ namespace DEngine.Simulation.World.Nodes;
 
 /// <summary>
 /// The clock with which one process times its state machines. Each call takes a random time. Most calls are cheap and a few are slow. In some periods every
-/// command is slow, on one node or on all, so the engine's estimate of the cost is suddenly wrong. All calls are cheap once the faults have ended,
-/// except in a <see cref="Hardships.SlowdownRun"/>.
+/// command is slow, on one node or on all, so the engine's estimate of the cost is suddenly wrong. All calls are cheap once the faults have ended.
+/// A <see cref="Hardships.SlowdownRun"/> has only its own slowdown.
 /// </summary>
 internal sealed class ApplicationClock(SimulatedWorld world, RunPlan plan, SimulatedNode node) : IMachineCallWatcher
 {
@@ -54,7 +54,7 @@ internal sealed class ApplicationClock(SimulatedWorld world, RunPlan plan, Simul
     void IMachineCallWatcher.OnCall(in MachineCall call)
     {
         bool isHardship = world.AreCommandsSlow && call.Member == nameof(IStateMachine.Apply) && !IsRetry(call.Index);
-        if (!isHardship && (world.IsSettled || !IsSlow(call.Member)))
+        if (!isHardship && (world.IsSettled || plan.Hardship == Hardship.SlowCommands || !IsSlow(call.Member)))
         {
             _elapsed += _random.Between(TimeSpan.Zero, CheapCallMax);
             return;

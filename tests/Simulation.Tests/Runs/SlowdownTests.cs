@@ -17,7 +17,7 @@ public sealed class SlowdownTests
     [Theory]
     [InlineData(AllSend, 700)]
     [InlineData(OneSends, 896)]
-    [InlineData(OthersJoin, 1000)]
+    [InlineData(OthersJoin, 896)]
     public void Callers_get_exact_outcomes_when_a_full_window_becomes_as_slow_as_the_guide_allows(ulong seed, int backlogMin)
     {
         RunResult result = Run(seed, SlowdownRun.PromiseFor(seed).CommandTime);
