@@ -15,7 +15,7 @@ namespace DEngine.Protocol.Identity;
 public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable<FeatureLevel>
 {
     /// <summary>Gets the highest feature level that this version of DEngine can read. It increases only in versions that extend a format.</summary>
-    public static FeatureLevel Newest => Fifth;
+    public static FeatureLevel Newest => Sixth;
 
     /// <summary>Gets feature level 0.1, the first released level, which every version of DEngine supports.</summary>
     public static FeatureLevel First => new(0, 1);
@@ -42,6 +42,11 @@ public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable
     /// and the reporting of why a command was rejected.
     /// </summary>
     public static FeatureLevel Fifth => new(0, 5);
+
+    /// <summary>
+    /// Gets feature level 0.8, which changes the rules for the SQL and the replies of a replicated SQLite database. There are no levels 0.6 and 0.7.
+    /// </summary>
+    public static FeatureLevel Sixth => new(0, 8);
 
     /// <summary>Gets the value for no feature level: either every version of DEngine can read the data, or the level is unknown.</summary>
     public static FeatureLevel None => default;

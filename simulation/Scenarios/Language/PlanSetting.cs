@@ -105,7 +105,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Time("archive-month", p => p.Node.Archive.Monthly.MonthLength, (p, t) => WithMonthly(p, p.Node.Archive.Monthly with { MonthLength = t })),
         Period("archive-pause", p => p.Node.Archive.Pause, (p, t) => WithArchive(p, p.Node.Archive with { Pause = t })),
         Count("release5-nodes", p => p.Release5Nodes, (p, n) => p with { Release5Nodes = n }, 0, 9),
-        Count("old-minor", p => p.OldLevel.Minor, (p, n) => p with { OldLevel = new FeatureLevel(0, (byte)n) }, 1, FeatureLevel.Newest.Minor - 1),
+        Count("old-minor", p => p.OldLevel.Minor, (p, n) => p with { OldLevel = new FeatureLevel(0, (byte)n) }, 1, FeatureLevel.Fifth.Minor),
         Count("budget", p => (int)(p.Node.Memory?.Bytes ?? 0), (p, n) => WithMemory(p, n, p.Node.Memory?.DataBytes ?? n), 0),
         Count("budget-data", p => (int)(p.Node.Memory?.DataBytes ?? 0), (p, n) => WithMemory(p, p.Node.Memory?.Bytes ?? n, n), 0),
         new("mix", p => WriteMix(p.Workload), ReadMix),

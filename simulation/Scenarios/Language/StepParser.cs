@@ -412,6 +412,7 @@ internal sealed class StepParser(RunPlan plan)
         : words.Skip($"{FeatureLevel.Third}") ? FeatureLevel.Third
         : words.Skip($"{FeatureLevel.Fourth}") ? FeatureLevel.Fourth
         : words.Skip($"{FeatureLevel.Fifth}") ? FeatureLevel.Fifth
+        : words.Skip($"{FeatureLevel.Sixth}") ? FeatureLevel.Sixth
         : throw words.Wrong($"'{words.Peek}' is not a feature level; the levels are {FeatureLevel.First} to {FeatureLevel.Newest}");
 
     public static MessageKind? ReadKind(Words words)

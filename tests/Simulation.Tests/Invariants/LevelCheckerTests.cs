@@ -18,7 +18,7 @@ public sealed class LevelCheckerTests
     {
         Append(new Stage(), First);
         Red("LVL", "behind an entry of level 0.1", () => Append(new Stage(), Second));
-        Red("LVL", "behind an entry of level 0.5", () => Append(Upgraded(), First));
+        Red("LVL", "behind an entry of level 0.8", () => Append(Upgraded(), First));
     }
 
     [Fact]
@@ -26,7 +26,7 @@ public sealed class LevelCheckerTests
     {
         Append(new Stage(), Second, namesMembers: true);
         Red("LVL", "have level 0.1 in common", () => Append(new Stage(settings: "old-nodes 1"), Second, namesMembers: true));
-        Red("LVL", "behind an entry of level 0.5", () => Append(Upgraded(), First, namesMembers: true));
+        Red("LVL", "behind an entry of level 0.8", () => Append(Upgraded(), First, namesMembers: true));
     }
 
     [Fact]
