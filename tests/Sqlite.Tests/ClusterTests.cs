@@ -147,9 +147,10 @@ public sealed class ClusterTests
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, AnySql.Services(() => new AnySql(Schema)));
         await At(cluster, 1).MigrateAsync();
+        await Waiting.UntilAsync(() => cluster[1].Metrics.SnapshotIndex > 0);
         for (int round = 0; round < 50; round++)
             await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => cluster[1].Client.PutAsync("filler", "").AsTask()));
-        await Waiting.UntilAsync(() => cluster[1].Metrics.SnapshotIndex > 0);
+        await Waiting.UntilAsync(() => cluster[1].Metrics.SnapshotIndex > 10_000);
     }
 
     [Fact]

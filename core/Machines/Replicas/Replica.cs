@@ -171,6 +171,7 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
         Recent.OnExecuting(step, code?.Service);
         if (HaltsAsOutdated(step.Context.Version, step.Index)) return;
         _archived.OnExecuting(step, code!.Version);
+        bool hadDirectory = code.Durable is { IsOpen: true };
         try
         {
             switch (step.Kind)
@@ -202,6 +203,9 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
                     Invariant.Broken($"unknown step {step.Kind}");
                     break;
             }
+
+            // Until a checkpoint references the first directory, a restart would discard it and run every command again.
+            WantsSnapshot |= !hadDirectory && IsSavedByReference;
         }
         catch (Exception failure) when (set.IsIsolating)
         {

@@ -23,6 +23,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
     private static readonly TimeSpan LoopPatience = TimeSpan.FromSeconds(15);
 
     private Task _dispatching = Task.CompletedTask;
+    private bool _isStarted;
 
     public required StoreService Service { get; init; }
 
@@ -57,6 +58,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
     public void Start(IReadOnlyList<string> notices, Action<LeaderChange> onLeaderChanged)
     {
         LogStart(notices);
+        _isStarted = true;
         _dispatching = VitalTask.RunAsync(() => DispatchLeaderChangesAsync(onLeaderChanged), fatal.Report);
         Directory.Start();
         Tls?.Start(context.Metrics.Meter, stop.Completion, fatal.Report);
@@ -137,6 +139,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         await EndAsync(Directory.StopAsync, PartPatience + DirectoryWatch.RescuePatience).ConfigureAwait(false);
         await StopAcceptingAsync().ConfigureAwait(false);
         if (Archive is not null) await EndAsync(Archive.FlushAsync, PartPatience).ConfigureAwait(false);
+        if (_isStarted && !stop.HasFailed && storage.Machines.HasDurable) await WaitForCheckpointAsync().ConfigureAwait(false);
         await EndAsync(Loop.StopAsync, context.Services.HandOverTimeout + LoopPatience).ConfigureAwait(false);
         Loop.ReleaseCallers(Service.Unapplied.Peek());
         Archive?.WarnOfUnarchivedWrites();
@@ -151,6 +154,24 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         EngineLog.Stopped(context.Log, context.NodeId, context.Metrics.LastIndex, context.Metrics.DurableIndex);
         await EndAsync(() => Task.Run(context.Metrics.Dispose), PartPatience).ConfigureAwait(false);
         ForgivingLoggers.Flush(context.Services.LoggerFactory);
+    }
+
+    /// <summary>
+    /// Waits briefly for a checkpoint that a state machine has requested, because stopping the loop would abandon it. The next startup opens the directory of a
+    /// durable state machine only if a checkpoint references it.
+    /// </summary>
+    private async Task WaitForCheckpointAsync()
+    {
+        using var timeout = new CancellationTokenSource(PartPatience);
+        try
+        {
+            while (await Loop.CallAsync(static (node, _) => node.Machines!.WantsSnapshot).WaitAsync(timeout.Token).ConfigureAwait(false))
+                await Task.Delay(LoopCalls.Pause, timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is OperationCanceledException or ObjectDisposedException)
+        {
+            // Nothing is lost: the next startup rebuilds the state from the previous checkpoint and the log.
+        }
     }
 
     private void LogLeftBehind()

@@ -36,6 +36,8 @@ internal sealed class HostedMachines
     /// <summary>The same as the core sees them.</summary>
     public IReadOnlyList<NamedStateMachine> Named { get; }
 
+    public bool HasDurable => Named.Any(static named => named.Durable is not null);
+
     public StateMachineSet Beside(IStateMachine? store) => new(store, Named);
 
     public HostedMachine Find<TMachine>(string? name) =>
