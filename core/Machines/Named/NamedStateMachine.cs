@@ -65,6 +65,12 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// <summary>Null unless it is an <see cref="IDurableStateMachine"/> that has been given directories.</summary>
     internal DurableState? Durable { get; private set; }
 
+    /// <summary>Null unless it is a replicated database.</summary>
+    internal IDatabaseStateMachine? Database { get; } = machine as IDatabaseStateMachine;
+
+    /// <summary>A copy of <see cref="Replica.Schema"/> that is at most one heartbeat interval old. Any thread may read it.</summary>
+    internal SchemaStatus? PublishedSchema { get; set; }
+
     /// <summary>0: none is declared.</summary>
     internal int Version { get; } = (machine as IVersionedStateMachine)?.Version ?? 0;
 

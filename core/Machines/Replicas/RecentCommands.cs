@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
 using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Services;
@@ -28,6 +29,9 @@ internal sealed class RecentCommands
     private Slot? _current;
     private bool _isBatch;
 
+    /// <summary>Reads the reply of the step under way, or null if that step is not a database's command.</summary>
+    private IDatabaseStateMachine? _database;
+
     /// <summary>Oldest first.</summary>
     public RecentCommand[] ToArray() => [.. Enumerable.Range(0, _count).Select(place => FromEnd(_count - place).Copy())];
 
@@ -37,12 +41,18 @@ internal sealed class RecentCommands
     /// </summary>
     /// <param name="step">Of any kind.</param>
     /// <param name="service">Null: the state machine is the application's own, or this program lacks it.</param>
-    public void OnExecuting(in MachineStep step, ServiceCore? service)
+    /// <param name="database">The state machine if it is a database, and otherwise null.</param>
+    public void OnExecuting(in MachineStep step, ServiceCore? service, IDatabaseStateMachine? database = null)
     {
-        (_current, _isBatch) = (null, step.IsBatch);
+        (_current, _isBatch, _database) = (null, step.IsBatch, step.Kind == StepKind.Command ? database : null);
         ReadOnlySpan<byte> bytes = step.Bytes.Span;
         switch (step.Kind)
         {
+            case StepKind.Command when database is not null && DatabaseCommand.TryRead(bytes, out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> json):
+                Slot named = Begin(step, RecentKind.Command);
+                named.Message.Set(name);
+                named.Command.Set(json);
+                break;
             case StepKind.Command:
                 // The command of a JSON state machine ends with its checksum.
                 Begin(step, RecentKind.Command).Command.Set(service is not null && bytes.Length > sizeof(uint) ? bytes[..^sizeof(uint)] : bytes);
@@ -78,8 +88,15 @@ internal sealed class RecentCommands
 
     public void OnApplied(ReadOnlySpan<byte> reply)
     {
+        ReadOnlySpan<byte> shown = _isBatch ? BatchReplies.First(reply) : reply;
+        if (_database is { } database && !reply.IsEmpty && !database.TryReadResult(reply, out shown))
+        {
+            OnFailed(Encoding.UTF8.GetBytes(database.DescribeRollback(reply)), failure: null);
+            return;
+        }
+
         _current?.Outcome = RecentOutcome.Applied;
-        _current?.Answer.Set(_isBatch ? BatchReplies.First(reply) : reply);
+        _current?.Answer.Set(shown);
     }
 
     /// <summary>Tells the outcome of a command of a service or a JSON state machine, whose replies say whether it has failed.</summary>
@@ -100,6 +117,16 @@ internal sealed class RecentCommands
         }
     }
 
+    public void OnFailed(ReadOnlySpan<byte> name, Exception? failure)
+    {
+        if (_current is not { } slot) return;
+        slot.Outcome = RecentOutcome.Failed;
+        slot.Answer.Set(name);
+        if (failure?.Message is not { } message) return;
+        slot.Answer.Append(": ");
+        slot.Answer.Append(message);
+    }
+
     /// <summary>Takes one field of a <see cref="ServiceCommand.Call"/>. <see cref="ServiceCommand.TryRead"/> would allocate.</summary>
     private static ReadOnlySpan<byte> TakeField(scoped ref ReadOnlySpan<byte> rest)
     {
@@ -114,16 +141,6 @@ internal sealed class RecentCommands
         ReadOnlySpan<byte> field = rest.Slice(at, (int)Math.Min(length, rest.Length - at));
         rest = rest[(at + field.Length)..];
         return field;
-    }
-
-    private void OnFailed(ReadOnlySpan<byte> name, Exception? failure)
-    {
-        if (_current is not { } slot) return;
-        slot.Outcome = RecentOutcome.Failed;
-        slot.Answer.Set(name);
-        if (failure?.Message is not { } message) return;
-        slot.Answer.Append(": ");
-        slot.Answer.Append(message);
     }
 
     /// <summary>A batch takes one slot, which has its size and its first command.</summary>

@@ -76,6 +76,11 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
     /// <summary>While it is halted, they end with the last command that it has executed.</summary>
     public RecentCommands Recent { get; } = new();
 
+    /// <summary>Null unless it is a database that is running and has had a command.</summary>
+    public SchemaStatus? Schema => IsRunning && Record.IsUsed && code?.Database is { } database
+        ? new(database.SchemaVersion, Record.Code.Version, database.FindMigrationFailure(Record.Code.Version))
+        : null;
+
     /// <summary>Why it serves no reads; null: it does.</summary>
     public string? Outage => !IsRunning ? Fault?.Describe(name, set.Node) ?? $"The state machine \"{name}\" is catching up on node {set.Node.Value}."
         : Record.Comparison.DisputedIndex == 0 ? null
@@ -140,6 +145,7 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
     /// <param name="applied">The newest entry that the node has applied.</param>
     public void CheckFiles(LogPosition applied)
     {
+        code?.PublishedSchema = Schema;
         if (code?.Durable is not { IsOpen: true } durable) return;
         Invariant.Holds(!IsRunning || durable.Replay?.Next is null, "files that are ahead of the node are not served (U15)", name, applied);
         if (IsReplaying && durable.Replay?.Next is { } next && (next.Index <= applied.Index || next.Term < applied.Term)) HaltMismatched(next, next.Index);
@@ -168,7 +174,7 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
 
     private void Execute(in MachineStep step, IBufferWriter<byte>? reply)
     {
-        Recent.OnExecuting(step, code?.Service);
+        Recent.OnExecuting(step, code?.Service, code?.Database);
         if (HaltsAsOutdated(step.Context.Version, step.Index)) return;
         _archived.OnExecuting(step, code!.Version);
         bool hadDirectory = code.Durable is { IsOpen: true };
@@ -215,14 +221,18 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
             {
                 _ when position is not null => (HaltKind.Command, $"the application's code has failed on the command at position {position} of the batch"),
                 _ when step.IsBatch => (HaltKind.Command, "the application's code has failed on the batch"),
-                StepKind.Command or StepKind.Service => (HaltKind.Command, "the application's code has failed on the command"),
+                StepKind.Command or StepKind.Service => (HaltKind.Command, $"the application's code has failed on the command{NameIn(step)}"),
                 StepKind.Version => (HaltKind.Command, "the application's OnVersionRaised has failed"),
                 StepKind.Begin => (HaltKind.Restore, "the application's code cannot read the initial state"),
                 _ => (HaltKind.Save, "the application's code cannot capture the state"),
             };
-            Halt(kind, step.Index, $"{what} at entry {step.Index} ({MachineFault.Quote(failure)})", failure);
+            Halt(kind, step.Index, $"{what} at entry {step.Index} ({MachineFault.Quote(failure)})", failure, step);
         }
     }
+
+    /// <summary>Returns the name of a database's command after a space, or an empty string for any other step.</summary>
+    private string NameIn(in MachineStep step) =>
+        code?.Database is not null && step.Kind == StepKind.Command && DatabaseCommand.NameOf(step.Bytes.Span, out _) is { } command ? $" {command}" : "";
 
     /// <summary>Takes the outcome of a step from a receipt, if the files of a durable state machine are already past that step.</summary>
     /// <returns>False if the step has to be executed.</returns>
@@ -264,7 +274,9 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
         code.OnVersionRaised(step, isReplay: !IsRunning);
         durable?.Record(step, _replies, reply: []);
         if (durable is not null) code.Publish(step.Index);
-        Recent.OnApplied([]);
+        if (code.Database is { } database && database.SchemaVersion < step.Context.Version)
+            Recent.OnFailed("The migration was rolled back"u8, database.FindMigrationFailure(step.Context.Version));
+        else Recent.OnApplied([]);
     }
 
     private void Apply(in MachineStep step, IBufferWriter<byte>? reply)
@@ -299,9 +311,10 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
     private void HaltMismatched(in RecordedStep next, long index) => Halt(
         HaltKind.Restore, index, $"{MachineFault.OfFiles}{index}, because they do not match the log: their next entry is {next.Index} of term {next.Term}");
 
-    private void Halt(HaltKind kind, long index, string cause, Exception? failure = null) => Halt(new MachineFault(kind, index, cause), failure);
+    private void Halt(HaltKind kind, long index, string cause, Exception? failure = null, MachineStep? step = null) =>
+        Halt(new MachineFault(kind, index, cause), failure, step);
 
-    private void Halt(MachineFault fault, Exception? failure = null)
+    private void Halt(MachineFault fault, Exception? failure = null, MachineStep? step = null)
     {
         _transientFailure = null;
         bool isCodeFault = fault.Kind is HaltKind.Command or HaltKind.Differs or HaltKind.Save;
@@ -312,7 +325,8 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
             // The failure is probably local to this node. A command can also cause it on every node, so that command must remain skippable.
             isCodeFault = false;
             HaltKind kind = fault.Kind == HaltKind.Command && local is not StorageDamagedException ? HaltKind.Command : HaltKind.Restore;
-            fault = new MachineFault(kind, fault.Index, $"{MachineFault.OfFiles}{fault.Index} ({MachineFault.Quote(local)})");
+            string during = step is { } failed && NameIn(failed) is { Length: > 0 } command ? $", the command{command}" : "";
+            fault = new MachineFault(kind, fault.Index, $"{MachineFault.OfFiles}{fault.Index}{during} ({MachineFault.Quote(local)})");
             if (local is StorageDamagedException corruption) durable.Directories.Current?.Corruption = corruption;
             else _transientFailure = local;
         }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Sqlite;
 
 namespace DEngine;
@@ -36,14 +37,17 @@ namespace DEngine;
 /// </example>
 [SuppressMessage("Design", "CA1033", Justification = "Only the engine calls the members of a state machine, and a derived class has no reason to see them.")]
 [SuppressMessage("Design", "CA1063", Justification = "Only the engine disposes of a state machine.")]
-public abstract class ReplicatedDatabase : IDurableStateMachine, IDisposable
+public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateMachine, IDisposable
 {
+    private (int Version, Exception? Cause) _failedMigration;
+
     /// <summary>Initializes a database that has no migrations and no commands yet.</summary>
     /// <param name="json">The options for serializing commands and replies, such as those of a source-generated context, or null to use reflection.</param>
     protected ReplicatedDatabase(JsonSerializerOptions? json = null)
     {
         Commands = new CommandTable(json);
         Runner = new CommandRunner(Commands);
+        Runner.MigrationFailed += (version, cause) => _failedMigration = (version, cause);
     }
 
     /// <summary>
@@ -66,6 +70,10 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDisposable
     int IDurableStateMachine.FirstDurableVersion => 1;
 
     long IDurableStateMachine.SizeInBytes => Files.Current.Writer.SizeInBytes;
+
+    int IDatabaseStateMachine.SchemaVersion => Files.Existing?.Writer.SchemaVersion ?? 0;
+
+    long IDatabaseStateMachine.WalBytes => Files.Existing is { } file && new FileInfo(file.Directory.WalPath) is { Exists: true } wal ? wal.Length : 0;
 
     internal CommandTable Commands { get; }
 
@@ -106,6 +114,16 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDisposable
     {
         using var snapshot = (SnapshotReader)restore;
         Files.Open(snapshot.TakeDirectory());
+    }
+
+    Exception? IDatabaseStateMachine.FindMigrationFailure(int version) => _failedMigration.Version == version ? _failedMigration.Cause : null;
+
+    bool IDatabaseStateMachine.TryReadResult(ReadOnlySpan<byte> reply, out ReadOnlySpan<byte> json) => Reply.TryReadResult(reply, out json);
+
+    string IDatabaseStateMachine.DescribeRollback(ReadOnlySpan<byte> reply)
+    {
+        Rejection rejection = Reply.ReadRejection(reply)!;
+        return Runner.Failures.Find(rejection.Index)?.Cause is { } cause ? $"{cause.GetType().Name}: {cause.Message}" : rejection.ToException(null).Message;
     }
 
     void IDisposable.Dispose()

@@ -1,43 +1,22 @@
-using System.Globalization;
-using System.IO.Hashing;
 using System.Text;
+using DEngine.Core.StateMachine.Durable;
 
 namespace DEngine.Sqlite;
 
-/// <summary>
-/// The format of a command in the log: its name, its JSON and a checksum, separated by spaces. The checksum tells bytes that are not a command, which every
-/// node rejects, from a command of newer code, which only some nodes could read.
-/// </summary>
+/// <summary>Reads and writes commands in the format of <see cref="DatabaseCommand"/>, with their names as strings.</summary>
 internal static class CommandFormat
 {
-    /// <summary>The name of the built-in command that runs the pending migrations. No message name can contain its first character.</summary>
-    public const string MigrateName = "$migrate";
+    /// <inheritdoc cref="DatabaseCommand.MigrateName"/>
+    public const string MigrateName = DatabaseCommand.MigrateName;
 
-    private const int ChecksumLength = 8;
+    public static byte[] Migrate => DatabaseCommand.Migrate;
 
-    public static byte[] Migrate { get; } = Write(MigrateName, "{}"u8);
-
-    public static byte[] Write(string name, ReadOnlySpan<byte> json)
-    {
-        byte[] command = [.. Encoding.ASCII.GetBytes(name), (byte)' ', .. json, (byte)' ', .. new byte[ChecksumLength]];
-        WriteChecksum(command.AsSpan(..^ChecksumLength), command.AsSpan(^ChecksumLength..));
-        return command;
-    }
+    public static byte[] Write(string name, ReadOnlySpan<byte> json) => DatabaseCommand.Write(name, json);
 
     public static bool TryRead(ReadOnlySpan<byte> command, out string name, out ReadOnlySpan<byte> json)
     {
-        name = "";
-        json = default;
-        int space = command.IndexOf((byte)' ');
-        if (space < 1 || command.Length < space + 2 + ChecksumLength) return false;
-        Span<byte> checksum = stackalloc byte[ChecksumLength];
-        WriteChecksum(command[..^ChecksumLength], checksum);
-        if (!command.EndsWith(checksum)) return false;
-        name = Encoding.ASCII.GetString(command[..space]);
-        json = command[(space + 1)..^(ChecksumLength + 1)];
-        return true;
+        bool isCommand = DatabaseCommand.TryRead(command, out ReadOnlySpan<byte> ascii, out json);
+        name = Encoding.ASCII.GetString(ascii);
+        return isCommand;
     }
-
-    private static void WriteChecksum(ReadOnlySpan<byte> bytes, Span<byte> checksum) =>
-        ((uint)XxHash3.HashToUInt64(bytes)).TryFormat(checksum, out _, "x8", CultureInfo.InvariantCulture);
 }

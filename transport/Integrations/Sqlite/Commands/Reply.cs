@@ -26,6 +26,12 @@ internal static class Reply
 
     public static ReadOnlyMemory<byte> ResultOf(ReadOnlyMemory<byte> reply) => reply[1..];
 
+    public static bool TryReadResult(ReadOnlySpan<byte> reply, out ReadOnlySpan<byte> json)
+    {
+        json = reply[1..];
+        return reply[0] != '!';
+    }
+
     public static int ReadVersion(ReadOnlySpan<byte> result) => int.Parse(result, CultureInfo.InvariantCulture);
 
     public static Rejection? ReadRejection(ReadOnlySpan<byte> reply)

@@ -58,8 +58,8 @@ public sealed record StateMachineCommand
     public required StateMachineCommandKind Kind { get; init; }
 
     /// <summary>
-    /// Gets the message name (by default, the type name) of a <c>ReplicatedService</c>'s command, or null for another state machine's command. A batch is
-    /// listed once, with a text such as <c>batch of 16</c> here, and with its first command and reply, or the command that halted the state machine.
+    /// Gets the message name (by default, the type name) of a command of a <c>ReplicatedService</c> or a <c>ReplicatedDatabase</c>, and otherwise null. A
+    /// batch is listed once, with a text such as <c>batch of 16</c> here, and with its first command and reply, or the command that halted the state machine.
     /// </summary>
     public string? Message { get; init; }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
 
@@ -18,6 +19,8 @@ internal readonly record struct MachineEntryText(string Summary, ReadOnlyMemory<
         string name = NamePrefix.NameIn(named);
         ReadOnlySpan<byte> body = NamePrefix.After(named);
         var unknown = new MachineEntryText($"a command of {command.Length} bytes for {name}");
+        if (!isOfService && DatabaseCommand.NameOf(body, out ReadOnlySpan<byte> json) is { } message)
+            return new($"the command {message} for {name}", json.ToArray());
         if (!isOfService) return IsOfJsonMachine(body) ? new($"a command for {name}", body[..^sizeof(uint)].ToArray()) : unknown;
         if (CommandBatch.IsIn(body)) return new($"a batch of {CommandBatch.CountIn(body)} commands for {name}, {command.Length} bytes in total");
         return ServiceCommand.TryRead(body.ToArray()) switch

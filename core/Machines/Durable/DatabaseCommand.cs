@@ -1,0 +1,48 @@
+using System.Globalization;
+using System.IO.Hashing;
+using System.Text;
+
+namespace DEngine.Core.StateMachine.Durable;
+
+/// <summary>
+/// The format of a database's command in the log: its name, its JSON and a checksum, separated by spaces. The checksum tells bytes that are not a command,
+/// which every node rejects, from a command of newer code, which only some nodes could read. Tools read it without the application's code.
+/// </summary>
+internal static class DatabaseCommand
+{
+    /// <summary>The name of the built-in command that runs the pending migrations. No message name can contain its first character.</summary>
+    public const string MigrateName = "$migrate";
+
+    private const int ChecksumLength = 8, NameLengthMax = 64;
+
+    public static byte[] Migrate { get; } = Write(MigrateName, "{}"u8);
+
+    public static byte[] Write(string name, ReadOnlySpan<byte> json)
+    {
+        byte[] command = [.. Encoding.ASCII.GetBytes(name), (byte)' ', .. json, (byte)' ', .. new byte[ChecksumLength]];
+        WriteChecksum(command.AsSpan(..^ChecksumLength), command.AsSpan(^ChecksumLength..));
+        return command;
+    }
+
+    public static bool TryRead(ReadOnlySpan<byte> command, out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> json)
+    {
+        name = json = default;
+        int space = command.IndexOf((byte)' ');
+        if (space < 1 || command.Length < space + 2 + ChecksumLength) return false;
+        Span<byte> checksum = stackalloc byte[ChecksumLength];
+        WriteChecksum(command[..^ChecksumLength], checksum);
+        if (!command.EndsWith(checksum)) return false;
+        name = command[..space];
+        json = command[(space + 1)..^(ChecksumLength + 1)];
+        return true;
+    }
+
+    /// <summary>Returns the name of a command for use in a message, or null if the bytes are not a command with a short, printable name.</summary>
+    public static string? NameOf(ReadOnlySpan<byte> command, out ReadOnlySpan<byte> json) =>
+        TryRead(command, out ReadOnlySpan<byte> name, out json) && name.Length <= NameLengthMax && !name.ContainsAnyExceptInRange((byte)'!', (byte)'~')
+            ? Encoding.ASCII.GetString(name)
+            : null;
+
+    private static void WriteChecksum(ReadOnlySpan<byte> bytes, Span<byte> checksum) =>
+        ((uint)XxHash3.HashToUInt64(bytes)).TryFormat(checksum, out _, "x8", CultureInfo.InvariantCulture);
+}
