@@ -1,4 +1,6 @@
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Network.Requests;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
 using DEngine.Threads;
@@ -14,6 +16,15 @@ internal sealed class MachineReplies(HostedMachine machine, ReleasedRefusals rel
         NamedStateMachine.TryReadReply(reply, out ReadOnlyMemory<byte> own) ? own : throw new UnknownOutcomeException(NamedStateMachine.DeferralOf(reply.Span)
             ?? $"The command was applied, but its reply was discarded because it was larger than {NamedStateMachine.ReplyBytesMax} bytes. "
                 + "Return a smaller reply, and read the rest with a query.");
+
+    /// <summary>A command that was rolled back counts as the caller's mistake, as a service's failed command does.</summary>
+    public RequestOutcome OutcomeOf(ReadOnlyMemory<byte> reply)
+    {
+        if (!NamedStateMachine.TryReadReply(reply, out ReadOnlyMemory<byte> own)) return RequestOutcome.UnknownOutcome;
+        bool hasFailed = machine.Machine is IDatabaseStateMachine database ? !database.TryReadResult(own.Span, out _)
+            : machine.Service is not null && own.Span is [(byte)'!', ..];
+        return hasFailed ? RequestOutcome.InvalidRequest : RequestOutcome.Ok;
+    }
 
     public async Call<bool> ThrowCauseAsync(RequestContext context, CommandBuffer command, OperationOutcome outcome, CancellationToken cancellationToken)
     {

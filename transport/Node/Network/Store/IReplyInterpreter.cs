@@ -1,3 +1,4 @@
+using DEngine.Network.Requests;
 using DEngine.Protocol.Client;
 using DEngine.Threads;
 
@@ -12,6 +13,9 @@ internal interface IReplyInterpreter<T>
     /// <summary>Returns the caller's part of the reply to a command that is in the log.</summary>
     /// <exception cref="DEngineException">The reply reports an error.</exception>
     T Unwrap(T reply, CommandBuffer command);
+
+    /// <summary>Returns how the metrics count a state machine's command, given the reply that <see cref="Unwrap"/> receives.</summary>
+    RequestOutcome OutcomeOf(T reply) => RequestOutcome.Ok;
 
     /// <summary>Looks for the cause of a rejection that names none, and throws it. Completes normally if there is no better error than the rejection.</summary>
     Call<bool> ThrowCauseAsync(RequestContext context, CommandBuffer command, OperationOutcome outcome, CancellationToken cancellationToken);

@@ -139,9 +139,11 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
     {
         if (context.CountedAs is not null)
         {
-            // The reply of a plain state machine is the application's own, whatever it looks like.
+            // The reply of a plain state machine can look like anything, so only its interpreter can find a failure in it.
             RequestMethod method = StoreMethods.Embedded.OfCommand(command.Span);
-            RequestOutcome outcome = error is not null ? RequestOutcomes.Of(error) : method == StoreMethods.Embedded.MachineCommand ? RequestOutcome.Ok : _replied;
+            RequestOutcome outcome = error is not null ? RequestOutcomes.Of(error)
+                : method == StoreMethods.Embedded.MachineCommand ? form.Interpreter?.OutcomeOf(_result) ?? RequestOutcome.Ok
+                : _replied;
             service.Requests.Record(method, outcome, service.Now - _startedAt, command.Length, this);
         }
 
