@@ -79,11 +79,16 @@ public static class ReplicatedDatabaseExtensions
     /// Runs the migrations that the schema still lacks, up to the version that the cluster uses. Raising the version already runs them, so call this method
     /// afterward to confirm that they have succeeded, or to retry a migration that was rolled back.
     /// </summary>
+    /// <remarks>
+    /// A migration blocks the nodes, so this method waits for up to an hour instead of <see cref="EngineServices.RequestTimeout"/>. That timeout still applies
+    /// while a majority of the voters is unreachable.
+    /// </remarks>
     /// <param name="database">The replicated database.</param>
     /// <param name="cancellationToken">Cancels the wait. The migrations may still run.</param>
     /// <returns>The version of the schema, which is still the old one if the version has not been raised.</returns>
     /// <exception cref="SqlCommandException">A statement failed. The schema is unchanged.</exception>
     /// <exception cref="ApplyFailedException">A migration threw an exception. The schema is unchanged.</exception>
+    /// <exception cref="UnknownOutcomeException">The migrations may have run, or may still run. It is safe to call this method again.</exception>
     public static async ValueTask<int> MigrateAsync(this IReplicated<ReplicatedDatabase> database, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(database);

@@ -114,7 +114,8 @@ internal sealed class NodeBuilder
         var tenures = new LeaderTenures(_context, loop, view, members, _leaderServices);
         var reader = new MachineReader(_context, calls);
         var released = new ReleasedRefusals(service, calls);
-        var machineOrders = new MachineOrders(service, calls, _storage.Machines);
+        var migrations = new MigrationWait(service, () => condition.ReachesMajority);
+        var machineOrders = new MachineOrders(service, calls, _storage.Machines, migrations);
         var gateway = new ServiceGateway(_context, service, _storage.Machines, reader, machineOrders, released);
 
         new RequestLog(_context.Log, _context.NodeId, Options.Monitoring, logins.UserOf).ListenTo(Metrics.Requests);
@@ -134,7 +135,7 @@ internal sealed class NodeBuilder
             Members = members,
             Losses = new LossOrders(_context, calls, condition),
             Gateway = gateway,
-            Machines = new MachineClients(service, _storage.Machines, reader, released, Options.Limits.MaxValueBytes),
+            Machines = new MachineClients(service, _storage.Machines, reader, released, migrations, Options.Limits.MaxValueBytes),
             MachineOrders = machineOrders,
             Inspector = new MachineInspector(calls, logins, handlers),
             Handlers = handlers,

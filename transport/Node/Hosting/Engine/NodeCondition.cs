@@ -56,6 +56,9 @@ internal sealed class NodeCondition(
     /// <summary>Why a request has waited in vain. A node that catches up may still answer in time, so its stage explains a failure and causes none.</summary>
     public string? WhyWaiting => WhyNotReady ?? Advised(OfLag is { } lag && counters.Members.Replacing.Value == node ? $"{Replacing} {lag}" : OfLag);
 
+    /// <summary>Whether this node has connections to a majority of the voters. They stay open while a peer's event loop is blocked.</summary>
+    public bool ReachesMajority => counters.Members.IsQuorum(Reaches);
+
     /// <summary>Why a voter would not vote yet, although it may serve; null: it would, or it is meant to be a learner.</summary>
     public string? WhyNoVote => counters.Members switch
     {

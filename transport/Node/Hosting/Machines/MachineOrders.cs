@@ -13,7 +13,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.StateMachines;
 
 /// <summary>The versions and halts of the application's state machines, and an operator's orders about them: see docs/guides/releases.md. Any thread.</summary>
-internal sealed class MachineOrders(StoreService service, LoopCalls loop, HostedMachines machines)
+internal sealed class MachineOrders(StoreService service, LoopCalls loop, HostedMachines machines, MigrationWait migrations)
 {
     /// <inheritdoc cref="EmbeddedEngine.GetStateMachinesAsync"/>
     public Task<IReadOnlyList<StateMachineStatus>> GetStateMachinesAsync(CancellationToken cancellationToken) =>
@@ -61,7 +61,8 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
     private async Task<int> OrderMachineAsync(Administrator? by, MachineControl.OfMachine order, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(order.Name, "name");
-        _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        bool mayMigrate = order is MachineControl.Raise;
+        await (mayMigrate ? migrations.CatchUpAsync(cancellationToken) : service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(false);
         (bool isIsolating, FeatureLevel level, string[] names) = await loop.AskAsync(
             by, static (node, _) => (node.Machines!.Set.IsIsolating, node.Raft.Membership.Level, node.Machines.Set.Replicas.ToArray().Select(replica => replica.Name).ToArray()),
             cancellationToken).ConfigureAwait(false);
@@ -80,11 +81,14 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
                 + "Run `dengine upgrade` (UpgradeAsync) first.",
                 ErrorCodes.UpgradeRequired);
         var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = order.Name };
-        ControlReply reply = ControlReply.Read(await service.ExecuteAsync(RequestContext.Internal, CommandBuffer.Copy(order.ToBytes()), form, cancellationToken).ConfigureAwait(false));
+        CommandBuffer command = CommandBuffer.Copy(order.ToBytes());
+        ControlReply reply = ControlReply.Read(mayMigrate
+            ? await migrations.ExecuteAsync(RequestContext.Internal, command, form, cancellationToken).ConfigureAwait(false)
+            : await service.ExecuteAsync(RequestContext.Internal, command, form, cancellationToken).ConfigureAwait(false));
         if (reply.Refusal.Length > 0) throw new InvalidRequestException(reply.Refusal);
 
         // So that the caller's next request at this node meets the effect.
-        await ((Task)service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!mayMigrate) await ((Task)service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return reply.Version;
     }
 }

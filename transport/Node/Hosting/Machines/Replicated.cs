@@ -1,4 +1,5 @@
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Events;
 using DEngine.Network.Requests;
 using DEngine.Network.Service;
@@ -9,7 +10,8 @@ using DEngine.Threads;
 namespace DEngine.StateMachines;
 
 internal sealed class Replicated<TMachine>(
-    StoreService service, MachineReader reader, ReleasedRefusals released, HostedMachine hosted, RequestContext context, int commandBytesMax) : IReplicated<TMachine>
+    StoreService service, MachineReader reader, ReleasedRefusals released, MigrationWait migrations, HostedMachine hosted, RequestContext context,
+    int commandBytesMax) : IReplicated<TMachine>
     where TMachine : class, IStateMachine
 {
     private readonly ReplyForm<ReadOnlyMemory<byte>> _reply = new MachineReplies(hosted, released).Form;
@@ -28,7 +30,10 @@ internal sealed class Replicated<TMachine>(
         var buffer = new CommandBuffer(hosted.Prefix.Length + command.Length);
         hosted.Prefix.CopyTo(buffer.Span);
         command.Span.CopyTo(buffer.Span[hosted.Prefix.Length..]);
-        return service.ExecuteAsync(context, buffer, HandlerFlow.Machine is { } sender ? _reply with { Sender = sender } : _reply, cancellationToken);
+        ReplyForm<ReadOnlyMemory<byte>> form = HandlerFlow.Machine is { } sender ? _reply with { Sender = sender } : _reply;
+        if (command.Span.SequenceEqual(DatabaseCommand.Migrate) && hosted.Machine is IDatabaseStateMachine)
+            return migrations.ExecuteAsync(context, buffer, form, cancellationToken);
+        return service.ExecuteAsync(context, buffer, form, cancellationToken);
     }
 
     public ValueTask<IReadOnlyList<ReadOnlyMemory<byte>>> ProposeBatchAsync(

@@ -28,6 +28,9 @@ internal sealed record ReplyForm<T>(Func<ReadOnlySpan<byte>, T> Read)
     /// <summary>The state machine whose handler sends the command; null: a caller does.</summary>
     public string? Sender { get; init; }
 
+    /// <summary>How long the command may take, or null for the node's request timeout.</summary>
+    public TimeSpan? Timeout { get; init; }
+
     /// <summary>Turns the outcome into what the caller gets. If it is null, the caller gets what <see cref="Read"/> has returned.</summary>
     public IReplyInterpreter<T>? Interpreter { get; init; }
 
@@ -60,6 +63,8 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
 
     ReadOnlySpan<byte> IRequestSubject.Key => StoreMethods.KeyOf(command.Span);
 
+    private TimeSpan Deadline => _startedAt + (form.Timeout ?? service.Errors.Timeout);
+
     public Call<T> Submit()
     {
         if (EngineActivities.IsWantedFor(command)) Span = service.StartSpan(form.Machine is null ? EngineActivities.Write : "dengine.propose");
@@ -68,7 +73,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
 
         if (form.Sender is { } sender) service.Loop.MarkAsHandlers(command, sender);
         Exception? error = CancellationToken.IsCancellationRequested ? new OperationCanceledException(CancellationToken)
-            : service.Errors.Refusal() ?? RequestErrors.Of(service.Loop.TrySubmitFenced(this, command, _startedAt + service.Errors.Timeout, context.Fence));
+            : service.Errors.Refusal() ?? RequestErrors.Of(service.Loop.TrySubmitFenced(this, command, Deadline, context.Fence));
         if (error is null)
         {
             Listen();
@@ -92,7 +97,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         else service.Answers.Add(this);
     }
 
-    bool IUnappliedWrite.CanWait(TimeSpan now) => now < _startedAt + service.Errors.Timeout && !CancellationToken.IsCancellationRequested;
+    bool IUnappliedWrite.CanWait(TimeSpan now) => now < Deadline && !CancellationToken.IsCancellationRequested;
 
     void IUnappliedWrite.OnReleased(bool isApplied)
     {

@@ -1,0 +1,79 @@
+using DEngine.Engine;
+using DEngine.Network.Service;
+using DEngine.Protocol.Client;
+
+namespace DEngine.StateMachines;
+
+/// <summary>
+/// Runs the requests that start a migration. A migration blocks every node's event loop, so these requests outlive the request timeout. A blocked node keeps
+/// its connections open, and a node that is down or frozen does not, so the usual timeout applies only while a majority is unreachable. Thread-safe.
+/// </summary>
+/// <param name="service">Executes the requests.</param>
+/// <param name="reachesMajority">Returns whether this node is connected to a majority of the voters.</param>
+internal sealed class MigrationWait(StoreService service, Func<bool> reachesMajority)
+{
+    private static readonly TimeSpan WaitMax = TimeSpan.FromHours(1), PollInterval = TimeSpan.FromMilliseconds(100);
+
+    private TimeSpan Limit => service.Errors.Timeout > WaitMax ? service.Errors.Timeout : WaitMax;
+
+    /// <summary>Sends a command once, because a retry would run a migration that fails a second time. Then waits until this node has applied it.</summary>
+    public async ValueTask<T> ExecuteAsync<T>(RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken)
+    {
+        TimeSpan deadline = service.Now + Limit;
+        T reply = await WaitAsync(
+            token => service.ExecuteAsync(context, command, form with { Timeout = Limit }, token).AsTask(), deadline, cancellationToken).ConfigureAwait(false);
+
+        // The other nodes may still be migrating, and the caller's next request should find a cluster that serves it. The reply is valid in any case.
+        await CatchUpAsync(deadline, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return reply;
+    }
+
+    /// <summary>Like <see cref="StoreService.CatchUpAsync"/>, but also waits for a migration that is already running.</summary>
+    public Task CatchUpAsync(CancellationToken cancellationToken) => CatchUpAsync(service.Now + Limit, cancellationToken);
+
+    private Task CatchUpAsync(TimeSpan deadline, CancellationToken cancellationToken) => WaitAsync(
+        async token =>
+        {
+            while (true)
+            {
+                try
+                {
+                    return await service.CatchUpAsync(token).ConfigureAwait(false);
+                }
+                catch (NoLeaderException) when (reachesMajority())
+                {
+                    await Task.Delay(LoopCalls.Pause, token).ConfigureAwait(false);
+                }
+            }
+        },
+        deadline, cancellationToken);
+
+    private async Task<T> WaitAsync<T>(Func<CancellationToken, Task<T>> send, TimeSpan deadline, CancellationToken cancellationToken)
+    {
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task<T> request = send(cancellation.Token);
+        TimeSpan reachedAt = service.Now;
+        while (service.Now < deadline && service.Now - reachedAt < service.Errors.Timeout)
+        {
+            if (await Task.WhenAny(request, Task.Delay(PollInterval, CancellationToken.None)).ConfigureAwait(false) == request)
+                return await request.ConfigureAwait(false);
+            if (reachesMajority()) reachedAt = service.Now;
+        }
+
+        string cause = service.Now < deadline ? "fewer than a majority of the voters are reachable"
+            : $"the cluster has not responded for {Limit.TotalMinutes:0} minutes, probably because a migration is still running";
+        await cancellation.CancelAsync().ConfigureAwait(false);
+        try
+        {
+            return await request.ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new NoLeaderException($"No leader accepted the request: {cause}. Nothing was changed.");
+        }
+        catch (UnknownOutcomeException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new UnknownOutcomeException($"The outcome is unknown, because {cause}. The migration may have run, or may still run. It is safe to retry.");
+        }
+    }
+}
