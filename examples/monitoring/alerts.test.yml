@@ -515,6 +515,20 @@ tests:
         expr: *firing
         exp_samples: []
 
+  - name: A failed migration alerts once for all nodes, until it succeeds
+    interval: 1m
+    input_series:
+      - { series: 'dengine_database_pending_migrations{job="dengine",instance="a",machine="shop"}', values: '0 1x9 0x10' }
+      - { series: 'dengine_database_pending_migrations{job="dengine",instance="b",machine="shop"}', values: '0 1x9 0x10' }
+    promql_expr_test:
+      - eval_time: 4m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineMigrationFailed"}', value: 1 }
+      - eval_time: 18m
+        expr: *firing
+        exp_samples: []
+
   - name: Dropped timers alert for an hour, and not again when a node replays its log
     interval: 1m
     input_series:

@@ -252,6 +252,15 @@ groups:
           description: "`dengine machine list` shows the state machine and the cause."
           runbook_url: docs/operating/runbook.md#if-callers-get-halted
 
+      - alert: DEngineMigrationFailed
+        expr: max by (job, machine) (dengine_database_pending_migrations unless on (job, instance) dengine_is_removed == 1) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "A migration of the database {{ $labels.machine }} in {{ $labels.job }} has failed, and the old schema is still in use."
+          description: "`dengine machine list` shows the schema's version and the cause."
+          runbook_url: docs/operating/runbook.md#if-a-migration-has-failed
+
       # Only the leader reports this metric, so the alert is aggregated by job to survive a leader change.
       - alert: DEngineEventHandlerStuck
         expr: max by (job) (max_over_time(dengine_stuck_event_handlers[2m])) > 0

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Sqlite;
 
-/// <summary>Checks SQLite at startup, and logs failed migrations, because the operator who raises the version gets no reply from them.</summary>
+/// <summary>Checks SQLite at startup, and logs failed migrations, because a program that raises the version gets no reply from them.</summary>
 internal sealed partial class DatabaseHostedService(string name, IReplicated<ReplicatedDatabase> database, ILogger logger) : IHostedService
 {
     public Task StartAsync(CancellationToken cancellationToken)

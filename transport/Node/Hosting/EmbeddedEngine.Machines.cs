@@ -57,6 +57,11 @@ public sealed partial class EmbeddedEngine
     /// every node can roll back to the previous code; afterwards, the state machine halts (stops applying commands) on a node with older code. You can call
     /// this method on any node, and it is safe to retry.
     /// </summary>
+    /// <remarks>
+    /// This method waits up to an hour for the migration, but only for <see cref="EngineServices.RequestTimeout"/> while a majority of the voters is
+    /// unreachable. It does not throw if the migration of a <c>ReplicatedDatabase</c> fails: call <c>MigrateAsync</c> afterward, or read
+    /// <see cref="StateMachineStatus.MigrationProblem"/>.
+    /// </remarks>
     /// <param name="name">The name of the state machine.</param>
     /// <param name="cancellationToken">A token that cancels the wait.</param>
     /// <returns>The cluster's version of the state machine.</returns>

@@ -6,7 +6,7 @@ using DEngine.Engine;
 namespace DEngine.Server.Http;
 
 /// <summary>What this node holds of a state machine, with what the leader knows of its handlers. <c>machine show</c> and the live page both show it.</summary>
-internal sealed class MachineReport(StateMachineDetails details, ClusterView view, JsonElement? leadersHandlers)
+internal sealed class MachineReport(StateMachineDetails details, ClusterView view, JsonElement? leadersHandlers, long? walBytes = null)
 {
     private static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(2);
 
@@ -14,7 +14,7 @@ internal sealed class MachineReport(StateMachineDetails details, ClusterView vie
     public static async Task<MachineReport> GatherAsync(HttpContext context, NodeParts parts, string name, int rowsMax, bool withState)
     {
         StateMachineDetails details = await parts.Inspector.GetStateMachineAsync(Callers.Of(context), name, rowsMax, withState, context.RequestAborted).ConfigureAwait(false);
-        if (details.Handlers.Count + details.CallHandlers.Count == 0) return new(details, parts.View, leadersHandlers: null);
+        if (details.Handlers.Count + details.CallHandlers.Count == 0) return new(details, parts.View, leadersHandlers: null, parts.Databases.WalBytesOf(name));
 
         // A leader of release 0.4.0 refuses the parameter. No call is pending in its cluster.
         string calls = details.CallHandlers.Any(static handler => handler.Pending > 0) ? $"&calls={rowsMax}" : "";
@@ -28,6 +28,7 @@ internal sealed class MachineReport(StateMachineDetails details, ClusterView vie
         json.WriteNumber("applied_index"u8, details.AppliedIndex);
         json.WriteBoolean("is_current"u8, details.IsCurrent);
         if (details.Bytes > 0) json.WriteNumber("bytes"u8, details.Bytes);
+        if (walBytes is { } wal) json.WriteNumber("wal_bytes"u8, wal);
         ExcerptJson.Write(json, "state", details.State);
         MachineJson.WriteIfAny(json, "state_problem"u8, details.StateProblem);
         if (details.Events is not { } events) return;

@@ -3,7 +3,7 @@ using DEngine.Server.Http;
 
 namespace DEngine.Server.Page;
 
-/// <summary>The page's list of the services that its user may inspect. It leaves their states out, so its cost does not grow with them.</summary>
+/// <summary>The page's list of the services and databases that its user may inspect. It omits their states, so its cost does not grow with them.</summary>
 internal sealed class ServicesApi(NodeHandle node)
 {
     private const int RowsMax = 5;

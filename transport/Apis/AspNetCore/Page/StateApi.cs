@@ -98,6 +98,9 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
         json.WriteNumber("watches"u8, parts.Store.WatchCount);
         json.WriteNumber("watches_max"u8, parts.View.Options.Watch.MaxWatcherCount);
         json.WriteNumber("services"u8, parts.Handlers.Machines.Count);
+        if (parts.Databases.Bytes is not { } bytes) return;
+        json.WriteNumber("database_bytes"u8, bytes);
+        json.WriteNumber("failed_migrations"u8, parts.Databases.FindFailedMigrations().Count());
     }
 
     /// <summary>The page offers only the views that have something for its user. The monitoring port has no caller, and no such views.</summary>

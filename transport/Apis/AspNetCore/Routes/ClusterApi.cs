@@ -18,12 +18,13 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         string? members = view != "own" && status.Role != NodeRole.Leader && LeaderOf(status) is { } leader
             ? await LeaderView.MembersAsync(context, parts.View, leader).ConfigureAwait(false)
             : null;
-        await ApiResponse.WriteAsync(context, (status, members, archive: parts.Backups.Archive, alerts: parts.Alerts.Evaluate()), static (json, seen) =>
+        await ApiResponse.WriteAsync(context, (status, members, archive: parts.Backups.Archive, alerts: parts.Alerts.Evaluate()), (json, seen) =>
         {
             if (seen.archive?.Problem is { } late) json.WriteString("backup_problem"u8, late);
             if (seen.archive?.FirstStartCheck.LeftBehind is { } lineage) json.WriteString("backup_left_behind"u8, lineage);
             Write(json, seen.status, seen.members);
             WriteCriticalAlerts(json, seen.alerts);
+            WriteFailedMigrations(json, [.. parts.Databases.FindFailedMigrations()]);
         }).ConfigureAwait(false);
     }
 
@@ -234,6 +235,18 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
             json.WriteEndObject();
         }
         json.WriteEndArray();
+    }
+
+    /// <summary>Omits the reasons, which can contain the application's data. The names and versions are in the metrics too.</summary>
+    private static void WriteFailedMigrations(Utf8JsonWriter json, (string Name, int Version, int SchemaVersion)[] failed)
+    {
+        if (failed.Length == 0) return;
+        MachineJson.WriteList(json, "failed_migrations", failed, static (json, database) =>
+        {
+            json.WriteString("name"u8, database.Name);
+            json.WriteNumber("version"u8, database.Version);
+            json.WriteNumber("schema_version"u8, database.SchemaVersion);
+        });
     }
 
     /// <summary>As text: many readers of JSON hold numbers of 64 bits for shorter ones.</summary>

@@ -26,8 +26,9 @@ internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
     public async Task RaiseAsync(HttpContext context)
     {
         RequestBody body = await ReadAsync(context, RequestFields.Name).ConfigureAwait(false);
-        int version = await node.Require().MachineOrders.RaiseVersionAsync(Callers.AdministratorOf(context), body.Name, context.RequestAborted).ConfigureAwait(false);
-        await ApiResponse.WriteAsync(context, version, static (json, version) => json.WriteNumber("version"u8, version)).ConfigureAwait(false);
+        StateMachineStatus raised = await node.Require().MachineOrders
+            .RaiseAndMigrateAsync(Callers.AdministratorOf(context), body.Name, context.RequestAborted).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, raised, WriteVersions).ConfigureAwait(false);
     }
 
     public async Task SkipAsync(HttpContext context)
@@ -90,7 +91,7 @@ internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
     public static void WriteFields(Utf8JsonWriter json, StateMachineStatus machine)
     {
         json.WriteString("name"u8, machine.Name);
-        json.WriteNumber("version"u8, machine.Version);
+        WriteVersions(json, machine);
         json.WriteNumber("compared_index"u8, machine.ComparedIndex);
         json.WriteString("problem"u8, machine.Problem);
         json.WriteStartArray("members"u8);
@@ -106,6 +107,13 @@ internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
             json.WriteEndObject();
         }
         json.WriteEndArray();
+    }
+
+    private static void WriteVersions(Utf8JsonWriter json, StateMachineStatus machine)
+    {
+        json.WriteNumber("version"u8, machine.Version);
+        if (machine.SchemaVersion is { } schema) json.WriteNumber("schema_version"u8, schema);
+        MachineJson.WriteIfAny(json, "migration_problem"u8, machine.MigrationProblem);
     }
 
     private static string TextIn(JsonFields body, string name) => body.FindText(name) ?? throw body.Mistake(name, "is missing");

@@ -137,7 +137,8 @@ internal sealed class NodeBuilder
             Gateway = gateway,
             Machines = new MachineClients(service, _storage.Machines, reader, released, migrations, Options.Limits.MaxValueBytes),
             MachineOrders = machineOrders,
-            Inspector = new MachineInspector(calls, logins, handlers),
+            Inspector = new MachineInspector(calls, logins, handlers, _storage.Machines.Databases),
+            Databases = _storage.Machines.Databases,
             Handlers = handlers,
             HandlerOrders = new HandlerOrders(_context, new ServiceOrders(service, calls, handlers)),
             KeptOrders = new KeptOrders(new ServiceOrders(service, calls, handlers)),
@@ -257,6 +258,7 @@ internal sealed class NodeBuilder
         Metrics.ObserveWatches(() => store.WatchCount);
         Metrics.ObserveHandlers(handlers);
         if (_storage.Machines.Named.Count > 0) Metrics.ObserveMachines(_storage.Machines.Named);
+        _storage.Machines.Databases.AddInstruments(Metrics.Meter);
         Metrics.Attach(_loop.Value, () => _network.Value.DroppedFrames, _port.Value, transport.ConnectionsMax);
     }
 

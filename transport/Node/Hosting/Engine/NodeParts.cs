@@ -30,6 +30,8 @@ internal sealed class NodeParts
 
     public required MachineInspector Inspector { get; init; }
 
+    public required HostedDatabases Databases { get; init; }
+
     public required NodeHandlers Handlers { get; init; }
 
     public required HandlerOrders HandlerOrders { get; init; }

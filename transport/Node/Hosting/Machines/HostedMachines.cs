@@ -36,6 +36,8 @@ internal sealed class HostedMachines
     /// <summary>The same as the core sees them.</summary>
     public IReadOnlyList<NamedStateMachine> Named { get; }
 
+    public HostedDatabases Databases => field ??= new([.. Named.Where(static named => named.Database is not null)]);
+
     public bool HasDurable => Named.Any(static named => named.Durable is not null);
 
     public StateMachineSet Beside(IStateMachine? store) => new(store, Named);

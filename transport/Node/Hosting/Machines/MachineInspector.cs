@@ -9,7 +9,7 @@ using DEngine.Protocol.Services;
 namespace DEngine.StateMachines;
 
 /// <summary>Looks into one state machine: see docs/reference/command-line.md. Each call first waits two seconds at most for the node to catch up. Any thread.</summary>
-internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHandlers handlers)
+internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHandlers handlers, HostedDatabases databases)
 {
     private AccessGate Access => logins.Access;
 
@@ -20,9 +20,9 @@ internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHa
         return view.Describe(isCurrent, timersMax, withState, handlers);
     }
 
-    /// <summary>The services that a caller may inspect, by the rights that this node knows now. A service that is left out is no refusal, and is not audited.</summary>
-    public IEnumerable<string> ServicesFor(Caller caller) => handlers.Machines.Select(static machine => machine.Name).Order(StringComparer.Ordinal)
-        .Where(name => Admission.Of(Access.State, caller, RequestToInspect(name)).IsAllowed);
+    /// <summary>The services and databases that a caller may inspect, by the permissions that this node knows now. Omitting one is not audited.</summary>
+    public IEnumerable<string> ServicesFor(Caller caller) => handlers.Machines.Select(static machine => machine.Name).Concat(databases.Names)
+        .Order(StringComparer.Ordinal).Where(name => Admission.Of(Access.State, caller, RequestToInspect(name)).IsAllowed);
 
     public async Task<RecentLog> GetRecentLogAsync(Caller caller, string name, CancellationToken cancellationToken) =>
         (await InspectAsync(caller, name, "machine log", static (replica, _, _) => RecentLog.Of(replica), cancellationToken).ConfigureAwait(false)).Found;

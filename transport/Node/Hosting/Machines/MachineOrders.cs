@@ -1,6 +1,8 @@
 using DEngine.Core.Nodes;
 using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Json;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Engine;
 using DEngine.Engine.Texts;
@@ -24,6 +26,33 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
     public Task<int> RaiseVersionAsync(Administrator? by, string name, CancellationToken cancellationToken) =>
         OrderMachineAsync(by, new MachineControl.Raise(name), cancellationToken);
 
+    /// <summary>
+    /// Raises the version for an operator, and returns the status that results. If a database's migration to that version has failed before, it is retried.
+    /// </summary>
+    public async Task<StateMachineStatus> RaiseAndMigrateAsync(Administrator? by, string name, CancellationToken cancellationToken)
+    {
+        await migrations.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        StateMachineStatus? before = await FindAsync().ConfigureAwait(false);
+        int version = await RaiseVersionAsync(by, name, cancellationToken).ConfigureAwait(false);
+        if (before?.MigrationProblem is not null && before.Version == version)
+        {
+            var form = new ReplyForm<bool>(static _ => true) { Machine = name };
+            CommandBuffer migrate = CommandBuffer.Copy([.. MachineName.ToPrefix(name), .. DatabaseCommand.Migrate]);
+            _ = await migrations.ExecuteAsync(RequestContext.Internal, migrate, form, cancellationToken).ConfigureAwait(false);
+        }
+
+        StateMachineStatus after = (await FindAsync().ConfigureAwait(false))!;
+        if (machines.TryFind(name)?.Machine is not IDatabaseStateMachine) return after with { Version = version };
+
+        // A replica that lags or is being rebuilt cannot tell whether the migration has succeeded. A halted one reports its halt instead.
+        bool isCatchingUp = after is { SchemaVersion: null, Problem: not null } && after.Members.All(static member => member.HaltedAt is null);
+        return after.Version >= version && !isCatchingUp ? after : throw new UnknownOutcomeException(
+            $"The version was raised to {version}, but this node has not run the migration yet. `dengine machine list` shows its outcome.");
+
+        async Task<StateMachineStatus?> FindAsync() =>
+            (await GetStateMachinesAsync(cancellationToken).ConfigureAwait(false)).FirstOrDefault(machine => machine.Name == name);
+    }
+
     public Task SkipCommandAsync(Administrator? by, string name, long index, CancellationToken cancellationToken) =>
         OrderMachineAsync(by, new MachineControl.Skip(name, index), cancellationToken);
 
@@ -35,10 +64,13 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
     {
         MachineRegistry registry = node.Machines!.Set.Registry;
         MachineRecord record = replica.Record;
+        SchemaStatus? schema = replica.Schema;
         return new StateMachineStatus
         {
             Name = replica.Name,
             Version = (record.IsUsed ? record.Code : registry.OldestOf(replica.Name)).Version,
+            SchemaVersion = schema?.Version,
+            MigrationProblem = schema?.DescribeFailure(replica.Name),
             Problem = node.Machines.ProblemOf(replica),
             ComparedIndex = record.Comparison.AgreedIndex,
             Members = new PrintableList<StateMachineMember>(

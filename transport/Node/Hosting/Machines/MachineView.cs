@@ -42,6 +42,8 @@ internal sealed class MachineView
             _whyNoState = $"This node does not currently have the state of \"{replica.Name}\". Use another node.";
         else if (replica.Code.Service is { } service)
             (_data, _registered, _state) = (service.Applied, service.Setup.Handlers, service.CaptureJson());
+        else if (replica.Code.Database is not null)
+            _whyNoState = $"\"{replica.Name}\" is a database, so only the application can query its rows.";
         else
             _whyNoState = $"\"{replica.Name}\" is a custom IStateMachine, so only the application can read its state.";
     }

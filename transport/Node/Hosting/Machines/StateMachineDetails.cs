@@ -56,7 +56,7 @@ public sealed record StateMachineDetails
 
     /// <summary>
     /// Gets the size in bytes of the state machine's data, including its timers, external calls and events. It was measured when this node last saved that data
-    /// or compared it with other replicas. Returns 0 if the node has done neither yet.
+    /// or compared it with other replicas. Returns 0 if the node has done neither yet. The size of a durable state machine is always current.
     /// </summary>
     public long Bytes { get; init; }
 

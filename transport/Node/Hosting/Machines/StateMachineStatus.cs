@@ -12,6 +12,18 @@ public sealed record StateMachineStatus
     /// </summary>
     public required int Version { get; init; }
 
+    /// <summary>
+    /// Gets the version of a <c>ReplicatedDatabase</c>'s schema, which is lower than <see cref="Version"/> after a failed migration. Returns null for other
+    /// state machines, before the database's first command, and while it is not running on this node.
+    /// </summary>
+    public int? SchemaVersion { get; init; }
+
+    /// <summary>
+    /// Gets the reason why <see cref="SchemaVersion"/> is lower than <see cref="Version"/> and what to do about it, or null if it is not. The database stays
+    /// available with its old schema.
+    /// </summary>
+    public string? MigrationProblem { get; init; }
+
     /// <summary>Gets the reason why the state machine is unavailable on this node and what to do about it, or null if it is available.</summary>
     public string? Problem { get; init; }
 

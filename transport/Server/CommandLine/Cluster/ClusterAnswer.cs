@@ -11,7 +11,9 @@ internal sealed record ClusterAnswer(
     uint NodeId, string Role, ulong Term, LeaderAnswer? Leader, long CommitIndex, long AppliedIndex, long LastIndex, long DurableIndex,
     long FirstIndex, long SnapshotIndex, string? Recovering, string? Digest, long ConfirmedDigestIndex, long DoubtIndex, string FeatureLevel, string? Standing,
     uint MembersSeenBy, IReadOnlyList<MemberAnswer> Members, long? BackupAgeSeconds = null, long BackupRevision = 0, string? BackupProblem = null,
-    string? BackupLeftBehind = null, IReadOnlyList<AlertAnswer>? CriticalAlerts = null);
+    string? BackupLeftBehind = null, IReadOnlyList<AlertAnswer>? CriticalAlerts = null, IReadOnlyList<FailedMigrationAnswer>? FailedMigrations = null);
+
+internal sealed record FailedMigrationAnswer(string Name, int Version, int SchemaVersion);
 
 internal sealed record AlertAnswer(string Name, string Message);
 

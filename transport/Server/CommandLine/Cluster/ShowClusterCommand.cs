@@ -44,6 +44,9 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
             Terminal.Out.WriteLine($"THE ARCHIVE HAS A LATER STATE than this cluster started with, in lineage {lineage}. See docs/operating/runbook.md");
         if (answer.BackupProblem is { } late)
             Terminal.Out.WriteLine($"THE ARCHIVE IS LATE. {late}");
+        foreach (FailedMigrationAnswer database in answer.FailedMigrations ?? [])
+            Terminal.Out.WriteLine($"A MIGRATION OF {database.Name} HAS FAILED: its schema is at version {database.SchemaVersion} instead of "
+                + $"{database.Version}. See `dengine machine list`");
         foreach (AlertAnswer alert in answer.CriticalAlerts ?? [])
             Terminal.Out.WriteLine($"CRITICAL ON NODE {answer.NodeId}: {alert.Message} Look up {alert.Name} in docs/operating/runbook.md");
         Terminal.Out.WriteLine($"the members as node {answer.MembersSeenBy} sees them:");

@@ -37,7 +37,8 @@ internal readonly struct AnswerFields(JsonElement element)
 
     public MachineAnswer AsMachine() => new(
         RawText("name")!, (int)Number("version"), Number("compared_index"), RawText("problem"),
-        element.GetProperty("members").Deserialize(ApiJson.Default.MachineMemberAnswerArray)!);
+        element.GetProperty("members").Deserialize(ApiJson.Default.MachineMemberAnswerArray)!,
+        (int?)FindNumber("schema_version"), RawText("migration_problem"));
 
     /// <summary>What <see cref="ExcerptJson"/> has written; null: there is none.</summary>
     public string? Excerpt(string name)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using System.Text;
 using System.Text.Json;
 using DEngine.Server.CommandLine.Shared;
 
@@ -7,9 +8,10 @@ namespace DEngine.Server.CommandLine.Machines;
 
 internal sealed record MachinesAnswer(MachineAnswer[] Machines);
 
-internal sealed record MachineAnswer(string Name, int Version, long ComparedIndex, string? Problem, MachineMemberAnswer[] Members)
+internal sealed record MachineAnswer(
+    string Name, int Version, long ComparedIndex, string? Problem, MachineMemberAnswer[] Members, int? SchemaVersion = null, string? MigrationProblem = null)
 {
-    public bool HasProblem => Problem is not null || Members.Any(member => member.Problem is not null);
+    public bool HasProblem => Problem is not null || MigrationProblem is not null || Members.Any(member => member.Problem is not null);
 }
 
 internal sealed record MachineMemberAnswer(uint Id, int? Version, long? HaltedAt, string? Problem);
@@ -17,7 +19,8 @@ internal sealed record MachineMemberAnswer(uint Id, int? Version, long? HaltedAt
 internal sealed record MachineOrder(
     string Name, long? Index = null, uint? NodeId = null, string? Handler = null, string? Position = null, string? Key = null, bool? All = null);
 
-internal sealed record MachineOrderAnswer(int? Version, bool? Changed, int Succeeded = 0, int FailedAgain = 0, int Dropped = 0);
+internal sealed record MachineOrderAnswer(
+    int? Version, bool? Changed, int Succeeded = 0, int FailedAgain = 0, int Dropped = 0, string? MigrationProblem = null);
 
 /// <summary><c>machine</c>: the state machines of an application that embeds the engine.</summary>
 internal static class MachineCommand
@@ -45,7 +48,8 @@ internal static class MachineCommand
     public static void Print(TextWriter output, MachineAnswer machine)
     {
         string state = machine.Problem is null ? "" : "; not serving requests on the queried node";
-        output.WriteLine($"{machine.Name}: version {machine.Version}, compared up to entry {machine.ComparedIndex}{state}");
+        string schema = machine.SchemaVersion is { } schemaVersion ? $", schema version {schemaVersion}" : "";
+        output.WriteLine($"{machine.Name}: version {machine.Version}{schema}, compared up to entry {machine.ComparedIndex}{state}");
         foreach (MachineMemberAnswer member in machine.Members)
         {
             string code = member.Version is { } version ? $"has version {version}" : "has not announced a version";
@@ -53,7 +57,11 @@ internal static class MachineCommand
         }
         foreach (string problem in machine.Members.Select(member => member.Problem).Prepend(machine.Problem).OfType<string>().Distinct())
             output.WriteLine($"  {problem}");
+        if (machine.MigrationProblem is { } failure) output.WriteLine($"  {Shown(failure)}");
     }
+
+    /// <summary>The message of a failed migration can quote the application's data.</summary>
+    private static string Shown(string text) => ScreenText.Show(Encoding.UTF8.GetBytes(text));
 
     private static MachineAnswer[] Read(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.MachinesAnswer)!.Machines;
 
@@ -62,7 +70,8 @@ internal static class MachineCommand
 
     private sealed class List(Terminal terminal) : ClusterCommand(terminal)
     {
-        protected override Command Define() => new("list", "Show each state machine's version, and where it has halted; exit code 1 if one has");
+        protected override Command Define() =>
+            new("list", "Show each state machine's version, and where it has halted; exit code 1 after a halt or a failed migration");
 
         protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
             cluster.GetAsync("/machines", cancellationToken);
@@ -80,18 +89,19 @@ internal static class MachineCommand
         protected override int Judge(byte[] body) => Read(body).Any(machine => machine.HasProblem) ? ExitCode.No : ExitCode.Done;
     }
 
-    private sealed class Raise(Terminal terminal) : MachineOrderCommand(terminal, "/machines/raise")
+    private sealed class Raise(Terminal terminal) : MachineOrderCommand(terminal, "/machines/raise", isLengthy: true)
     {
         private string? _halt;
 
         protected override Command Define() =>
-            new("raise", "Upgrade a state machine to the version that all members run; this cannot be undone. Exit code 1 if it halts afterward") { Name };
+            new("raise", "Upgrade a state machine to the version that all members run; this cannot be undone. Exit code 1 if its migration fails") { Name };
 
         /// <summary>The answer says only that the order is in the log. The application's OnVersionRaised may have thrown.</summary>
         protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
         {
             ClusterReply reply = await base.AskAsync(cluster, parsed, cancellationToken).ConfigureAwait(false);
             if (reply.Status != HttpStatusCode.OK) return reply;
+            if (AnswerOf(reply.Body).MigrationProblem is { } failure) Terminal.Warn(Shown(failure));
             try
             {
                 if (await cluster.GetAsync("/machines", cancellationToken).ConfigureAwait(false) is { Status: HttpStatusCode.OK } listed)
@@ -113,11 +123,11 @@ internal static class MachineCommand
 
         protected override int Show(ParseResult parsed, byte[] body)
         {
-            Terminal.Out.WriteLine($"{parsed.GetValue(Name)} is at version {AnswerOf(body).Version}");
+            if (AnswerOf(body) is { MigrationProblem: null } raised) Terminal.Out.WriteLine($"{parsed.GetValue(Name)} is at version {raised.Version}");
             return Judge(body);
         }
 
-        protected override int Judge(byte[] body) => _halt is null ? ExitCode.Done : ExitCode.No;
+        protected override int Judge(byte[] body) => _halt is null && AnswerOf(body).MigrationProblem is null ? ExitCode.Done : ExitCode.No;
     }
 
     private sealed class Skip(Terminal terminal) : MachineOrderCommand(terminal, "/machines/skip")

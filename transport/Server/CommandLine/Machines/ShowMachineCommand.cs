@@ -40,7 +40,9 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
         MachineAnswer machine = answer.AsMachine();
         MachineCommand.Print(Terminal.Out, machine);
         ShowState(answer, machine);
-        if (answer.FindNumber("bytes") is { } bytes) Terminal.Out.WriteLine($"size: {bytes} bytes, when it was last saved or compared");
+        if (answer.FindNumber("wal_bytes") is { } wal)
+            Terminal.Out.WriteLine($"size: {answer.FindNumber("bytes") ?? 0} bytes, and {wal} bytes in its write-ahead log");
+        else if (answer.FindNumber("bytes") is { } bytes) Terminal.Out.WriteLine($"size: {bytes} bytes, when it was last saved or compared");
         if (answer.Is("handlers_are_held"))
             Terminal.Out.WriteLine($"HELD: node {answer.Number("node_id")} does not fire timers, run event handlers or make external calls. "
                 + "To resume them, remove handlers.hold and restart the node");

@@ -86,9 +86,11 @@ export function showCluster(state) {
   show(byId('use'), facts(useOf(state)));
   show(byId('quotas'), quotasOf(state));
   show(byId('activity'), `Activity on node ${state.node_id}`);
+  const hasDatabases = 'database_bytes' in state;
   show(byId('store'), facts(state.witness ? { Keys: 'none on a witness' } : {
+    Databases: hasDatabases && size(state.database_bytes),
     Keys: whole(state.store_keys),
-    Size: size(state.store_live_bytes) + (state.store_quota_bytes ? ` of ${size(state.store_quota_bytes)}` : ''),
+    [hasDatabases ? 'Size of keys' : 'Size']: size(state.store_live_bytes) + (state.store_quota_bytes ? ` of ${size(state.store_quota_bytes)}` : ''),
     Memory: `${size(state.memory_data_bytes)} of ${size(state.memory_data_limit_bytes)}`,
     Leases: whole(state.store_leases),
     Revision: whole(state.store_revision),

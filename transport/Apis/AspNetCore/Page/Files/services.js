@@ -1,4 +1,4 @@
-// The application's services: what each has under way, and what has failed.
+// The application's services and databases: what each has under way, and what has failed.
 
 import { asText, ofText } from './bytes.js';
 import { byId, el, empty, prose, table } from './dom.js';
@@ -99,9 +99,19 @@ function workOf(service) {
   ]];
 }
 
+const databaseOf = database => [Boolean(database.migration_problem), [
+  database.migration_problem && el('p.title.warn', text(database.migration_problem, 2000)),
+  figures({
+    Size: size(database.bytes ?? 0),
+    'Write-ahead log': size(database.wal_bytes),
+    'Schema version': 'schema_version' in database ? el(database.migration_problem ? 'span.warn' : 'span', whole(database.schema_version)) : none(),
+  }),
+]];
+
 function cardOf(service) {
   const halt = service.problem ?? service.members.find(member => member.problem)?.problem;
-  const [needsOperator, work] = service.events ? workOf(service) : [false, el('p.note', prose(service.state_problem))];
+  const [needsOperator, work] = service.events ? workOf(service)
+    : 'wal_bytes' in service ? databaseOf(service) : [false, el('p.note', prose(service.state_problem))];
   const [tone, word] = halt ? ['bad', 'Halted'] : needsOperator ? ['warn', 'Needs attention'] : ['good', 'Running'];
   return el('article.card.service', { 'aria-label': service.name },
     el('div.row.title',

@@ -38,7 +38,8 @@ function marginOf(members) {
 // Behind a load balancer the state may come from a node of release 0.5, which sends no troubles.
 const isArchiveLate = state => state.backup_late || state.troubles?.backup_late;
 
-function* serviceWarningsOf({ troubles = {} }) {
+function* serviceWarningsOf({ troubles = {}, failed_migrations: migrations }) {
+  if (migrations) yield `${count(migrations, 'database migration has', 'database migrations have')} failed`;
   if (troubles.stuck_handlers) yield `${count(troubles.stuck_handlers, 'handler is', 'handlers are')} stuck`;
   if (troubles.failed_call_results) yield `${count(troubles.failed_call_results, 'call result has', 'call results have')} failed`;
   if (troubles.failed_timers) yield `${count(troubles.failed_timers, 'timer has', 'timers have')} failed`;

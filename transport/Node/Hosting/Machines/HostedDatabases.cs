@@ -1,0 +1,45 @@
+using System.Diagnostics.Metrics;
+using DEngine.Core.StateMachine.Named;
+
+namespace DEngine.StateMachines;
+
+/// <summary>Reports the sizes and schema versions of a node's replicated databases, without waiting for the event loop. Thread-safe.</summary>
+internal sealed class HostedDatabases(IReadOnlyList<NamedStateMachine> databases)
+{
+    public IEnumerable<string> Names => databases.Select(static database => database.Name);
+
+    /// <summary>Gets the total size of the databases, or null if the node has none.</summary>
+    public long? Bytes => databases.Count == 0 ? null : databases.Sum(static database => database.Bytes);
+
+    /// <summary>Returns the size of a database's write-ahead log, or null if no database has this name.</summary>
+    public long? WalBytesOf(string name) => databases.FirstOrDefault(database => database.Name == name)?.Database!.WalBytes;
+
+    /// <summary>Returns the databases whose schema is older than the cluster's version.</summary>
+    public IEnumerable<(string Name, int Version, int SchemaVersion)> FindFailedMigrations()
+    {
+        foreach (NamedStateMachine database in databases)
+        {
+            if (database.PublishedSchema is { PendingMigrations: > 0 } schema) yield return (database.Name, schema.ClusterVersion, schema.Version);
+        }
+    }
+
+    public void AddInstruments(Meter meter)
+    {
+        if (databases.Count == 0) return;
+        _ = meter.CreateObservableGauge(
+            "dengine_database_schema_version", () => Measure(static database => database.PublishedSchema?.Version), null, "Version of a database's schema");
+        _ = meter.CreateObservableGauge(
+            "dengine_database_pending_migrations", () => Measure(static database => database.PublishedSchema?.PendingMigrations), null,
+            "Versions by which a database's schema is behind the cluster's version, because a migration has failed");
+        _ = meter.CreateObservableGauge(
+            "dengine_database_wal_bytes", () => Measure(static database => database.Database!.WalBytes), "By", "Size of a database's write-ahead log on disk");
+    }
+
+    private IEnumerable<Measurement<long>> Measure(Func<NamedStateMachine, long?> read)
+    {
+        foreach (NamedStateMachine database in databases)
+        {
+            if (read(database) is { } value) yield return new(value, new KeyValuePair<string, object?>("machine", database.Name));
+        }
+    }
+}
