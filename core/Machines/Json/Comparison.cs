@@ -63,7 +63,9 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
         if (written is null || read is null || _path.Count > 2 * RoundTrip.DepthMax) return At(Changed);
         if (written is IConvertible) return OfPlainValues(written, read);
         if (written is byte[] bytes && read is byte[] again) return bytes.AsSpan().SequenceEqual(again) ? null : At(Changed);
-        if (written is IEnumerable items && read is IEnumerable others) return OfCollections(items, others);
+        if (rules?.Tolerance?.AreEquivalent(written, read) == true) return null;
+        if (written is IEnumerable items && read is IEnumerable others)
+            return OfCollections(items, rules?.Tolerance is null ? others : MessageTolerance.InOrderOf(items, others));
         Type type = written.GetType();
         if (type != read.GetType())
             return At($"is a {TypeFacts.NameOf(type)} and comes back as a {TypeFacts.NameOf(read.GetType())}. Name it in a [JsonDerivedType] of that type");
@@ -102,7 +104,9 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
 
     private string? OfPlainValues(object written, object read)
     {
-        if (written is DateTime { Kind: DateTimeKind.Local } && Unportable(LocalTime) is { } local) return local;
+        if (written is DateTime { Kind: DateTimeKind.Local } && (rules is { RejectsLocalTimes: true } ? At(LocalTime) : Unportable(LocalTime)) is { } local)
+            return local;
+        if (rules?.Tolerance is not null && written is string && !written.Equals(read)) return At($"{Changed}; a string must be valid Unicode");
         if (!written.Equals(read)) return At(rules is null && written is string ? $"{Changed}; a string must be valid Unicode at feature level 0.1" : Changed);
         return IsIdentical(written, read, _members) ? null : Unportable(Inexact);
     }

@@ -27,6 +27,12 @@ internal sealed record JsonRules(JsonWarnings Warnings, bool IsStrict)
     /// </summary>
     public bool AcceptsBoxedOrder { get; init; }
 
+    /// <summary>Gets whether a local <c>DateTime</c> is rejected even if these rules are not strict.</summary>
+    public bool RejectsLocalTimes { get; init; }
+
+    /// <summary>Gets the differences that are tolerated in a message that is never part of a state, or null if there are none.</summary>
+    public MessageTolerance? Tolerance { get; init; }
+
     /// <summary>The types of the state machine's state and messages. All copies of these rules share the instance.</summary>
     public StoredTypes Types { get; } = new();
 

@@ -20,19 +20,35 @@ internal static class RoundTrip
     /// <exception cref="NotSupportedException">It cannot be written or read, or comes back changed. The message names the member.</exception>
     public static byte[] Write<T>(T value, JsonTypeInfo<T> json, string what, JsonRules? rules = null, JsonTypeInfo<T>? readAs = null)
     {
-        string? difference;
+        byte[] document;
         try
         {
-            byte[] document = JsonSerializer.SerializeToUtf8Bytes(value, json);
-            difference = new Comparison(what, rules).OfValues(value, JsonSerializer.Deserialize(document, readAs ?? json));
-            if (difference is null) return document;
+            document = JsonSerializer.SerializeToUtf8Bytes(value, json);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             throw Refuse(json, what, failure);
         }
 
-        throw Refuse(json, what, difference);
+        Verify(value, document, readAs ?? json, what, rules);
+        return document;
+    }
+
+    /// <summary>Reads a document back, and compares the result with the value from which it was written.</summary>
+    /// <exception cref="NotSupportedException">The document cannot be read, or the value comes back changed. The message names the member.</exception>
+    public static void Verify(object? value, ReadOnlySpan<byte> document, JsonTypeInfo json, string what, JsonRules? rules)
+    {
+        string? difference;
+        try
+        {
+            difference = new Comparison(what, rules).OfValues(value, JsonSerializer.Deserialize(document, json));
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            throw Refuse(json, what, failure);
+        }
+
+        if (difference is not null) throw Refuse(json, what, difference);
     }
 
     public static NotSupportedException Refuse(JsonTypeInfo json, string what, string problem) =>

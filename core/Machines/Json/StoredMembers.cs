@@ -21,9 +21,10 @@ internal sealed class StoredMembers
 {
     private readonly ConcurrentDictionary<Type, StoredMember[]> _known = new();
     private readonly JsonSerializerOptions? _contracts;
-    private readonly bool _hidesFields;
+    private readonly bool _hidesFields, _comparesGetters;
 
-    private StoredMembers(JsonSerializerOptions? contracts, bool hidesFields) => (_contracts, _hidesFields) = (contracts, hidesFields);
+    private StoredMembers(JsonSerializerOptions? contracts, bool hidesFields, bool comparesGetters = false) =>
+        (_contracts, _hidesFields, _comparesGetters) = (contracts, hidesFields, comparesGetters);
 
     /// <summary>Of a program on the runtime, which sees all fields.</summary>
     public static StoredMembers OfRuntime { get; } = new(null, hidesFields: false);
@@ -35,6 +36,12 @@ internal sealed class StoredMembers
     /// <param name="hidesFields">See <see cref="JsonRules.ActsNative"/>.</param>
     public static StoredMembers For(JsonSerializerOptions contracts, bool hidesFields = false) =>
         hidesFields || !RuntimeFeature.IsDynamicCodeSupported ? new(contracts, hidesFields) : OfRuntime;
+
+    /// <summary>
+    /// Returns these members together with every property that JSON writes. Where fields are hidden, that is the only way to notice that a get-only property
+    /// has lost its value.
+    /// </summary>
+    public StoredMembers WithGetters() => _contracts is null ? this : new(_contracts, _hidesFields, comparesGetters: true);
 
     /// <summary>JSON writes it and reads it back. Any other property that it writes is computed.</summary>
     public static bool IsRestored(JsonPropertyInfo property) =>
@@ -69,7 +76,8 @@ internal sealed class StoredMembers
         if (_contracts is null) return [.. fields];
         if (TypeFacts.Is(type, typeof(KeyValuePair<,>)))
             return [new("key", type, type.GetProperty("Key")!.GetValue), new("value", type, type.GetProperty("Value")!.GetValue)];
-        IEnumerable<JsonPropertyInfo> properties = _contracts.TryGetTypeInfo(type, out JsonTypeInfo? json) ? WithoutField(json) : [];
+        IEnumerable<JsonPropertyInfo> properties = !_contracts.TryGetTypeInfo(type, out JsonTypeInfo? json) ? []
+            : _comparesGetters ? json.Properties.Where(static property => property.Get is not null) : WithoutField(json);
         return [.. fields, .. properties.Select(static property => new StoredMember(NameOf(property), property.DeclaringType, property.Get!))];
     }
 }

@@ -70,6 +70,17 @@ public sealed class RoundTripTests
         object? Chain(int length) => Enumerable.Range(0, length).Aggregate((object?)null, (next, _) => isOfArrays ? new[] { next } : new Link(next));
     }
 
+    [Fact]
+    public void A_database_notices_a_lost_get_only_property_where_Native_AOT_hides_fields()
+    {
+        JsonTypeInfo contract = JsonSerializerOptions.Default.GetTypeInfo(typeof(Order));
+        JsonRules rules = MessageTolerance.RulesFor(contract, actsNative: true);
+        RoundTrip.Verify(new Order(), """{"Lines":[]}"""u8, contract, "command", rules);
+        NotSupportedException error = Assert.Throws<NotSupportedException>(
+            () => RoundTrip.Verify(new Order { Lines = { 1 } }, """{"Lines":[1]}"""u8, contract, "command", rules));
+        Assert.Contains("command.Lines loses items", error.Message, StringComparison.Ordinal);
+    }
+
     private static void Same(object? written, object? read) => Assert.Equal("0"u8.ToArray(), Write(written, read));
 
     private static void Differ(object? written, object? read, string words) =>
@@ -79,6 +90,11 @@ public sealed class RoundTripTests
     {
         JsonSerializerOptions options = JsonOptions.Strict(new JsonSerializerOptions { Converters = { new ComesBackAs(new Link(read)) } });
         return RoundTrip.Write(new Link(written), (JsonTypeInfo<Link>)options.GetTypeInfo(typeof(Link)), "state");
+    }
+
+    private sealed class Order
+    {
+        public List<int> Lines { get; } = [];
     }
 
     private class Link(object? next)

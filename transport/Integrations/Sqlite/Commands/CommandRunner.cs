@@ -65,7 +65,7 @@ internal sealed class CommandRunner(CommandTable commands)
         byte[] result = [];
         Exception? failure = writer.TryRun(context, database =>
         {
-            result = type.Run(database, command, new DatabaseContext(context, writer.SchemaVersion));
+            result = type.Run(database, command, new DatabaseContext(context, writer.SchemaVersion), context.Level);
             if (result.Length > Reply.MaxResultBytes)
                 throw new NotSupportedException($"The reply has {result.Length} bytes as JSON, and must be smaller than 32 KiB. Read the rest with a query.");
         });

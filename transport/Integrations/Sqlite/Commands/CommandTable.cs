@@ -1,6 +1,5 @@
 using System.Reflection;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 
 namespace DEngine.Sqlite;
 
@@ -18,15 +17,15 @@ internal sealed class CommandTable(JsonSerializerOptions? json)
             throw new NotSupportedException(
                 $"\"{name}\" is not a valid command name. Give the type a [MessageName] of 1 to 64 letters, digits, '_', '-' and '.'.");
 
-        JsonTypeInfo<TReply> replies = ReplyContract<TReply>();
-        var type = new CommandType(name, _commandJson.GetTypeInfo(typeof(TCommand)),
-            (database, command, context) => JsonSerializer.SerializeToUtf8Bytes(handler(database, (TCommand)command, context), replies));
+        var type = new CommandType(name, _commandJson.GetTypeInfo(typeof(TCommand)), _replyJson.GetTypeInfo(typeof(TReply)),
+            (database, command, context) => handler(database, (TCommand)command, context));
         if (!_byName.TryAdd(name, type)) throw new ArgumentException($"A command with the name \"{name}\" is already registered.", nameof(handler));
         return _byType[typeof(TCommand)] = type;
     }
 
     public CommandType? Find(string name) => _byName.GetValueOrDefault(name);
 
+    /// <exception cref="InvalidRequestException">The command is not registered, or would not arrive intact.</exception>
     public byte[] Write(object command)
     {
         string name = command.GetType().Name;
@@ -40,9 +39,14 @@ internal sealed class CommandTable(JsonSerializerOptions? json)
         {
             throw new InvalidRequestException($"The command {name} cannot be written as JSON: {failure.Message}");
         }
+        catch (NotSupportedException failure)
+        {
+            throw new InvalidRequestException(failure.Message);
+        }
     }
 
-    public TReply ReadReply<TReply>(ReadOnlySpan<byte> reply) => JsonSerializer.Deserialize(reply, ReplyContract<TReply>())!;
+    /// <inheritdoc cref="ReplyReader.Read"/>
+    public TReply ReadReply<TReply>(ReadOnlySpan<byte> reply) => (TReply)ReplyReader.Read(reply, _replyJson.GetTypeInfo(typeof(TReply)))!;
 
     public bool CanRead(ReadOnlySpan<byte> command)
     {
@@ -63,6 +67,4 @@ internal sealed class CommandTable(JsonSerializerOptions? json)
         CommandFormat.TryRead(command, out string name, out ReadOnlySpan<byte> body) && Find(name) is { HasRequirements: true } type
             ? type.VersionOf(type.Read(body))
             : 0;
-
-    private JsonTypeInfo<TReply> ReplyContract<TReply>() => (JsonTypeInfo<TReply>)_replyJson.GetTypeInfo(typeof(TReply));
 }

@@ -1,19 +1,27 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using DEngine.Core.StateMachine.Json;
+using DEngine.Protocol.Identity;
 
 namespace DEngine.Sqlite;
 
 /// <summary>A registered type of command.</summary>
 /// <param name="name">The name that identifies the type in the log.</param>
 /// <param name="contract">The JSON contract of the command.</param>
-/// <param name="run">Runs the handler, and returns the reply as JSON.</param>
-internal sealed class CommandType(string name, JsonTypeInfo contract, Func<DatabaseWriter, object, DatabaseContext, byte[]> run)
+/// <param name="replyContract">The JSON contract of the reply.</param>
+/// <param name="handler">Runs the command, and returns its reply.</param>
+internal sealed class CommandType(
+    string name, JsonTypeInfo contract, JsonTypeInfo replyContract, Func<DatabaseWriter, object, DatabaseContext, object?> handler)
 {
     private readonly List<(int Version, Func<object, bool> Applies)> _requirements = [];
 
     public bool Shrinks { get; set; }
 
     public bool HasRequirements => _requirements.Count > 0;
+
+    private JsonRules CommandRules => field ??= MessageTolerance.RulesFor(contract) with { RejectsLocalTimes = true };
+
+    private JsonRules ReplyRules => field ??= MessageTolerance.RulesFor(replyContract);
 
     public void RequireVersion(int version, Func<object, bool> applies) => _requirements.Add((version, applies));
 
@@ -28,9 +36,31 @@ internal sealed class CommandType(string name, JsonTypeInfo contract, Func<Datab
         return required;
     }
 
-    public byte[] Write(object command) => CommandFormat.Write(name, JsonSerializer.SerializeToUtf8Bytes(command, contract));
+    /// <exception cref="NotSupportedException">The command would not arrive intact. The message names the member.</exception>
+    public byte[] Write(object command)
+    {
+        byte[] json = JsonSerializer.SerializeToUtf8Bytes(command, contract);
+        RoundTrip.Verify(command, json, contract, "command", CommandRules);
+        return CommandFormat.Write(name, json);
+    }
 
     public object Read(ReadOnlySpan<byte> json) => JsonSerializer.Deserialize(json, contract) ?? throw new JsonException($"The command {name} is null.");
 
-    public byte[] Run(DatabaseWriter database, object command, DatabaseContext context) => run(database, command, context);
+    /// <summary>Runs the handler, and returns its reply as JSON.</summary>
+    /// <param name="database">The writer for the handler's SQL.</param>
+    /// <param name="command">The command.</param>
+    /// <param name="context">The handler's context.</param>
+    /// <param name="level">The feature level of the log entry. An entry below level 0.8 is applied even if its reply loses a value.</param>
+    /// <exception cref="NotSupportedException">The reply would not arrive intact. The message names the member.</exception>
+    public byte[] Run(DatabaseWriter database, object command, DatabaseContext context, FeatureLevel level)
+    {
+        object? reply = handler(database, command, context);
+        byte[] json = JsonSerializer.SerializeToUtf8Bytes(reply, replyContract);
+        if (level < FeatureLevel.Sixth) return json;
+
+        // The comparison enumerates a lazy sequence again, which must not run its SQL a second time.
+        database.End();
+        RoundTrip.Verify(reply, json, replyContract, "reply", ReplyRules);
+        return json;
+    }
 }

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using DEngine.Core.StateMachine.Json;
 
 namespace DEngine.Sqlite;
 
@@ -19,7 +20,6 @@ internal static class MessageJson
         options.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
         options.RespectNullableAnnotations = true;
         options.RespectRequiredConstructorParameters = options.DefaultIgnoreCondition == JsonIgnoreCondition.Never;
-        options.Converters.Add(new LocalDateGuard());
         options.MakeReadOnly();
         return options;
     }
@@ -27,6 +27,7 @@ internal static class MessageJson
     public static JsonSerializerOptions ForReplies(JsonSerializerOptions? given)
     {
         JsonSerializerOptions options = Derive(given);
+        options.TypeInfoResolver = options.TypeInfoResolver!.WithAddedModifier(RejectSkippedFields);
         options.MakeReadOnly();
         return options;
     }
@@ -35,18 +36,18 @@ internal static class MessageJson
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = OnlyWithReflection)]
     private static JsonSerializerOptions Derive(JsonSerializerOptions? given)
     {
-        JsonSerializerOptions options = given is null ? new() { IncludeFields = true } : new(given);
+        JsonSerializerOptions options = new(JsonOptions.For(given, JsonStrictness.Loose));
         IJsonTypeInfoResolver resolver = options.TypeInfoResolver ?? (JsonSerializer.IsReflectionEnabledByDefault ? new DefaultJsonTypeInfoResolver()
             : throw new NotSupportedException(
                 "Commands cannot be written as JSON, because reflection is disabled. Pass the options of a JsonSerializerContext."));
-        if (given is null && JsonSerializer.IsReflectionEnabledByDefault) options.Converters.Add(new JsonStringEnumConverter(allowIntegerValues: false));
-        options.TypeInfoResolver = resolver.WithAddedModifier(OmitDefaults).WithAddedModifier(RejectSkippedFields);
+        options.TypeInfoResolver = resolver.WithAddedModifier(OmitDefaults);
         options.NumberHandling |= JsonNumberHandling.AllowNamedFloatingPointLiterals;
         return options;
     }
 
     /// <summary>
-    /// Omits an optional parameter that has its default value, so that a version that adds one writes the same JSON as the version before it.
+    /// Omits an optional parameter that has its default value, so that a version that adds one writes the same JSON as the version before it. The rule
+    /// for services would override the application's <see cref="JsonSerializerOptions.DefaultIgnoreCondition"/>, and so change the bytes of stored replies.
     /// </summary>
     [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The type is a struct, and no constructor is called.")]
     private static void OmitDefaults(JsonTypeInfo type)
@@ -61,7 +62,10 @@ internal static class MessageJson
         }
     }
 
-    /// <summary>Rejects a type, such as a tuple, whose public fields would silently arrive with their default values.</summary>
+    /// <summary>
+    /// Rejects a type of reply, such as a tuple, whose public fields would silently arrive with their default values. Below feature level 0.8, nothing else
+    /// would notice that.
+    /// </summary>
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "If the fields have been trimmed, only this check is skipped.")]
     private static void RejectSkippedFields(JsonTypeInfo type)
     {
@@ -71,14 +75,5 @@ internal static class MessageJson
                 $"The field {skipped.Name} of {type.Type} would not be serialized. Use a property, or set IncludeFields in the JSON options.");
 
         static bool IsSkipped(FieldInfo field) => !field.IsDefined(typeof(JsonIncludeAttribute)) && !field.IsDefined(typeof(JsonIgnoreAttribute));
-    }
-
-    /// <summary>Rejects a local <see cref="DateTime"/>, which each node would convert to its own time zone.</summary>
-    private sealed class LocalDateGuard : JsonConverter<DateTime>
-    {
-        public override DateTime Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetDateTime();
-
-        public override void Write(Utf8JsonWriter writer, DateTime value, JsonSerializerOptions options) => writer.WriteStringValue(
-            value.Kind != DateTimeKind.Local ? value : throw new JsonException("A local DateTime differs between time zones. Use UTC or a DateTimeOffset."));
     }
 }
