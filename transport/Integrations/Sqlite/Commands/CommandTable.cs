@@ -1,9 +1,11 @@
 using System.Reflection;
 using System.Text.Json;
+using DEngine.Core.StateMachine.Json;
 
 namespace DEngine.Sqlite;
 
 /// <summary>The commands that a database has registered. It is filled by the database's constructor, and can then be used from any thread.</summary>
+/// <remarks>The application's converters and constructors run under the invariant culture, as they do when a command is applied.</remarks>
 internal sealed class CommandTable(JsonSerializerOptions? json)
 {
     private readonly JsonSerializerOptions _commandJson = MessageJson.ForCommands(json), _replyJson = MessageJson.ForReplies(json);
@@ -31,6 +33,7 @@ internal sealed class CommandTable(JsonSerializerOptions? json)
         string name = command.GetType().Name;
         CommandType type = _byType.GetValueOrDefault(command.GetType())
             ?? throw new InvalidRequestException($"The database has no command {name}. Register it with AddCommand in the database's constructor.");
+        using var culture = new InvariantCultureScope(isWanted: true);
         try
         {
             return type.Write(command);
@@ -46,10 +49,15 @@ internal sealed class CommandTable(JsonSerializerOptions? json)
     }
 
     /// <inheritdoc cref="ReplyReader.Read"/>
-    public TReply ReadReply<TReply>(ReadOnlySpan<byte> reply) => (TReply)ReplyReader.Read(reply, _replyJson.GetTypeInfo(typeof(TReply)))!;
+    public TReply ReadReply<TReply>(ReadOnlySpan<byte> reply)
+    {
+        using var culture = new InvariantCultureScope(isWanted: true);
+        return (TReply)ReplyReader.Read(reply, _replyJson.GetTypeInfo(typeof(TReply)))!;
+    }
 
     public bool CanRead(ReadOnlySpan<byte> command)
     {
+        using var culture = new InvariantCultureScope(isWanted: true);
         try
         {
             return CommandFormat.TryRead(command, out string name, out ReadOnlySpan<byte> body)
@@ -63,8 +71,10 @@ internal sealed class CommandTable(JsonSerializerOptions? json)
 
     public bool Shrinks(ReadOnlySpan<byte> command) => CommandFormat.TryRead(command, out string name, out _) && Find(name) is { Shrinks: true };
 
-    public int VersionOf(ReadOnlySpan<byte> command) =>
-        CommandFormat.TryRead(command, out string name, out ReadOnlySpan<byte> body) && Find(name) is { HasRequirements: true } type
-            ? type.VersionOf(type.Read(body))
-            : 0;
+    public int VersionOf(ReadOnlySpan<byte> command)
+    {
+        if (!CommandFormat.TryRead(command, out string name, out ReadOnlySpan<byte> body) || Find(name) is not { HasRequirements: true } type) return 0;
+        using var culture = new InvariantCultureScope(isWanted: true);
+        return type.VersionOf(type.Read(body));
+    }
 }
