@@ -91,6 +91,67 @@ public sealed class QueryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Nested_queries_that_hold_every_slot_time_out_and_free_their_slots()
+    {
+        await Database.MigrateAsync();
+        var allRunning = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task<Exception?>[] queries = [.. Enumerable.Range(0, 64).Select(_ => Record.ExceptionAsync(async () => await Database.QueryAsync(async db =>
+        {
+            await allRunning.Task;
+            return await ReadAsync("SELECT 1");
+        })))];
+        await Waiting.UntilAsync(() => Database.Local.Files.QueryLimit.CurrentCount == 0);
+        allRunning.SetResult();
+        Exception[] errors = [.. (await Task.WhenAll(queries).WaitAsync(Waiting.Limit)).OfType<Exception>()];
+        Assert.NotEmpty(errors);
+        Assert.All(errors, error => Assert.Contains("inside another query", Assert.IsType<OverloadedException>(error).Message, StringComparison.Ordinal));
+        Assert.Equal("1", await ReadAsync("SELECT 1"));
+    }
+
+    [Fact]
+    public async Task A_query_does_not_wait_forever_for_a_truncation_of_the_WAL()
+    {
+        await Database.MigrateAsync();
+        ReaderSet readers = Database.Local.Files.Existing!.Readers;
+        readers.PauseQueries(TimeSpan.Zero, abort: false);
+        OverloadedException error = await Assert.ThrowsAsync<OverloadedException>(() => ReadAsync("SELECT 1").WaitAsync(Waiting.Limit));
+        Assert.Contains("write-ahead log", error.Message, StringComparison.Ordinal);
+        readers.ResumeQueries();
+        Assert.Equal("1", await ReadAsync("SELECT 1"));
+    }
+
+    [Theory]
+    [InlineData("PRAGMA integrity_check")]
+    [InlineData("PRAGMA quick_check(10)")]
+    [InlineData("PRAGMA main.INTEGRITY_CHECK(boxes)")]
+    [InlineData("SELECT * FROM pragma_integrity_check")]
+    [InlineData("SELECT * FROM pragma_quick_check('search')")]
+    public async Task A_query_can_check_the_integrity_of_the_database(string sql)
+    {
+        await Database.SendAsync(new Sql("INSERT INTO search VALUES ('a pond'); INSERT INTO boxes VALUES (1, 0, 10)"));
+        Assert.Equal("ok", await ReadAsync(sql));
+    }
+
+    [Fact]
+    public async Task An_integrity_check_reports_a_corrupted_virtual_table()
+    {
+        await Database.SendAsync(new Sql("INSERT INTO search VALUES ('a pond'); INSERT INTO boxes VALUES (1, 0, 10)"));
+        using (SqliteConnection file = Connections.Open(Database.Local.Files.Existing!.Directory.DatabasePath, SqliteOpenMode.ReadWrite))
+            file.Run("PRAGMA busy_timeout = 30000; UPDATE search_content SET c0 = 'a lake'; DELETE FROM boxes_rowid");
+        string problems = await ReadAsync("PRAGMA integrity_check");
+        Assert.All(["search", "boxes"], table => Assert.Contains(table, problems, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_error_of_a_query_has_the_primary_code_and_the_extended_code()
+    {
+        SqliteException error = await Assert.ThrowsAsync<SqliteException>(() => ReadAsync("SELECT title FROM books ORDER BY title COLLATE missing"));
+        Assert.Equal((1, 257), (error.SqliteErrorCode, error.SqliteExtendedErrorCode));
+        Assert.Contains("no such collation", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"{nameof(AnySql)}.{nameof(AnySql.Read)}", error.StackTrace, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Queries_that_wait_for_a_leader_do_not_block_eventual_ones()
     {
         await Database.MigrateAsync();
@@ -255,7 +316,7 @@ public sealed class QueryTests : IAsyncLifetime
         public Library(long maxWalBytes = WalLimit)
             : base("""
                 CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT NOT NULL, cover BLOB); INSERT INTO books (title) VALUES ('Emma'), ('Ulysses');
-                CREATE VIRTUAL TABLE search USING fts5(text);
+                CREATE VIRTUAL TABLE search USING fts5(text); CREATE VIRTUAL TABLE boxes USING rtree(id, low, high);
                 CREATE VIRTUAL TABLE titles USING fts5(title, content = books, content_rowid = id); INSERT INTO titles (titles) VALUES ('rebuild')
                 """) => MaxWalBytes = maxWalBytes;
     }

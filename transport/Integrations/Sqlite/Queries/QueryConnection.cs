@@ -9,8 +9,11 @@ internal sealed class QueryConnection(DatabaseFile file) : SqliteConnection(Conn
 {
     private const int StepsBetweenChecks = 1000;
 
-    private static readonly string[] SchemaPragmas =
-        ["user_version", "data_version", "page_size", "table_list", "table_info", "table_xinfo", "index_list", "index_info", "index_xinfo", "foreign_key_list"];
+    private static readonly string[] AllowedPragmas =
+    [
+        "user_version", "data_version", "page_size", "table_list", "table_info", "table_xinfo", "index_list", "index_info", "index_xinfo", "foreign_key_list",
+        "integrity_check", "quick_check",
+    ];
 
     /// <summary>Keeps <see cref="Abort"/> from using a handle that is being closed.</summary>
     private readonly Lock _closing = new();
@@ -88,7 +91,7 @@ internal sealed class QueryConnection(DatabaseFile file) : SqliteConnection(Conn
         _ when _isInterrupted => raw.SQLITE_DENY,
         raw.SQLITE_ATTACH or raw.SQLITE_TRANSACTION or raw.SQLITE_SAVEPOINT => raw.SQLITE_DENY,
         raw.SQLITE_INSERT when database.utf8_to_string() == "temp" => raw.SQLITE_DENY,
-        raw.SQLITE_PRAGMA when !SchemaPragmas.Contains(first.utf8_to_string(), StringComparer.OrdinalIgnoreCase) => raw.SQLITE_DENY,
+        raw.SQLITE_PRAGMA when !AllowedPragmas.Contains(first.utf8_to_string(), StringComparer.OrdinalIgnoreCase) => raw.SQLITE_DENY,
         _ => raw.SQLITE_OK,
     };
 }

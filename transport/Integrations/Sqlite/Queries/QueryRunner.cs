@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Runtime.ExceptionServices;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Messages;
 using Microsoft.Data.Sqlite;
@@ -23,7 +25,7 @@ internal static class QueryRunner
         try
         {
             // SQLite blocks its thread even in asynchronous methods, and the node needs the thread pool.
-            TResult result = await Task.Factory.StartNew(() => query(connection), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+            TResult result = await Task.Factory.StartNew(Run, cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
                 .Unwrap().ConfigureAwait(false);
             if (!connection.IsAborted) return result;
         }
@@ -36,22 +38,36 @@ internal static class QueryRunner
         {
             cancellationToken.ThrowIfCancellationRequested();
         }
+        catch (SqliteException failure) when (failure.SqliteErrorCode > byte.MaxValue)
+        {
+            // The connection uses extended result codes, which Microsoft.Data.Sqlite then reports in both properties.
+            var usual = new SqliteException(failure.Message, failure.SqliteErrorCode & byte.MaxValue, failure.SqliteExtendedErrorCode);
+            throw ExceptionDispatchInfo.SetRemoteStackTrace(usual, failure.StackTrace ?? "");
+        }
 
         throw new OverloadedException(
             "The query was aborted, because it kept SQLite's write-ahead log from being truncated. "
                 + "Retry it, split it into shorter queries, or increase MaxWalBytes.");
+
+        Task<TResult> Run()
+        {
+            // EF Core's collation for decimals parses text in the current culture. This culture also flows across the query's awaits, but not to its caller.
+            CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
+            return query(connection);
+        }
     }
 
     private static async Task<QueryConnection> OpenAsync(
         IReplicated<ReplicatedDatabase> database, QuerySlot slot, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
+        var timeout = new QueryTimeout(cancellationToken);
         while (true)
         {
             QueryConnection? connection = null;
             try
             {
                 // The engine calls the delegate again if the replica has halted in the meantime.
-                Task? obstacle = await database.ReadAsync(
+                QueryObstacle? obstacle = await database.ReadAsync(
                     consistency,
                     local =>
                     {
@@ -64,13 +80,13 @@ internal static class QueryRunner
                 if (connection is not null) return connection;
                 if (!slot.IsTaken)
                 {
-                    await slot.TakeAsync(cancellationToken).ConfigureAwait(false);
+                    await timeout.WaitForSlotAsync(slot).ConfigureAwait(false);
                     continue;
                 }
 
                 if (obstacle is not null)
                 {
-                    await obstacle.WaitAsync(cancellationToken).ConfigureAwait(false);
+                    await timeout.WaitForAsync(obstacle).ConfigureAwait(false);
                     continue;
                 }
 
@@ -86,8 +102,8 @@ internal static class QueryRunner
         }
     }
 
-    /// <returns>A task to await before trying again. It is null if there is a connection, or if the database has no schema yet.</returns>
-    private static Task? TryOpen(FileSlot files, out QueryConnection? connection)
+    /// <returns>What to wait for before trying again. It is null if there is a connection, or if the database has no schema yet.</returns>
+    private static QueryObstacle? TryOpen(FileSlot files, out QueryConnection? connection)
     {
         connection = null;
         if (files.IsDisposed) throw new NotReadyException("The database is closed, because the node has stopped.");
@@ -104,7 +120,7 @@ internal static class QueryRunner
         catch (SqliteException) when (file.Readers.IsClosed)
         {
             // The database has just been replaced, and its files may be gone.
-            return Task.CompletedTask;
+            return QueryObstacle.Replacement();
         }
         catch (SqliteException failure) when (SqliteErrors.IsCorruption(failure) || !File.Exists(file.Directory.DatabasePath))
         {

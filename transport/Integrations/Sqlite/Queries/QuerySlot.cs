@@ -7,11 +7,8 @@ internal sealed class QuerySlot(SemaphoreSlim limit) : IDisposable
 
     public bool TryTake() => IsTaken = IsTaken || limit.Wait(0);
 
-    public async Task TakeAsync(CancellationToken cancellationToken)
-    {
-        await limit.WaitAsync(cancellationToken).ConfigureAwait(false);
-        IsTaken = true;
-    }
+    public async Task<bool> TryTakeAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        IsTaken = await limit.WaitAsync(timeout, cancellationToken).ConfigureAwait(false);
 
     public void Dispose()
     {

@@ -19,14 +19,15 @@ internal sealed class ReaderSet
 
     public void RemoveSnapshot() => Interlocked.Decrement(ref _snapshots);
 
-    /// <returns>Null if the query was added; otherwise, a task to await before trying again.</returns>
-    public Task? TryAdd(QueryConnection query)
+    /// <returns>Null if the query was added; otherwise, what to wait for before trying again.</returns>
+    public QueryObstacle? TryAdd(QueryConnection query)
     {
         lock (_queries)
         {
-            if (_isClosed) return Task.Delay(10);
-            if (_pause is null) _queries.Add(query);
-            return _pause?.Task;
+            if (_isClosed) return QueryObstacle.Replacement();
+            if (_pause is not null) return QueryObstacle.Truncation(_pause.Task);
+            _queries.Add(query);
+            return null;
         }
     }
 
