@@ -49,6 +49,9 @@ public sealed class MachineCoverage
     /// </summary>
     public IReadOnlyDictionary<string, int> Queries => _queries;
 
+    /// <summary>Gets whether one of the application's handlers has run for a command.</summary>
+    internal bool HasReachedHandler { get; private set; }
+
     /// <summary>
     /// Returns the counts as a table, preceded by the number of runs and the median and longest elapsed time that the runs' clusters reached.
     /// </summary>
@@ -71,12 +74,15 @@ public sealed class MachineCoverage
 
     /// <param name="committed">The commands of one run, in the order of the log.</param>
     /// <param name="decode">Gives the application's own command and reply.</param>
-    internal void AddRun(IReadOnlyList<Applied<IStateMachine, byte[], byte[]>> committed, Func<byte[], byte[], Decoded> decode)
+    internal void AddRun(IReadOnlyList<Applied<IStateMachine, byte[], byte[]>> committed, Func<Applied<IStateMachine, byte[], byte[]>, Decoded> decode)
     {
         _runTimes.Add(committed.Count == 0 ? TimeSpan.Zero : committed[^1].Context.Time);
         foreach (Applied<IStateMachine, byte[], byte[]> applied in committed)
         {
-            (object? command, object? reply, string? failure) = decode(applied.Command, applied.Reply);
+            Decoded decoded = decode(applied);
+            if (decoded.IsBuiltIn) continue;
+            HasReachedHandler |= decoded.ReachedHandler && !applied.IsQuery;
+            (object? command, object? reply, string? failure) = decoded;
             string kind = KindOf(command);
             if (applied.Kept?.Outcome is { } outcome) Count(_calls, $"{kind}: {outcome}");
             else Count(applied.IsQuery ? _queries : applied.Kept is null ? _commands : _timers, kind);
@@ -122,5 +128,12 @@ public sealed class MachineCoverage
         : string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:F1} s");
 
     /// <summary>A command and its reply in the application's types. The failure is the name of the exception that the command has thrown, or null.</summary>
-    internal readonly record struct Decoded(object? Command, object? Reply, string? Failure);
+    internal readonly record struct Decoded(object? Command, object? Reply, string? Failure)
+    {
+        /// <summary>Gets whether the application's handler has run, which it has not for a command that was rejected as unreadable.</summary>
+        public bool ReachedHandler { get; init; } = true;
+
+        /// <summary>Gets whether the simulator has sent the command, and not the workload. It is not counted.</summary>
+        public bool IsBuiltIn { get; init; }
+    }
 }

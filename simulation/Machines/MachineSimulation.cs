@@ -14,8 +14,8 @@ using DEngine.Simulation.Shrinking;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>
-/// Tests a service or custom state machine by deterministic simulation. It runs your code in a simulated cluster under crashes, network partitions, disk faults
-/// and clock skew, and every failure can be reproduced from its seed. See docs/guides/simulation.md.
+/// Tests a service, a database or a custom state machine by deterministic simulation. It runs your code in a simulated cluster under crashes, network
+/// partitions, disk faults and clock skew, and every failure can be reproduced from its seed. See docs/guides/simulation.md.
 /// </summary>
 /// <example>
 /// <code>
@@ -50,10 +50,10 @@ public sealed class MachineSimulation
 
     private static readonly TimeSpan TimeSkipLimit = TimeSpan.FromDays(1000);
 
-    private readonly Func<byte[], byte[], MachineCoverage.Decoded> _decode;
+    private readonly Func<Applied<IStateMachine, byte[], byte[]>, MachineCoverage.Decoded> _decode;
     private OwnMachine _own;
 
-    private MachineSimulation(OwnMachine own, Func<byte[], byte[], MachineCoverage.Decoded> decode) =>
+    private MachineSimulation(OwnMachine own, Func<Applied<IStateMachine, byte[], byte[]>, MachineCoverage.Decoded> decode) =>
         (_own, _decode) = (own with { NeedsNewCluster = true }, decode);
 
     /// <summary>
@@ -113,7 +113,8 @@ public sealed class MachineSimulation
         ArgumentNullException.ThrowIfNull(workload);
         ReplicatedService<TState> empty = create();
         var codec = new ServiceCodec(empty);
-        return new(new OwnMachine(create, dice => DrawCall(dice, empty, []), CreateModel) { IsService = true, CreateClient = CreateClient }, codec.Decode);
+        var own = new OwnMachine(create, dice => DrawCall(dice, empty, []), CreateModel) { IsService = true, CreateClient = CreateClient };
+        return new(own, applied => codec.Decode(applied.Command, applied.Reply));
 
         byte[] DrawCall(Dice dice, IStateMachine service, List<(object, object?)> replies) =>
             Draw(() => codec.Encode(workload(dice, new(((ReplicatedService<TState>)service).State, replies))));
@@ -151,6 +152,72 @@ public sealed class MachineSimulation
             };
     }
 
+    /// <summary>
+    /// Creates a simulation of a <c>ReplicatedDatabase</c>, which is in the DEngine.Sqlite package. Each run begins with the database's migrations, and fails
+    /// if one of them fails.
+    /// </summary>
+    /// <param name="database">The database, as in <c>new SimulatedDatabase(() => new TodoList())</c>.</param>
+    /// <param name="workload">
+    /// Generates a client's next command. It can query the database and see the replies that this client has received, and must depend only on its arguments.
+    /// </param>
+    /// <param name="model">
+    /// Creates the model for one run. The model receives each committed command, and throws an exception if a result is wrong. If null, the nodes are only
+    /// compared with each other.
+    /// </param>
+    /// <param name="mayThrow">
+    /// If false, a command that is rolled back fails the run, even if it has only violated a constraint. If true, that counts as a rejection, and the model
+    /// does not receive that command.
+    /// </param>
+    public static MachineSimulation OfDatabase<TState>(
+        SimulationAdapter<TState> database, Func<Dice, ClientView<TState, object, object?>, object> workload,
+        Func<Action<Applied<TState, object, object?>>>? model = null, bool mayThrow = false)
+    {
+        ArgumentNullException.ThrowIfNull(database);
+        ArgumentNullException.ThrowIfNull(workload);
+        return new(new OwnMachine(database.Create, _ => database.InitialCommand, CreateModel) { CreateClient = CreateClient }, Count);
+
+        MachineClient CreateClient()
+        {
+            List<(object, object?)> replies = [];
+            IStateMachine? seen = null;
+            return new MachineClient(
+                (dice, machine) => database.IsInitialized(seen = machine)
+                    ? Draw(() => database.Encode(workload(dice, new(database.StateOf(machine), replies))))
+                    : database.InitialCommand,
+                (command, reply) =>
+                {
+                    if (seen is not null && database.Decode(seen, command, reply) is { Command: { } sent, Failure: null } done) replies.Add((sent, done.Reply));
+                });
+        }
+
+        Action<Applied<IStateMachine, byte[], byte[]>> CreateModel()
+        {
+            Action<Applied<TState, object, object?>>? judge = model?.Invoke();
+            return applied =>
+            {
+                (object? command, object? reply, Exception? failure, bool reachedHandler) = database.Decode(applied.State, applied.Command, applied.Reply);
+                if (failure is not null && (command is null || (reachedHandler && !mayThrow)))
+                {
+                    string advice = command is null ? "" : " If that is intended, pass mayThrow: true.";
+                    throw new InvalidOperationException($"{failure.Message} {failure.InnerException?.Message}".TrimEnd() + advice, failure);
+                }
+
+                database.Verify(applied.State, applied.Context);
+                if (command is not null && failure is null) judge?.Invoke(applied.As(command, reply, database.StateOf(applied.State)));
+            };
+        }
+
+        MachineCoverage.Decoded Count(Applied<IStateMachine, byte[], byte[]> applied)
+        {
+            DecodedCommand decoded = database.Decode(applied.State, applied.Command, applied.Reply);
+            return new(decoded.Command, decoded.Reply, decoded.Failure?.GetType().Name)
+            {
+                ReachedHandler = decoded.ReachedHandler,
+                IsBuiltIn = decoded.Command is null,
+            };
+        }
+    }
+
     /// <summary>Creates a simulation of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>.</summary>
     /// <param name="create">Creates a state machine in its initial state.</param>
     /// <param name="workload">Generates the next command. It must depend only on its argument, so that a run can be reproduced.</param>
@@ -179,7 +246,7 @@ public sealed class MachineSimulation
                     throw new InvalidOperationException($"Apply threw {failure}. If that is intended, pass mayThrow: true.");
             };
         });
-        return new(ofBytes._own, (command, reply) => new(codec.Decode(command), codec.DecodeReply(reply, out string? failure), failure));
+        return new(ofBytes._own, applied => new(codec.Decode(applied.Command), codec.DecodeReply(applied.Reply, out string? failure), failure));
     }
 
     /// <summary>
@@ -238,7 +305,7 @@ public sealed class MachineSimulation
             Action<Applied<TMachine, byte[], byte[]>>? judge = model?.Invoke();
             return applied => judge?.Invoke(applied.As(applied.Command, applied.Reply, (TMachine)applied.State));
         });
-        return new(own, (command, reply) => new(command, reply, Failure: null));
+        return new(own, applied => new(applied.Command, applied.Reply, Failure: null) { ReachedHandler = applied.State.CanApply(applied.Command) });
     }
 
     /// <summary>
@@ -321,7 +388,7 @@ public sealed class MachineSimulation
     /// <param name="first">The first seed.</param>
     /// <exception cref="SimulationFailedException">A run failed. The exception contains the seed, and the run shrunk to a short scenario.</exception>
     /// <exception cref="InvalidOperationException">
-    /// No response has been defined with <see cref="Answer"/> for one of the service's external call types.
+    /// No response has been defined with <see cref="Answer"/> for one of the service's external call types, or no command of any run has reached a handler.
     /// </exception>
     public void Sweep(int seeds, ulong first = 1)
     {
@@ -344,6 +411,11 @@ public sealed class MachineSimulation
             else Report.Write(plan, page);
             throw new SimulationFailedException(failure, scenario, page.ToString());
         }
+
+        if (Coverage.HasReachedHandler) return;
+        throw new InvalidOperationException(
+            "The sweep has tested nothing, because no command reached a handler. Check that the workload returns commands that the state machine accepts "
+            + $"(CanApply), or run more seeds. For a ReplicatedDatabase, use {nameof(OfDatabase)}.\n{Coverage}");
     }
 
     /// <summary>Replays a failed run from its text form (<see cref="SimulationFailedException.Scenario"/>), as a regression test.</summary>

@@ -31,6 +31,7 @@ internal sealed class ServiceCodec(IServiceHolder holder)
         ServiceReply answer = ServiceReply.TryRead(reply)!.Value;
         object? decoded = type.Format.Read(call.Json.Span);
         return answer.Status == ServiceStatus.Ok ? new(decoded, type is CallType ? null : type.Answer?.Read(answer.Body.Span), Failure: null)
-            : new(decoded, Reply: null, answer.Status == ServiceStatus.Failed ? answer.Text : $"{answer.Status}");
+            : answer.Status == ServiceStatus.Failed ? new(decoded, Reply: null, answer.Text)
+            : new(decoded, Reply: null, $"{answer.Status}") { ReachedHandler = false };
     }
 }

@@ -46,6 +46,8 @@ internal sealed class CommandType(
 
     public object Read(ReadOnlySpan<byte> json) => JsonSerializer.Deserialize(json, contract) ?? throw new JsonException($"The command {name} is null.");
 
+    public object? ReadReply(ReadOnlySpan<byte> json) => ReplyReader.Read(json, replyContract);
+
     /// <summary>Runs the handler, and returns its reply as JSON.</summary>
     /// <param name="database">The writer for the handler's SQL.</param>
     /// <param name="command">The command.</param>
