@@ -13,6 +13,7 @@ string config = builder.Configuration["config"] ?? throw new ArgumentException("
 builder.Services.AddDEngine(config).AddDEngineHttpApi().AddDEngineSqlite<Shop>("shop");
 
 await using WebApplication app = builder.Build();
+if (app.RunDEngineRecovery(args)) return;
 IReplicated<Shop> shop = app.Services.GetRequiredService<IReplicated<Shop>>();
 app.UseDEngineErrors();
 app.MapShop(shop);

@@ -101,7 +101,6 @@ public sealed class RecoveryTests : IDisposable
     [Trait("Size", "Long")]
     public async Task Rows_survive_a_lost_majority(bool isLogCorrupted)
     {
-        var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() } };
         await _shop.OpenAsync();
 
         // A salvage finds the database through a checkpoint. A follower may have only a snapshot from the leader, which lacks the last orders.
@@ -112,21 +111,16 @@ public sealed class RecoveryTests : IDisposable
         await _shop.AssertAllRowsAsync();
         await Task.WhenAll(Nodes.Select(node => _shop[node].KillAsync()));
 
-        using var backup = new MemoryStream();
         if (isLogCorrupted)
         {
             foreach (string segment in Directory.GetFiles(directory, "wal-*")) await File.WriteAllTextAsync(segment, new string('x', 10_000));
-            Assert.NotEmpty(await EmbeddedEngine.SalvageDirectoryAsync(directory, backup, services));
-        }
-        else
-        {
-            await EmbeddedEngine.SaveDirectoryAsync(directory, backup, services);
         }
 
-        foreach (int node in Nodes) Directory.Delete(_shop.DataOf(node), recursive: true);
+        foreach (int node in Nodes.Except([survivor])) Directory.Delete(_shop.DataOf(node), recursive: true);
         _shop.Founder = survivor;
-        await File.WriteAllBytesAsync(_shop.PathOf("survivor.snap"), backup.ToArray());
-        await _shop.CommandLineAsync("snapshot", "restore", _shop.PathOf("survivor.snap"), "--config", _shop.Configure(survivor));
+        string[] recover = [Path.Combine(AppContext.BaseDirectory, "replicated-sqlite"), "--config", _shop.Configure(survivor), "dengine-recover", "--yes"];
+        using (RealNode command = RealNode.Run(isLogCorrupted ? [.. recover, "--salvage"] : recover))
+            Assert.True(await command.WaitForExitAsync() == (isLogCorrupted ? 1 : 0), command.Said);
         foreach (int node in Nodes) _shop.Start(node);
         await _shop.PlaceAsync(10, at: survivor);
         await _shop.AssertAllRowsAsync();

@@ -95,10 +95,13 @@ internal static partial class OfflineBackups
     /// <summary>Replaces the node's files by a backup of them, which begins a new cluster. Finishes an interrupted recover instead, if there is one.</summary>
     /// <param name="target">Has the node's files.</param>
     /// <param name="rootPassword">Root's new password; null: it stays.</param>
+    /// <param name="services">The application's state machines, which a durable one needs to be saved, or null if they are not available.</param>
+    /// <param name="salvage">Leaves out what is corrupted. If null, corruption fails the recovery.</param>
     /// <returns>The index of the backup's last entry, and why acknowledged entries may be missing; empty: none is.</returns>
-    public static (long LastIndex, string Missing, string? Warning) Recover(OfflineDirectory target, string? rootPassword)
+    public static (long LastIndex, string Missing, string? Warning) Recover(
+        OfflineDirectory target, string? rootPassword, EngineServices? services = null, Salvage? salvage = null)
     {
-        string missing = target.Replace(staged => StageRecover(target, staged, rootPassword));
+        string missing = target.Replace(staged => StageRecover(target, staged, rootPassword, services, salvage));
         return target.FindSnapshot() is { } found ? (found.Last.Index, missing, WarningOfRoom(target) ?? WarningOfOldFiles(target))
             : throw new IOException(
                 $"The recovered snapshot is missing from {target.FullPath}. "
@@ -106,17 +109,21 @@ internal static partial class OfflineBackups
     }
 
     /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
-    private static string StageRecover(OfflineDirectory target, IDisk staged, string? rootPassword)
+    private static string StageRecover(OfflineDirectory target, IDisk staged, string? rootPassword, EngineServices? services, Salvage? salvage)
     {
         LostValueException? damage = null;
         try
         {
-            if (PagedRecover.IsNeeded(target) && PagedRecover.TryStage(target, rootPassword, out damage) is { } shared) return shared;
+            bool maySharePages = services is null && salvage is null;
+            if (maySharePages && PagedRecover.IsNeeded(target) && PagedRecover.TryStage(target, rootPassword, out damage) is { } shared) return shared;
             FileStream backup = target.CreateScratchFile("backup");
             string note;
-            using (backup) note = StoppedDirectory.Read(target.FullPath, backup.Name, bytes => backup.Write(bytes.Span), rootPassword: rootPassword, isLocked: true);
-            _ = Install(backup.Name, staged, bump: 0, services: null, refusesUnusable: false);
+            using (backup) note = salvage is null ? Read() : salvage.Run(Read);
+            _ = Install(backup.Name, staged, bump: 0, services, refusesUnusable: false);
             return note;
+
+            string Read() =>
+                StoppedDirectory.Read(target.FullPath, backup.Name, bytes => backup.Write(bytes.Span), services, rootPassword, isLocked: true, salvage);
         }
         catch (StorageDamagedException unreadable) when (unreadable.IsReadFailure)
         {

@@ -185,6 +185,7 @@ internal sealed class OfflineDirectory : IDisposable
     {
         MakeKeptFolder();
         foreach (string name in names) File.Move(Path.Combine(FullPath, name), Path.Combine(KeptPath, name), overwrite: true);
+        MachineDirectories.MoveAll(FullPath, KeptPath);
         RealDisk.SyncNames(KeptPath);
     }
 }

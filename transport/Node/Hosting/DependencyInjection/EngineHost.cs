@@ -61,6 +61,20 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
         return new EngineStart();
     }
 
+    /// <summary>Returns the factories of all state machines that the application has registered, without starting the node.</summary>
+    public Dictionary<string, Func<IStateMachine>> StateMachines()
+    {
+        EngineServices given = provider.GetService<EngineServices>() ?? new EngineServices();
+        var machines = new Dictionary<string, Func<IStateMachine>>(given.StateMachines);
+        foreach (MachineRegistration registered in provider.GetServices<MachineRegistration>())
+        {
+            if (!machines.TryAdd(registered.Name, () => (IStateMachine)ActivatorUtilities.CreateInstance(provider, registered.Type)))
+                throw new InvalidOperationException($"Two state machines are named \"{registered.Name}\".");
+        }
+
+        return machines;
+    }
+
     public IHealthCheck CreateHealthCheck() => new EngineHealthCheck(this);
 
     public Task SuperviseAsync(LeaderRuns service, CancellationToken stoppingToken) => Engine.Parts.Handlers.Hold is not null ? Task.CompletedTask
@@ -136,13 +150,7 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
     private EngineServices Services()
     {
         EngineServices given = provider.GetService<EngineServices>() ?? new EngineServices();
-        var machines = new Dictionary<string, Func<IStateMachine>>(given.StateMachines);
-        foreach (MachineRegistration registered in provider.GetServices<MachineRegistration>())
-        {
-            if (!machines.TryAdd(registered.Name, () => (IStateMachine)ActivatorUtilities.CreateInstance(provider, registered.Type)))
-                throw new InvalidOperationException($"Two state machines are named \"{registered.Name}\".");
-        }
-
+        Dictionary<string, Func<IStateMachine>> machines = StateMachines();
         Dictionary<string, StoredEventOptions> events = given.Events.ToDictionary(named => named.Key, named => named.Value.Copy());
         foreach (EventRegistration registered in provider.GetServices<EventRegistration>())
         {

@@ -33,6 +33,16 @@ internal sealed class MachineDirectories(string dataDirectory, string name) : IS
         if (Directory.Exists(folder)) Copy(folder, Path.Combine(newDataDirectory, FolderName));
     }
 
+    /// <summary>
+    /// Moves the directories of all state machines of a stopped node to another data directory. If their folder is a link or a mount point, they stay, and the
+    /// node deletes them once no checkpoint references them.
+    /// </summary>
+    public static void MoveAll(string dataDirectory, string newDataDirectory)
+    {
+        var folder = new DirectoryInfo(Path.Combine(dataDirectory, FolderName));
+        if (folder is { Exists: true, LinkTarget: null }) Cleanup.Try(() => folder.MoveTo(Path.Combine(newDataDirectory, FolderName)));
+    }
+
     /// <summary>Deletes the directories of all state machines of a stopped node. Anything else in the folder stays.</summary>
     public static void DeleteAll(string dataDirectory)
     {
