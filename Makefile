@@ -124,7 +124,7 @@ bench: server ## load on three servers and on three embedded engines; then puts 
 beside_release = $(if $(2),releases=$$(.ci/build-released.sh --bench $(2)) &&) \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- $(1) dist/dengine artifacts/bench $(if $(2),--release "$$releases/$(2)-bench")
 
-bench-etcd: server ## three nodes compared with etcd, in interleaved runs: artifacts/bench/ratios.json and a page with plots; RELEASE=0.6.0 also compares with that release
+bench-etcd: server ## three nodes compared with etcd, in interleaved runs: artifacts/bench/ratios.json and a page with plots; RELEASE=0.7.0 also compares with that release
 	@$(call beside_release,etcd,$(RELEASE)) $(ETCD_BENCH)
 
 bench-distance: server ## three nodes 10 ms apart compared with etcd, and a client 70 ms away; three minutes; DISTANCE="--cases follower"
@@ -134,20 +134,20 @@ bench-distance: server ## three nodes 10 ms apart compared with etcd, and a clie
 library_bench = $(if $(1),releases=$$(.ci/build-released.sh $(1)) &&) \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- library artifacts/bench $(if $(1),--release "$$releases/$(1)")
 
-bench-library: ## a custom state machine compared with dotNext, on loopback and 10 ms apart; RELEASE=0.6.0 also compares with that release; LIBRARY_BENCH="--cases 2000"
+bench-library: ## a custom state machine compared with dotNext, on loopback and 10 ms apart; RELEASE=0.7.0 also compares with that release; LIBRARY_BENCH="--cases 2000"
 	@$(call library_bench,$(RELEASE)) $(LIBRARY_BENCH)
 
-bench-check: bench-check-store bench-check-library ## fails if a figure is worse than that of RELEASE=0.6.0 by more than 5% plus the noise
+bench-check: bench-check-store bench-check-library ## fails if a figure is worse than that of RELEASE=0.7.0 by more than 5% plus the noise
 
 bench-check-store: server ## only the cases of bench-etcd in that check
-	@$(call beside_release,etcd,$(or $(RELEASE),0.6.0)) --cases check --etcd none --window 0.9 --warm-up 7 $(ETCD_BENCH)
+	@$(call beside_release,etcd,$(or $(RELEASE),0.7.0)) --cases check --etcd none --window 0.9 --warm-up 7 $(ETCD_BENCH)
 
 bench-check-library: ## only the cases of bench-library in that check
-	@$(call library_bench,$(or $(RELEASE),0.6.0)) --cases check --systems today,release,twin $(LIBRARY_BENCH)
+	@$(call library_bench,$(or $(RELEASE),0.7.0)) --cases check --systems today,release,twin $(LIBRARY_BENCH)
 
-bench-services: ## a service's commands compared with puts, 100,000 timers, and a JsonStateMachine compared with RELEASE=0.6.0; four minutes
-	@releases=$$(.ci/build-released.sh $(or $(RELEASE),0.6.0)) && \
-	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- services "$$releases/$(or $(RELEASE),0.6.0)"
+bench-services: ## a service's commands compared with puts, 100,000 timers, and a JsonStateMachine compared with RELEASE=0.7.0; four minutes
+	@releases=$$(.ci/build-released.sh $(or $(RELEASE),0.7.0)) && \
+	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- services "$$releases/$(or $(RELEASE),0.7.0)"
 
 bench-sqlite: ## examples/sqlite with 1 GB of rows in heaps of 512 MiB, compared with that of 0.6.0: bytes written, restart, insert rate and CPU; 30 GB of disk; SQLITE_MB=1000
 	@dotnet build examples/sqlite -c $(CONFIGURATION) --nologo -v quiet -p:RunAnalyzers=false >/dev/null
@@ -165,7 +165,7 @@ bench-archive: server ## a restore from a distant S3 compared with 0.4.0, listin
 		--with "encrypted=,backup.to=$$work/encrypted,backup.encryption_key_path=$$work/key" $(ETCD_BENCH) && \
 	dotnet run --project bench -c $(CONFIGURATION) --no-build -- replay "$$work/clear"
 
-bench-large: server ## 1 GB on one node compared with etcd: memory, disk and startup time; RELEASE=0.6.0; LARGE="--data-mb 4000 --heap-mib 384" or "--cluster"
+bench-large: server ## 1 GB on one node compared with etcd: memory, disk and startup time; RELEASE=0.7.0; LARGE="--data-mb 4000 --heap-mib 384" or "--cluster"
 	@$(call beside_release,large,$(RELEASE)) $(LARGE)
 
 bench-flat: server ## puts at full speed over 20,000 keys; fails if memory or disk of a node grows; FLAT_SECONDS=600

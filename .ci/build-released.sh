@@ -19,7 +19,8 @@ releases='0.1.0 dd92420 server
 0.3.0 de48f005 transport/Server
 0.4.0 77064bf7 transport/Server
 0.5.0 0f1bc479 transport/Server
-0.6.0 28137418 transport/Server'
+0.6.0 28137418 transport/Server
+0.7.0 6129d1ad transport/Server'
 
 # Outside the repository, so that today's build files do not apply to it.
 work=$(mktemp -d)
@@ -59,9 +60,20 @@ compile() {
       publish "$server" dist -p:NativeFile=true
       publish "$server" bench
       ;;
-    *) publish "$server" . ;;
+    *)
+      publish "$server" .
+      add_sqlite_library
+      ;;
   esac
   store "$target"
+}
+
+# The server does not use DEngine.Sqlite, but programs that are compiled against the release do.
+add_sqlite_library() {
+  local project=transport/Integrations/Sqlite
+  [ -d "$work/sources/$project" ] || return 0
+  publish "$project" ../sqlite
+  cp "$work/sqlite/DEngine.Sqlite.dll" "$work/out"
 }
 
 # Moves the output to the cache: store DIRECTORY

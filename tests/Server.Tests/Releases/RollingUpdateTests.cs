@@ -23,6 +23,7 @@ public sealed class RollingUpdateTests
         ["0.4.0"] = "0.4",
         ["0.5.0"] = "0.5",
         ["0.6.0"] = "0.5",
+        ["0.7.0"] = "0.5",
     };
 
     /// <summary>The last release is among them as soon as today's program has a newer level.</summary>
@@ -60,6 +61,7 @@ public sealed class RollingUpdateTests
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
     [InlineData("0.6.0")]
+    [InlineData("0.7.0")]
     public async Task A_cluster_is_updated_under_writes_and_keeps_its_logins_leases_locks_watches_and_history(string release)
     {
         using var cluster = new MixedCluster(release, "[auth]\ntoken_ttl_secs = 3600");
@@ -150,6 +152,7 @@ public sealed class RollingUpdateTests
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
     [InlineData("0.6.0")]
+    [InlineData("0.7.0")]
     public async Task The_released_program_restores_a_backup_of_an_updated_node_until_the_upgrade(string release)
     {
         using RealCluster source = new(nodes: 1), restored = new(nodes: 1);
