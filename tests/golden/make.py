@@ -1,17 +1,18 @@
 #!/usr/bin/env python3
 """Writes the golden sets of a release with its own program and libraries. Usage: make.py FOLDER/WITH/dengine/AND/LIBRARIES VERSION"""
 import base64
+import contextlib
 import json
 import re
 import shutil
 import signal
 import socket
+import sqlite3
 import subprocess
 import sys
 import tarfile
 import tempfile
 import time
-import urllib.error
 import urllib.request
 from pathlib import Path
 
@@ -261,52 +262,19 @@ def run_writer(release, root, kind, *more_sources):
     assert subprocess.run(writer, cwd=root).returncode == -signal.SIGKILL
 
 
-class SqliteShop(Cluster):
-    """One instance of examples/sqlite."""
+def write_databases(release, root):
+    """Runs three versions of one application on each directory. Returns the names of the files to keep."""
+    writer = compile_writer(release, root, (GOLDEN / "database").glob("*.cs"), '<PackageReference Include="Microsoft.Data.Sqlite" Version="11.0.0" />')
+    names = ("checkpointed", "uncheckpointed")
+    for name in names:
+        for version in (1, 2, 3):
+            assert subprocess.run([*writer, name, str(version)], cwd=root).returncode == -signal.SIGKILL
 
-    def __init__(self, release, root):
-        super().__init__(release / "dengine", root, "sqlite", 1, "wal", "paged", snapshots=True)
-        example = TREE / "examples" / "sqlite"
-        version = re.search(r'"Microsoft.Data.Sqlite" Version="([^"]+)"', (TREE / "Directory.Packages.props").read_text())[1]
-        package = f'<PackageReference Include="Microsoft.Data.Sqlite" Version="{version}" />'
-        self.command = compile_writer(release, root, [*example.glob("*.cs")], package)
-        self.url = f"http://127.0.0.1:{free_port()}"
-
-    def start(self, node):
-        self.processes[node] = subprocess.Popen(
-            [*self.command, "--urls", self.url, "--config", "sqlite-1.toml"], cwd=self.root, stdout=subprocess.DEVNULL)
-
-    def call(self, path, body=None, method="POST"):
-        data = None if body is None else json.dumps(body).encode()
-        with HTTP.open(urllib.request.Request(self.url + path, data, self.headers, method=method), timeout=20) as response:
-            return json.load(response)
-
-    def trade(self, note):
-        """Sends each kind of command, and one that a constraint rejects. Returns the id of the last order, which it cancels."""
-        for sku in ("tea", f"coffee {note}"):
-            self.call("/stock", {"sku": sku, "count": 100})
-            for count in (1, 2, 3):
-                last = self.call("/orders", {"sku": sku, "count": count, "note": f"{note}: caf\u00e9 '{count}'"})["result"]
-        try:
-            self.call("/orders", {"sku": "tea", "count": 1_000_000})
-        except urllib.error.HTTPError as rejected:
-            assert rejected.code == 409
-        self.call(f"/orders/{last}", method="DELETE")
-        return last
-
-
-def write_sqlite(release, root):
-    with SqliteShop(release, root) as shop:
-        until(lambda: shop.call("/query", {"sql": "SELECT 1"}))
-        shop.trade("early")
-        traded = shop.ask(1, "/cluster")["applied_index"]
-        until(lambda: shop.call("/stock", {"sku": "filler", "count": 1}) and shop.ask(1, "/cluster")["snapshot_index"] > traded)
-        traded = shop.ask(1, "/cluster")["applied_index"]
-        last = shop.trade("late")
-        queries = {sql: shop.call("/query", {"sql": sql})["values"] for sql in ("SELECT * FROM products ORDER BY sku", "SELECT * FROM orders ORDER BY id")}
-        (root / "sqlite.json").write_text(json.dumps({"queries": queries, "last_order": last}))
-        assert shop.run("snapshot", "save", "sqlite.snap")
-        assert shop.ask(1, "/cluster")["snapshot_index"] <= traded, "the late commands are no longer in the log"
+        # SQLite would merge the write-ahead log into the file, so it opens a copy.
+        [database] = shutil.copytree(root / name, root / f"{name}-copy").rglob("database.db")
+        with contextlib.closing(sqlite3.connect(database)) as connection:
+            assert connection.execute("PRAGMA freelist_count").fetchone()[0] > 0, "the database has no free pages"
+    return [name + suffix for name in names for suffix in ("", "-archive", ".snap", ".txt")] + ["results.txt"]
 
 
 def anonymous(member):
@@ -330,9 +298,10 @@ def main(folder, version):
     with tempfile.TemporaryDirectory() as work:
         run_writer(release, Path(work), "raw", *(TREE / "examples" / "own-io" / name for name in ("Counter.cs", "LocalCluster.cs")))
         pack(Path(work), f"{version}-raw", "raw", "raw.txt")
-    with tempfile.TemporaryDirectory() as work:
-        write_sqlite(release, Path(work))
-        pack(Path(work), f"{version}-sqlite", "sqlite", "sqlite.snap", "sqlite.json")
+    # Later releases reject one of its commands before they send it.
+    if version == "0.7.0":
+        with tempfile.TemporaryDirectory() as work:
+            pack(Path(work), f"{version}-database", *write_databases(release, Path(work)))
     for kind in KINDS:
         with tempfile.TemporaryDirectory() as work:
             write_set(release / "dengine", Path(work), kind)

@@ -1,0 +1,116 @@
+using DEngine.Configuration;
+using DEngine.Golden;
+
+namespace DEngine.Sqlite.Tests;
+
+/// <summary>The databases, durable state machines and batches that release 0.7.0 has stored keep their state (tests/golden/README.md).</summary>
+public sealed class GoldenDatabaseTests
+{
+    public static TheoryData<string> Directories => ["checkpointed", "uncheckpointed"];
+
+    [Theory]
+    [MemberData(nameof(Directories))]
+    public async Task A_killed_node_has_the_same_rows_and_keeps_the_old_rules_until_the_upgrade(string name)
+    {
+        await using var node = new GoldenNode();
+        Workload workload = await node.StartAsync(name);
+        Assert.Equal(node.ReadLines($"{name}.txt"), await workload.DescribeStateAsync());
+        Assert.Equal(node.ReadLines("results.txt"), await workload.SendCommandsAsync());
+        List<string> state = await workload.DescribeStateAsync();
+
+        Assert.NotEqual("0.5", await node.Engine.UpgradeAsync());
+        await workload.CompareReplicasAsync();
+        Assert.Equal(state, await workload.DescribeStateAsync());
+
+        await node.Engine.StopAsync();
+        workload = await node.StartAsync(name);
+        Assert.Equal(state, await workload.DescribeStateAsync());
+    }
+
+    [Theory]
+    [MemberData(nameof(Directories))]
+    public async Task A_backup_has_the_same_rows(string name)
+    {
+        await using var node = new GoldenNode();
+        await using FileStream backup = File.OpenRead(node.PathOf($"{name}.snap"));
+        await AssertRestoresAsync(node, name, backup);
+    }
+
+    [Theory]
+    [MemberData(nameof(Directories))]
+    public async Task An_archive_is_sound(string name)
+    {
+        await using var node = new GoldenNode();
+        using var archive = new BackupArchive(node.PathOf($"{name}-archive"), Workload.Services());
+        RestorableSpan span = Assert.Single(await archive.ListAsync());
+        ArchiveReport report = await archive.VerifyAsync();
+        Assert.Empty(report.Findings);
+        Assert.Equal(span.LastRevision - span.FirstRevision, report.Entries);
+    }
+
+    /// <summary>The restored node replays the commands after a full backup, and halts unless its hashes match those that the release has logged.</summary>
+    /// <param name="fullBackups">How many of the oldest full backups to keep. With one, every command and migration runs again.</param>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(int.MaxValue)]
+    public async Task An_archive_replays_to_the_same_rows(int fullBackups)
+    {
+        await using var node = new GoldenNode();
+        string folder = node.PathOf("checkpointed-archive");
+        foreach (string file in Directory.GetFiles(folder, "*.snap", SearchOption.AllDirectories).Order(StringComparer.Ordinal).Skip(fullBackups))
+            File.Delete(file);
+
+        using var archive = new BackupArchive(folder);
+        using var backup = new MemoryStream();
+        await archive.SaveAsync(backup);
+        backup.Position = 0;
+        await AssertRestoresAsync(node, "checkpointed", backup);
+    }
+
+    private static async Task AssertRestoresAsync(GoldenNode node, string name, Stream backup)
+    {
+        await EmbeddedEngine.RestoreSnapshotAsync(backup, node.PathOf("restored"), nodeId: 1);
+        Workload workload = await node.StartAsync("restored");
+        Assert.Equal(node.ReadLines($"{name}.txt"), await workload.DescribeStateAsync());
+    }
+
+    /// <summary>A copy of the golden data, and a single-node cluster that runs on it.</summary>
+    private sealed class GoldenNode : IAsyncDisposable
+    {
+        private readonly GoldenArchive _golden = new("0.7.0-database");
+        private EmbeddedEngine? _engine;
+
+        public EmbeddedEngine Engine => _engine!;
+
+        public string PathOf(string name) => _golden.PathOf(name);
+
+        public string[] ReadLines(string name) => File.ReadAllLines(PathOf(name));
+
+        public async Task<Workload> StartAsync(string name)
+        {
+            var options = new DEngineOptions
+            {
+                Cluster = new()
+                {
+                    NodeId = 1,
+                    ListenAddress = "127.0.0.1:0",
+                    InitialCluster = [new() { Id = 1, Address = "127.0.0.1:0" }],
+                    DbRootDir = PathOf(name),
+                },
+            };
+            _engine = await EmbeddedEngine.StartAsync(options, Workload.Services() with { LoggerFactory = new RecordingLoggers() });
+            await _engine.WaitReadyAsync().WaitAsync(Waiting.Limit);
+            await Waiting.UntilAsync(() => Engine.Metrics.HaltedStateMachines == 0);
+            var workload = new Workload(_engine);
+            await workload.CompareReplicasAsync();
+            return workload;
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            if (_engine is not null) await _engine.DisposeAsync();
+            _golden.Dispose();
+        }
+    }
+}
