@@ -6,7 +6,9 @@ cd "$(dirname "$0")/.."
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 releases=$(.ci/build-released.sh)
 make --no-print-directory server
-[ -n "${SOLUTION_BUILT:-}" ] || dotnet build transport/Server -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-false}" >/dev/null
+for project in transport/Server transport/Integrations/Sqlite; do
+  [ -n "${SOLUTION_BUILT:-}" ] || dotnet build "$project" -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-false}" >/dev/null
+done
 today=$(sed -n 's|.*<Version>\(.*\)</Version>|\1|p' Directory.Build.props)
 work=$(mktemp -d)
 trap '{ kill $(jobs -p) || true; wait; } 2>/dev/null; rm -rf "$work"' EXIT
@@ -30,19 +32,22 @@ for program in .ci/released-programs/*.cs; do
   release=$(basename "$program" .cs)
   mkdir "$work/$release"
   cp "$program" "$work/$release/Program.cs"
+  sqlite=""
+  [ ! -e "$releases/$release/DEngine.Sqlite.dll" ] || sqlite='<PackageReference Include="Microsoft.Data.Sqlite" Version="11.0.0" />'
   # Without a list of dependencies it takes the libraries that lie beside it.
   cat >"$work/$release/old.csproj" <<XML
 <Project Sdk="Microsoft.NET.Sdk.Web">
   <PropertyGroup>
     <TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable>
-    <GenerateDependencyFile>false</GenerateDependencyFile><ServerGarbageCollection>false</ServerGarbageCollection>
+    <GenerateDependencyFile>false</GenerateDependencyFile><ServerGarbageCollection>false</ServerGarbageCollection><NuGetAudit>false</NuGetAudit>
+    <UseCurrentRuntimeIdentifier>true</UseCurrentRuntimeIdentifier><SelfContained>false</SelfContained>
   </PropertyGroup>
-  <ItemGroup><Reference Include="$releases/$release/DEngine.*.dll" /></ItemGroup>
+  <ItemGroup><Reference Include="$releases/$release/DEngine.*.dll" />$sqlite</ItemGroup>
 </Project>
 XML
   dotnet build "$work/$release" -o "$work/$release/out" --nologo -v quiet -p:RunAnalyzers=false >"$work/built" || fail "$(cat "$work/built")"
   runs_on "$release" "$release"
-  cp transport/Server/bin/Release/net10.0/*.dll "$work/$release/out"
+  cp transport/Server/bin/Release/net10.0/*.dll transport/Integrations/Sqlite/bin/Release/net10.0/DEngine.Sqlite.dll "$work/$release/out"
   runs_on "$release" "$today"
   echo "released binary: $release: ok"
 done
