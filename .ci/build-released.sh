@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Builds releases from this repository's history, each once, and prints the folder that holds them: artifacts/released.
 # A release never changes, so that folder links to a cache that all clones share: ~/.cache/dengine.
-#     .ci/build-released.sh                  the server of every release that runs beside today's: VERSION/dengine; and the SQLite example
+#     .ci/build-released.sh                  the server of every release that runs beside today's: VERSION/dengine; and the two programs below
 #     .ci/build-released.sh --sqlite         only the SQLite example of 0.6.0, which had its own state machine: 0.6.0-sqlite/replicated-sqlite
+#     .ci/build-released.sh --database       only tests/golden/database/node, on the DEngine.Sqlite of 0.7.0: 0.7.0-database/database-node
 #     .ci/build-released.sh VERSION ...      of those only
 #     .ci/build-released.sh --bench VERSION  for measurements: VERSION-bench/dist/dengine, native if today's dist/dengine is, and its libraries
 set -euo pipefail
@@ -85,7 +86,26 @@ store() {
   if [ -d "$target" ]; then rm -rf "$target.$$"; else mv "$target.$$" "$target"; fi
 }
 
-# The example is compiled against the release's libraries. It has no list of dependencies, so a test can replace them with today's.
+# Compiles $work/sources against a release's libraries. The program has no list of dependencies, so a test can replace them with today's.
+# compile_sqlite_program NAME VERSION DIRECTORY
+compile_sqlite_program() {
+  cat >"$work/sources/$1.csproj" <<XML
+<Project Sdk="Microsoft.NET.Sdk.Web">
+  <PropertyGroup>
+    <TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable><NuGetAudit>false</NuGetAudit>
+    <GenerateDependencyFile>false</GenerateDependencyFile><ServerGarbageCollection>false</ServerGarbageCollection>
+    <InvariantGlobalization>true</InvariantGlobalization><UseCurrentRuntimeIdentifier>true</UseCurrentRuntimeIdentifier><SelfContained>false</SelfContained>
+  </PropertyGroup>
+  <ItemGroup>
+    <Reference Include="$folder/$2/DEngine.*.dll" />
+    <PackageReference Include="Microsoft.Data.Sqlite" Version="11.0.0" />
+  </ItemGroup>
+</Project>
+XML
+  publish "$1.csproj" .
+  store "$3"
+}
+
 build_sqlite_example() {
   local commit=28137418 target=$folder/0.6.0-sqlite
   local cached=$cache/$commit-sqlite
@@ -95,32 +115,37 @@ build_sqlite_example() {
     rm -rf "$work/sources"
     mkdir "$work/sources"
     git archive "$commit:examples/sqlite" | tar -x -C "$work/sources"
-    cat >"$work/sources/replicated-sqlite.csproj" <<XML
-<Project Sdk="Microsoft.NET.Sdk.Web">
-  <PropertyGroup>
-    <TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable><NuGetAudit>false</NuGetAudit>
-    <GenerateDependencyFile>false</GenerateDependencyFile><ServerGarbageCollection>false</ServerGarbageCollection>
-    <InvariantGlobalization>true</InvariantGlobalization><UseCurrentRuntimeIdentifier>true</UseCurrentRuntimeIdentifier><SelfContained>false</SelfContained>
-  </PropertyGroup>
-  <ItemGroup>
-    <Reference Include="$folder/0.6.0/DEngine.*.dll" />
-    <PackageReference Include="Microsoft.Data.Sqlite" Version="11.0.0" />
-  </ItemGroup>
-</Project>
-XML
-    publish replicated-sqlite.csproj .
-    store "$cached"
+    compile_sqlite_program replicated-sqlite 0.6.0 "$cached"
   fi
   ln -sfn "$cached" "$target"
 }
 
+# Its sources come from the working tree, so their checksum is part of the name in the cache.
+build_database_node() {
+  local sources=(tests/golden/database/{Meter,Notebook,Workload,node/Program}.cs) cached
+  cached=$cache/0.7.0-database-$(cat "${sources[@]}" | cksum | cut -d' ' -f1)
+  if [ ! -d "$cached" ]; then
+    build 0.7.0
+    rm -rf "$work/sources"
+    mkdir "$work/sources"
+    cp "${sources[@]}" "$work/sources"
+    compile_sqlite_program database-node 0.7.0 "$cached"
+  fi
+  ln -sfn "$cached" "$folder/0.7.0-database"
+}
+
 if [ "${1:-}" = --sqlite ]; then
   build_sqlite_example
+elif [ "${1:-}" = --database ]; then
+  build_database_node
 elif [ "${1:-}" = --bench ]; then
   if grep -sq '^yes ' dist/.server; then kind=-native; else kind=-bench; fi
   build "${2:?--bench takes a version}" $kind
 else
   for version in ${*:-$(cut -d' ' -f1 <<<"$releases")}; do build "$version"; done
-  [ $# -gt 0 ] || build_sqlite_example
+  if [ $# -eq 0 ]; then
+    build_sqlite_example
+    build_database_node
+  fi
 fi
 echo "$folder"
