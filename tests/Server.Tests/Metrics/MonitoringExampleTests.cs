@@ -15,20 +15,24 @@ public sealed class MonitoringExampleTests
     [Fact]
     public async Task A_leader_has_every_metric_and_label_that_the_dashboard_and_the_rules_use()
     {
-        await using TlsCluster cluster = new() { Application = new Till().Services, Configure = (_, tls) => tls.AllowClearText = true };
+        EngineServices application = new Till().Services;
+        application.StateMachines["db"] = () => new EmptyDatabase();
+        await using TlsCluster cluster = new() { Application = application, Configure = (_, tls) => tls.AllowClearText = true };
         await cluster.StartAsync(2);
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
         string metrics = "";
         EmbeddedEngine leader = await cluster.Nodes.WaitForLeaderAsync();
         await leader.Client.PutAsync("key", "value");
+        await leader.StateMachine<EmptyDatabase>().MigrateAsync();
         await leader.Client.Auth.AddUserAsync("shop", "secret");
         foreach (Quota quota in (Quota[])[new(QuotaKind.User, "shop") { Leases = 1 }, new(QuotaKind.Prefix, "shop/") { Keys = 1 }])
             await QuotaOrders.SetAsync(leader.Parts.Store, Caller.Trusted, quota, CancellationToken.None);
         await RealCluster.UntilAsync(async () =>
         {
-            // These two appear with their first measurement.
+            // These appear with their first measurement.
             metrics = await http.GetStringAsync(new Uri($"http://{cluster.Nodes.Endpoints[(int)(await cluster.Nodes.WaitForLeaderAsync()).NodeId - 1]}/metrics"));
-            return metrics.Contains("round_trip_seconds{", StringComparison.Ordinal) && metrics.Contains("_bucket{", StringComparison.Ordinal);
+            return metrics.Contains("round_trip_seconds{", StringComparison.Ordinal) && metrics.Contains("_bucket{", StringComparison.Ordinal)
+                && metrics.Contains("schema_version{", StringComparison.Ordinal);
         });
 
         string[] rules = File.ReadAllText(PathOf("alerts.yml")).Split("- alert:")[1..];
@@ -103,5 +107,10 @@ public sealed class MonitoringExampleTests
     {
         using RealNode promtool = RealNode.Run(["promtool", .. arguments]);
         Assert.True(await promtool.WaitForExitAsync() == 0, promtool.Said);
+    }
+
+    private sealed class EmptyDatabase : ReplicatedDatabase
+    {
+        public EmptyDatabase() => AddMigration(1, "");
     }
 }
