@@ -177,7 +177,7 @@ public sealed partial class Node
             _offers = new OfferScheduler(_raft, _applier, _pages, _timer, _options.Snapshots.Patience);
         }
 
-        _freeSpace = new FreeSpace(_raft, _applier, _options, _fullDisks, _storeKeeper, _pages);
+        _freeSpace = new FreeSpace(_raft, _applier, _options, _fullDisks, _storeKeeper, _pages) { HasDeferredWrites = Machines?.HasDeferredWrites == true };
         _saves = new SaveScheduler(_raft, _applier, _options, _freeSpace, ports.Snapshots, _timer)
         {
             Store = _storeKeeper,

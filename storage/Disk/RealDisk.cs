@@ -122,8 +122,22 @@ public sealed class RealDisk : IDisk
     public string? FindLostFile(Func<string, bool> matters) => _open.FindLost(matters);
 
     /// <inheritdoc/>
-    public long FreeBytes => OperatingSystem.IsWindows() ? WindowsVolume.FreeBytes(_directory)
-        : LinuxVolume.FreeBytes(_directory) ?? new DriveInfo(_directory).AvailableFreeSpace;
+    public long FreeBytes
+    {
+        get
+        {
+            // In this order, a pending write that happens in between can only make the result too small.
+            long pending = PendingBytes?.Invoke() ?? 0, free = FreeBytesIn(_directory);
+            return free == long.MaxValue ? free : Math.Max(0, free - pending);
+        }
+    }
+
+    /// <summary>Gets or sets a function that returns the space that other writers on this volume are certain to take. It must be thread-safe.</summary>
+    internal Func<long>? PendingBytes { get; set; }
+
+    /// <summary>Returns the free space of a directory's volume, or <see cref="long.MaxValue"/> if the volume has no limit.</summary>
+    internal static long FreeBytesIn(string directory) => OperatingSystem.IsWindows() ? WindowsVolume.FreeBytes(directory)
+        : LinuxVolume.FreeBytes(directory) ?? new DriveInfo(directory).AvailableFreeSpace;
 
     /// <summary>Releases the lock on the directory.</summary>
     public void Dispose() => _lock.Dispose();

@@ -72,6 +72,8 @@ internal readonly record struct DiskFloors(long ReserveBytes, DiskUse Use = defa
 
     /// <summary>
     /// What it takes beside a save to empty a full store: one step of cleaning pages. A store that saves whole snapshots needs room for the deletions instead.
+    /// A database also needs space for its own log.
     /// </summary>
-    private long EmptyingBytes => Use.CleaningBytes ?? (Use.HasStore ? Math.Min(ReserveBytes + (ReserveBytes / 2), NextSaveBytes / 4) : 0);
+    private long EmptyingBytes => (Use.HasDeferredWrites ? 2 * ReserveBytes : 0)
+        + (Use.CleaningBytes ?? (Use.HasStore ? Math.Min(ReserveBytes + (ReserveBytes / 2), NextSaveBytes / 4) : 0));
 }

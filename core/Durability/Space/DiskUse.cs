@@ -20,6 +20,9 @@ internal readonly record struct DiskUse
     /// <summary>The node has a key-value store, so deletions can make its state smaller.</summary>
     public bool HasStore { get; init; }
 
+    /// <summary>The node has a database that writes each change to its own log first, so that a deletion needs space before it frees any.</summary>
+    public bool HasDeferredWrites { get; init; }
+
     /// <summary>A save, or the leader's state, would let the node drop a part of its log.</summary>
     public bool CanDropLog { get; init; }
 }

@@ -45,6 +45,9 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
 
     public StateMachineSet Set => set;
 
+    /// <summary>Whether a state machine of this program implements <see cref="IDeferredWrites"/>.</summary>
+    public bool HasDeferredWrites => Array.Exists(set.Replicas.ToArray(), static replica => replica.Code is { Durable: not null, Machine: IDeferredWrites });
+
     public ServiceFeeds Feeds { get; } = new();
 
     /// <summary>See <see cref="RepairOf"/>, for the state machine that keeps this node from being ready.</summary>

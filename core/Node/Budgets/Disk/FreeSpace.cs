@@ -43,6 +43,9 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     /// <summary>As last measured; null: the disk has not said.</summary>
     public long? Bytes => _freeBytes == long.MaxValue ? null : _freeBytes;
 
+    /// <inheritdoc cref="DiskUse.HasDeferredWrites"/>
+    public bool HasDeferredWrites { get; init; }
+
     /// <summary>The log's thread has reached <see cref="DiskFloors.NewData"/>, or the device has refused a write.</summary>
     public bool IsLogFull { get; set; }
 
@@ -80,6 +83,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
         CleaningBytes = pages is { WritesCheckpoints: true } ? pages.Store.CleaningBytes : null,
         AwaitedStateBytes = _keepsRoomForState ? store!.StateBytes : 0,
         HasStore = store is not null,
+        HasDeferredWrites = HasDeferredWrites,
         CanDropLog = applier.AppliedIndex > raft.Snapshot.Last.Index || _keepsRoomForState,
     });
 

@@ -17,7 +17,8 @@ internal sealed class DiskCheck(
     /// <summary>The command is parsed only when the disk is nearly full, which keeps the usual put cheap.</summary>
     public Verdict Judge(in Write write, TimeSpan now)
     {
-        long growthBytes = Math.Max(ledger.Bytes, space.BytesKeptForCuts() + write.Bytes);
+        // A database's command is written three times: to the Raft log, to the database's own log, and to its main file.
+        long growthBytes = Math.Max(ledger.Bytes * (space.HasDeferredWrites ? 3 : 1), space.BytesKeptForCuts() + write.Bytes);
         if (!space.BlocksGrowth(growthBytes)) return default;
         NodeId full = space.IsOwnDiskFull(growthBytes) ? raft.Id : peers.FullVoter;
         if (space.BlocksDeletions(ledger.Bytes, now) || !hasStore) return new Refusal(CommandStatus.StorageFull, RefusalCause.DiskExhausted) { Node = full };

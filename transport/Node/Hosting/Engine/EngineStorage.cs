@@ -9,6 +9,7 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Directories;
@@ -44,6 +45,8 @@ internal sealed class EngineStorage : IDisposable
     private EngineStorage(IDisk disk, DirectoryLife life, ILogStorage log, string description, DEngineOptions options, EngineServices services, HostedMachines machines)
     {
         _disk = disk;
+        IDeferredWrites[] deferring = [.. machines.All.Select(static hosted => hosted.Machine).OfType<IDeferredWrites>()];
+        if (deferring.Length > 0) (disk as RealDisk)?.PendingBytes = () => deferring.Sum(static machine => machine.PendingBytes);
         var memory = new MemoryPlan(options, services.OwnsProcess);
         IPageReads reads = disk is RealDisk real ? new SharedPageReads(real, PageDescriptors.Of(options)) : new DiskPageReads(disk);
         _pages = new PageFiles(disk, reads, new PageOptions { CacheBytes = memory.Budget.CacheBytes })
