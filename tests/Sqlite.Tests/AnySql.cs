@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Security.Cryptography;
 using DEngine.Core.StateMachine;
+using DEngine.Protocol.Identity;
 using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite.Tests;
@@ -22,7 +23,7 @@ internal class AnySql : ReplicatedDatabase
 
     public static string Read(SqliteConnection connection, string sql) => string.Join(';', connection.Select(sql, Format));
 
-    private static string Format(SqliteDataReader row) =>
+    public static string Format(SqliteDataReader row) =>
         string.Join(',', Enumerable.Range(0, row.FieldCount).Select(column => Convert.ToString(row.GetValue(column), CultureInfo.InvariantCulture)));
 }
 
@@ -42,6 +43,11 @@ internal sealed class Replica(ReplicatedDatabase database) : IDisposable
 
     /// <summary>The version that the cluster uses.</summary>
     public int Version { get; set; } = 1;
+
+    /// <summary>The cluster's feature level.</summary>
+    public FeatureLevel Level { get; set; } = FeatureLevel.Newest;
+
+    public ReplicatedDatabase Database => database;
 
     public string Run(string sql) => Send(new Sql(sql));
 
@@ -64,6 +70,17 @@ internal sealed class Replica(ReplicatedDatabase database) : IDisposable
 
     public void Raise() => Machine.OnVersionRaised(Version++, NextContext());
 
+    /// <summary>Raises the version and runs its migration. After a failure, the version stays.</summary>
+    /// <returns>The reason that the migration was rolled back, or null if it has succeeded.</returns>
+    public Exception? TryMigrate()
+    {
+        Version++;
+        byte[] reply = Apply(CommandFormat.Migrate);
+        if (Reply.ReadRejection(reply) is not { } rejection) return null;
+        Version--;
+        return database.Runner.Failures.Find(rejection.Index)!.Cause;
+    }
+
     public void Publish() => Machine.Publish(_index);
 
     public List<byte[]> Snapshot()
@@ -77,6 +94,13 @@ internal sealed class Replica(ReplicatedDatabase database) : IDisposable
 
     public string Digest() => string.Join(' ', Snapshot().Select(piece => Convert.ToHexString(SHA256.HashData(piece))));
 
+    /// <summary>Returns the problems that SQLite finds in the published tables and indexes.</summary>
+    public string CheckIntegrity()
+    {
+        using SqliteConnection connection = Connections.Open(database.Files.Current.Directory.DatabasePath, SqliteOpenMode.ReadOnly);
+        return AnySql.Read(connection, "SELECT * FROM pragma_integrity_check WHERE integrity_check <> 'ok' AND integrity_check NOT LIKE '%fts5%'");
+    }
+
     public void RestoreFrom(Replica other, string? directory = null)
     {
         IStateRestore restore = directory is null ? Machine.BeginRestore() : Machine.BeginRestore(directory);
@@ -87,5 +111,5 @@ internal sealed class Replica(ReplicatedDatabase database) : IDisposable
 
     public void Dispose() => ((IDisposable)database).Dispose();
 
-    private ApplyContext NextContext() => new(++_index) { Version = Version, UtcNow = Now };
+    private ApplyContext NextContext() => new(++_index) { Level = Level, Version = Version, UtcNow = Now };
 }

@@ -15,6 +15,7 @@ internal sealed partial class DatabaseHostedService(string name, IReplicated<Rep
 
         // The event loop raises the event, and must not wait for a logger or fail with it.
         database.Local.Runner.MigrationFailed += (version, failure) => _ = Task.Run(() => LogFailure(logger, name, version, failure), CancellationToken.None);
+        database.Local.Files.Warnings.Subscribe(message => LogWarning(logger, name, message));
         return Task.CompletedTask;
     }
 
@@ -36,6 +37,9 @@ internal sealed partial class DatabaseHostedService(string name, IReplicated<Rep
 
     [LoggerMessage(1401, LogLevel.Information, "The database \"{Name}\" uses SQLite {Version}.")]
     private static partial void LogVersion(ILogger logger, string name, string version);
+
+    [LoggerMessage(1402, LogLevel.Warning, "The database \"{Name}\" needs attention. {Problem}")]
+    private static partial void LogWarning(ILogger logger, string name, string problem);
 
     [LoggerMessage(1400, LogLevel.Error, "The migration of the database \"{Name}\" to version {Version} failed, and was rolled back. The previous schema stays "
         + "in use. Fix the rows and call MigrateAsync, or add a migration that replaces the failed one.")]

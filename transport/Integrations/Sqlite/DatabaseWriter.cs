@@ -8,18 +8,22 @@ namespace DEngine;
 /// Runs the SQL of one command or migration of a <see cref="ReplicatedDatabase"/>. It can be used only inside the handler, on the handler's thread. If a
 /// statement fails, the whole command is rolled back, even if the handler catches the exception.
 /// </summary>
-/// <remarks>Parameters are named <c>?1</c>, <c>?2</c> and so on, and accept the types that Microsoft.Data.Sqlite does.</remarks>
+/// <remarks>
+/// Parameters are named <c>?1</c>, <c>?2</c> and so on, and accept the types that Microsoft.Data.Sqlite does. C# passes each element of an array as a separate
+/// parameter, so an array with more elements than the SQL uses fails the command.
+/// </remarks>
 public sealed class DatabaseWriter
 {
     private readonly SqliteConnection _connection;
     private readonly StatementCache _statements;
     private readonly WriteRules _rules;
+    private readonly TimeLimit _timeLimit;
     private readonly SqlScope _scope;
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private bool _isRunning, _hasEnded;
 
-    internal DatabaseWriter(SqliteConnection connection, StatementCache statements, WriteRules rules, SqlScope scope) =>
-        (_connection, _statements, _rules, _scope) = (connection, statements, rules, scope);
+    internal DatabaseWriter(SqliteConnection connection, StatementCache statements, WriteRules rules, TimeLimit timeLimit, SqlScope scope) =>
+        (_connection, _statements, _rules, _timeLimit, _scope) = (connection, statements, rules, timeLimit, scope);
 
     /// <summary>The first exception that a statement threw. A failed statement may have left partial changes, so it cannot be ignored.</summary>
     internal Exception? Failure { get; private set; }
@@ -71,11 +75,14 @@ public sealed class DatabaseWriter
         _isRunning = true;
         try
         {
+            _timeLimit.ThrowIfExceeded();
+            if (_rules.Set.RejectsExpandedArrays && parameters is not null) SqlText.VerifyArguments(sql, parameters);
             if (_scope == SqlScope.Command) return RunUnderRules(sql, parameters, onRow);
             int changes = 0;
             foreach (string statement in SqlText.SplitStatements(sql))
             {
-                changes += RunUnderRules(statement, parameters, onRow);
+                _rules.Changes?.OnStatement(statement);
+                changes += RunUnderRules(SqlText.QuoteAmbiguousName(statement), parameters, onRow);
                 RowidLimit.VerifyCounters(_statements);
                 if (_rules.TakeNeedForTriggers()) RowidLimit.AddTriggers(_connection);
             }
@@ -106,6 +113,7 @@ public sealed class DatabaseWriter
         {
             _statements.Remove(sql);
             if (failure is SqliteException && _rules.Violation is { } violation) throw WriteRules.Reject(violation);
+            if (failure is SqliteException { SqliteErrorCode: > 0xFF } extended) throw SqliteErrors.WithPrimaryCode(extended);
 
             // Microsoft.Data.Sqlite has no exception type for a missing parameter, and its message does not say which syntax works here.
             if (failure is InvalidOperationException && failure.Message.StartsWith("Must add values", StringComparison.Ordinal))

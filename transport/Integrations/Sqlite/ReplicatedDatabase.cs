@@ -37,7 +37,7 @@ namespace DEngine;
 /// </example>
 [SuppressMessage("Design", "CA1033", Justification = "Only the engine calls the members of a state machine, and a derived class has no reason to see them.")]
 [SuppressMessage("Design", "CA1063", Justification = "Only the engine disposes of a state machine.")]
-public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateMachine, IDisposable
+public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateMachine, IDeferredWrites, IDisposable
 {
     private (int Version, Exception? Cause) _failedMigration;
 
@@ -56,13 +56,42 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
     /// </summary>
     protected long MaxWalBytes
     {
-        get => Files.MaxWalBytes;
+        get => Files.Limits.MaxWalBytes;
         init
         {
             ArgumentOutOfRangeException.ThrowIfLessThan(value, 1 << 20);
-            Files.MaxWalBytes = value;
+            Files.Limits.MaxWalBytes = value;
         }
     }
+
+    /// <summary>
+    /// Gets the time after which the node stops a command's SQL, and halts the replica. The default is 15 seconds. A command blocks its node while it runs.
+    /// Set it in the constructor.
+    /// </summary>
+    protected TimeSpan CommandTimeout
+    {
+        get => Files.Limits.CommandTimeout;
+        init
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(value, TimeSpan.Zero);
+            Files.Limits.CommandTimeout = value;
+        }
+    }
+
+    /// <summary>
+    /// Gets the time after which the node stops a migration's SQL, and halts the replica. The default is 10 minutes. Set it in the constructor.
+    /// </summary>
+    protected TimeSpan MigrationTimeout
+    {
+        get => Files.Limits.MigrationTimeout;
+        init
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(value, TimeSpan.Zero);
+            Files.Limits.MigrationTimeout = value;
+        }
+    }
+
+    long IDeferredWrites.PendingBytes => Files.Existing is { Directory.IsScratch: false } file ? file.Writer.Space.PendingBytes : 0;
 
     int IVersionedStateMachine.Version => Runner.Migrations.Version > 0 ? Runner.Migrations.Version
         : throw new InvalidOperationException($"{GetType().Name} has no schema. Call AddMigration(1, ...) in its constructor.");
@@ -73,7 +102,7 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
 
     int IDatabaseStateMachine.SchemaVersion => Files.Existing?.Writer.SchemaVersion ?? 0;
 
-    long IDatabaseStateMachine.WalBytes => Files.Existing is { } file && new FileInfo(file.Directory.WalPath) is { Exists: true } wal ? wal.Length : 0;
+    long IDatabaseStateMachine.WalBytes => Files.Existing is { } file ? Volumes.FileBytes(file.Directory.WalPath) : 0;
 
     internal CommandTable Commands { get; }
 
@@ -102,9 +131,9 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
 
     Action IDurableStateMachine.BeginSync() => Files.Current.Sync;
 
-    void IDurableStateMachine.CheckHealth() => Files.Existing?.ThrowIfFailed();
+    void IDurableStateMachine.CheckHealth() => Files.CheckHealth();
 
-    IStateCapture IStateMachine.Capture() => new SnapshotWriter(Files.Existing);
+    IStateCapture IStateMachine.Capture() => Files.Capture();
 
     IStateRestore IStateMachine.BeginRestore() => new SnapshotReader(DatabaseDirectory.CreateScratch());
 
@@ -113,7 +142,7 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
     void IStateMachine.Restore(IStateRestore restore, long appliedIndex)
     {
         using var snapshot = (SnapshotReader)restore;
-        Files.Open(snapshot.TakeDirectory());
+        Files.SwitchTo(snapshot.TakeDirectory());
     }
 
     Exception? IDatabaseStateMachine.FindMigrationFailure(int version) => _failedMigration.Version == version ? _failedMigration.Cause : null;

@@ -63,7 +63,7 @@ internal sealed class CommandRunner(CommandTable commands)
         }
 
         byte[] result = [];
-        Exception? failure = writer.TryRun(context, database =>
+        Exception? failure = writer.TryRun(context, type.Shrinks, database =>
         {
             result = type.Run(database, command, new DatabaseContext(context, writer.SchemaVersion), context.Level);
             if (result.Length > Reply.MaxResultBytes)

@@ -58,6 +58,10 @@ internal static class Connections
         return rows;
     }
 
+    /// <summary>Runs a pragma for a table or an index. A table of the application could hide the pragma's table-valued function.</summary>
+    public static List<T> Pragma<T>(this SqliteConnection connection, string pragma, string name, Func<SqliteDataReader, T> map) =>
+        connection.Select($"PRAGMA main.{pragma}({Quote(name)})", map);
+
     public static long SelectNumber(this SqliteConnection connection, string sql) => connection.Select(sql, static row => row.GetInt64(0))[0];
 
     /// <summary>Begins a read transaction, and returns the schema's version. SQLite fixes a transaction's view of the database at its first read.</summary>

@@ -5,7 +5,9 @@ internal sealed class DatabaseDirectory(string path, bool isScratch = false)
 {
     private int _users = 1;
 
-    public string DatabasePath { get; } = Path.Combine(path, "database.db");
+    public string Path => path;
+
+    public string DatabasePath { get; } = System.IO.Path.Combine(path, "database.db");
 
     public string WalPath => DatabasePath + "-wal";
 

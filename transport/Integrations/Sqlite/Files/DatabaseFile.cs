@@ -9,17 +9,20 @@ namespace DEngine.Sqlite;
 internal sealed class DatabaseFile : IDisposable
 {
     private readonly WalTruncator _truncator;
+    private readonly DatabaseWarnings _warnings;
     private IOException? _failure;
-    private bool _isDisposed;
+    private bool _isDisposed, _hasAdvisedRebuild;
 
     /// <param name="directory">Holds a complete database. This object becomes its first user.</param>
-    /// <param name="maxWalBytes">See <see cref="WalTruncator"/>.</param>
-    public DatabaseFile(DatabaseDirectory directory, long maxWalBytes)
+    /// <param name="limits">The application's limits.</param>
+    /// <param name="warnings">Receives the warnings about the files.</param>
+    /// <param name="failedAttempt">The last write that did not fit, which outlives this object.</param>
+    public DatabaseFile(DatabaseDirectory directory, DatabaseLimits limits, DatabaseWarnings warnings, FailedAttempt failedAttempt)
     {
-        Directory = directory;
+        (Directory, _warnings) = (directory, warnings);
         if (!File.Exists(directory.DatabasePath)) throw new StorageDamagedException($"The database {directory.DatabasePath} is missing.");
-        _truncator = new WalTruncator(directory, Readers, maxWalBytes, Fail);
-        Writer = new WriteConnection(directory.DatabasePath, _truncator);
+        _truncator = new WalTruncator(directory, Readers, limits.MaxWalBytes, Fail, warnings);
+        Writer = new WriteConnection(directory, limits, _truncator, failedAttempt);
     }
 
     public DatabaseDirectory Directory { get; }
@@ -55,6 +58,28 @@ internal sealed class DatabaseFile : IDisposable
     public void ThrowIfFailed()
     {
         if (Failure is { } failure) throw failure;
+    }
+
+    /// <summary>
+    /// Returns some free pages to the disk, if it needs them. Each step moves pages through the WAL, so the next one waits until that has been truncated.
+    /// Call it periodically, between transactions.
+    /// </summary>
+    public void ReleaseSpace()
+    {
+        SpaceGuard space = Writer.Space;
+        space.Measure();
+        long freePageBytes = Writer.FreePageBytes;
+        if (Writer.CanShrink)
+        {
+            if (_truncator.IsIdle && space.PlanShrink(freePageBytes) is > 0 and var pages) Writer.Shrink(pages);
+        }
+        else if (!_hasAdvisedRebuild && FileRebuild.IsUrgent(freePageBytes, space.AvailableBytes))
+        {
+            _warnings.Report(FileRebuild.Advise(Directory, Writer.SizeInBytes - freePageBytes));
+            _hasAdvisedRebuild = true;
+        }
+
+        _truncator.Poll(space.AvailableBytes);
     }
 
     /// <summary>Discards uncommitted changes. Open queries and snapshots keep their connections.</summary>

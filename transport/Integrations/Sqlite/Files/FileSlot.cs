@@ -5,10 +5,16 @@ internal sealed class FileSlot : IDisposable
 {
     private const int MaxConcurrentQueries = 64;
 
+    private readonly FailedAttempt _failedAttempt = new();
     private volatile DatabaseFile? _file;
     private volatile bool _isDisposed;
 
-    public long MaxWalBytes { get; set; } = 256 << 20;
+    /// <summary>The check of the database that the node has found at startup, or null if it has found none.</summary>
+    private IntegrityCheck? _integrityCheck;
+
+    public DatabaseLimits Limits { get; } = new();
+
+    public DatabaseWarnings Warnings { get; } = new();
 
     /// <summary>Limits the number of threads and connections that queries use.</summary>
     public SemaphoreSlim QueryLimit { get; } = new(MaxConcurrentQueries);
@@ -19,14 +25,41 @@ internal sealed class FileSlot : IDisposable
     public DatabaseFile? Existing => _file;
 
     /// <summary>Gets the file. If the engine has not provided a directory, an empty database is created in a temporary one.</summary>
-    public DatabaseFile Current => _file ?? Open(SnapshotReader.CreateEmpty(DatabaseDirectory.CreateScratch()));
+    public DatabaseFile Current => _file ?? SwitchTo(SnapshotReader.CreateEmpty(DatabaseDirectory.CreateScratch()));
 
-    /// <summary>Discards uncommitted changes, and switches to the database in a directory, which may be the current one.</summary>
+    /// <summary>Discards uncommitted changes, and opens a directory that an earlier process may have written. It may be the current one.</summary>
     public DatabaseFile Open(DatabaseDirectory directory)
+    {
+        if (_file is null && !_isDisposed)
+        {
+            FileRebuild.RunIfNeeded(directory, Warnings);
+            _integrityCheck = new IntegrityCheck(directory.DatabasePath, Warnings);
+        }
+
+        return SwitchTo(directory);
+    }
+
+    /// <summary>Discards uncommitted changes, and switches to the database in a directory.</summary>
+    public DatabaseFile SwitchTo(DatabaseDirectory directory)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         _file?.Dispose();
-        return _file = new DatabaseFile(directory, MaxWalBytes);
+        return _file = new DatabaseFile(directory, Limits, Warnings, _failedAttempt);
+    }
+
+    /// <summary>Captures the published state. The first capture after a restart is normally that of the comparison, and the integrity check follows it.</summary>
+    public SnapshotWriter Capture() => _file is { } file
+        ? new SnapshotWriter(file.Directory, file.Readers) { OnCompleted = () => _integrityCheck?.Start(file) }
+        : new SnapshotWriter(directory: null);
+
+    /// <summary>Throws if a background thread has found a failure, and otherwise does one step of the work that keeps the file healthy.</summary>
+    public void CheckHealth()
+    {
+        if (_file is not { } file) return;
+        file.ThrowIfFailed();
+        if (file.Writer.IsInTransaction) return;
+        if (_integrityCheck?.OutdatedIndexes.TryDequeue(out string? index) == true) file.Writer.RebuildIndex(index);
+        file.ReleaseSpace();
     }
 
     public void Dispose()

@@ -23,10 +23,17 @@ internal static class SqliteErrors
 
     /// <summary>Converts a failure of this node to the exception that tells the engine how to recover.</summary>
     public static IOException ToLocalFailure(SqliteException failure, string path) =>
-        PrimaryCode(failure) == raw.SQLITE_FULL ? new DiskFullException(
-            $"The disk that holds the database {path}, or SQLite's temporary directory, is full. Free some space.", failure)
+        PrimaryCode(failure) == raw.SQLITE_FULL ? new DiskFullException($"The disk that holds the database {path} is full. Free some space.", failure)
         : IsCorruption(failure) ? Corrupted(path, failure.Message)
         : new IOException($"The database {path} could not be read or written: {failure.Message}", failure);
+
+    public static DiskFullException TemporaryDirectoryFull(SqliteException failure) => new(
+        $"SQLite's temporary directory {Volumes.TemporaryDirectory} is full. Free some space there, or set SQLITE_TMPDIR to a larger volume.", failure);
+
+    /// <summary>Returns the exception as applications know it from Microsoft.Data.Sqlite, which does not enable extended result codes.</summary>
+    public static SqliteException WithPrimaryCode(SqliteException failure) => new(
+        failure.Message.Replace($"Error {failure.SqliteErrorCode}:", $"Error {PrimaryCode(failure)}:", StringComparison.Ordinal),
+        PrimaryCode(failure), failure.SqliteExtendedErrorCode);
 
     public static StorageDamagedException Corrupted(string path, string cause) => new($"The database {path} is corrupted: {cause}");
 

@@ -1,14 +1,14 @@
-using System.Diagnostics.CodeAnalysis;
-using System.Runtime.ExceptionServices;
+using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine;
+using DEngine.Protocol.Primitives;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
 namespace DEngine.Sqlite;
 
 /// <summary>
-/// The only connection that writes to a database, used by the event loop. A batch of commands and its receipt share one transaction, and each command runs in
-/// a savepoint. All members report a failure of this node as an <see cref="IOException"/>.
+/// The only connection that writes to a database, used by the event loop. A batch of commands and its receipt share one transaction. All members report a
+/// failure of this node's files as an <see cref="IOException"/>. Any exception rolls the transaction back, and the engine then opens the database again.
 /// </summary>
 internal sealed class WriteConnection : IDisposable
 {
@@ -21,41 +21,44 @@ internal sealed class WriteConnection : IDisposable
     /// <summary>A value or row above this size fails on every node, instead of exhausting the memory of some.</summary>
     public const int MaxValueBytes = 64 << 20;
 
-    private readonly string _path;
+    private readonly DatabaseDirectory _directory;
     private readonly WalTruncator _truncator;
+    private readonly FailedAttempt _failedAttempt;
     private readonly SqliteConnection _connection;
-    private readonly StatementCache _statements;
-    private readonly WriteRules _rules = new();
-    private readonly SqlFunctions _functions = new();
+    private readonly OwnStatements _own;
+    private readonly HandlerRunner _handlers;
+    private bool _isInTransaction, _checksEachCommand;
+    private long _deletedBefore, _lastIndex;
 
-    /// <summary>The package's statements are cached separately, because SQLite authorizes a statement only when it is prepared.</summary>
-    private readonly Dictionary<string, sqlite3_stmt> _ownStatements = new(StringComparer.Ordinal);
-    private bool _isInTransaction;
-    private long _deletedBefore;
-
-    public WriteConnection(string path, WalTruncator truncator)
+    public WriteConnection(DatabaseDirectory directory, DatabaseLimits limits, WalTruncator truncator, FailedAttempt failedAttempt)
     {
-        (_path, _truncator) = (path, truncator);
-        _connection = Locally(() => Connections.Open(path, SqliteOpenMode.ReadWrite));
-        _statements = new StatementCache(_connection);
+        (_directory, _truncator, _failedAttempt) = (directory, truncator, failedAttempt);
+        string path = directory.DatabasePath;
         try
         {
-            _connection.Run($"{Connections.DurabilityPragmas}; PRAGMA wal_autocheckpoint = 0; PRAGMA foreign_keys = ON; PRAGMA cache_size = -16384");
+            _connection = Connections.Open(path, SqliteOpenMode.ReadWrite);
+        }
+        catch (SqliteException failure)
+        {
+            throw SqliteErrors.ToLocalFailure(failure, path);
+        }
+
+        _own = new OwnStatements(_connection);
+        _handlers = new HandlerRunner(_connection, _own, limits);
+        Space = new SpaceGuard(_connection, directory);
+        try
+        {
+            _connection.Run($"{Connections.DurabilityPragmas}; PRAGMA wal_autocheckpoint = 0; PRAGMA foreign_keys = ON");
 
             // Other programs can hold a lock briefly, for example the sqlite3 shell while it opens the database.
             raw.sqlite3_busy_timeout(_connection.Handle, 1000);
             if (_connection.SelectNumber($"SELECT count(*) FROM sqlite_schema WHERE name = '{ReceiptTable}'") == 0)
                 throw SqliteErrors.Corrupted(path, "it has no table of receipts.");
             SchemaVersion = (int)_connection.SelectNumber("PRAGMA user_version");
-            _connection.Configure(raw.SQLITE_DBCONFIG_DEFENSIVE, true);
-            raw.sqlite3_limit(_connection.Handle, raw.SQLITE_LIMIT_LENGTH, MaxValueBytes);
-            _functions.Register(_connection);
-            _rules.Register(_connection);
-            RowidLimit.AddTriggers(_connection);
-
-            // Microsoft.Data.Sqlite retries SQLITE_LOCKED for 30 seconds, but not the extended code that an R*Tree reports. Without extended codes, a ranked
-            // search in an outdated FTS5 index would also report plain SQLITE_CORRUPT, after which SQLite does not commit the transaction.
-            _connection.Check(raw.sqlite3_extended_result_codes(_connection.Handle, 1));
+            CanShrink = _connection.SelectNumber("PRAGMA auto_vacuum") != 0;
+            Space.OnCommitted(CurrentBytes);
+            Space.TrimWal();
+            _handlers.Register();
         }
         catch (Exception failure)
         {
@@ -68,78 +71,70 @@ internal sealed class WriteConnection : IDisposable
     /// <summary>Gets the version of the last migration that has run, or 0 if the database is still empty.</summary>
     public int SchemaVersion { get; private set; }
 
-    public long SizeInBytes => Locally(() => _connection.SelectNumber("PRAGMA page_count")) * PageBytes;
+    /// <summary>Gets whether the file can release its free pages, which one of release 0.7.0 cannot.</summary>
+    public bool CanShrink { get; }
+
+    public SpaceGuard Space { get; }
+
+    public bool IsInTransaction => _isInTransaction;
+
+    public long SizeInBytes => Space.CommittedBytes;
+
+    public long FreePageBytes => Locally(() => _own.SelectNumber("PRAGMA freelist_count")) * PageBytes;
+
+    private long CurrentBytes => _own.SelectNumber("PRAGMA page_count") * PageBytes;
 
     /// <summary>Runs a command's handler atomically.</summary>
+    /// <param name="context">The command's entry.</param>
+    /// <param name="shrinks">The application declares that the command makes the database no larger, so it may use the space reserved for deletions.</param>
+    /// <param name="handler">Runs the SQL.</param>
     /// <returns>The failure that has rolled the command back on every node, or null if it was applied.</returns>
-    public Exception? TryRun(ApplyContext context, Action<DatabaseWriter> handler) => Locally(() => RunInSavepoint(context, SqlScope.Command, handler));
+    public Exception? TryRun(ApplyContext context, bool shrinks, Action<DatabaseWriter> handler) =>
+        Apply(context.Index, shrinks, () => _handlers.TryRun(context, handler));
 
     /// <summary>Runs migrations atomically, and sets the schema's version.</summary>
     /// <returns>The failure that has rolled the migrations back on every node, or null if they were applied.</returns>
-    public Exception? TryMigrate(ApplyContext context, int version, Action<DatabaseWriter> migrate) => Locally(() =>
+    public Exception? TryMigrate(ApplyContext context, int version, Action<DatabaseWriter> migrate)
     {
-        // With foreign keys enabled, rebuilding a table would delete the rows that reference it. Unlike the pragma, this option works inside a transaction.
-        _connection.Configure(raw.SQLITE_DBCONFIG_ENABLE_FKEY, false);
-        Exception? failure = RunInSavepoint(context, SqlScope.Migration, database =>
-        {
-            migrate(database);
-            if (database.Failure is not null) return;
-            SchemaCheck.Verify(_connection);
-            FullTextIndexes.Verify(_connection);
-            FullTextIndexes.StoreDefaultOptions(_connection);
-            RowidLimit.RenewTriggers(_connection);
-            _connection.Run($"PRAGMA user_version = {version}");
-        });
-        _connection.Configure(raw.SQLITE_DBCONFIG_ENABLE_FKEY, true);
-
-        // A command must not reuse a statement that was authorized for a migration.
-        _statements.Clear();
+        Exception? failure = Apply(context.Index, shrinks: false, () => _handlers.TryMigrate(context, version, migrate));
         if (failure is null) SchemaVersion = version;
         return failure;
-    });
+    }
 
     public void Commit(in StateReceipt receipt)
     {
-        try
+        (long number, ReadOnlyMemory<byte> bytes, long deleteBefore) = (receipt.Number, receipt.Bytes, receipt.DeleteBefore);
+        Write(() =>
         {
-            Begin();
-            sqlite3_stmt insert = Own($"INSERT INTO {ReceiptTable} VALUES (?1, ?2)");
-            _connection.Check(raw.sqlite3_bind_int64(insert, 1, receipt.Number));
-            _connection.Check(raw.sqlite3_bind_blob(insert, 2, receipt.Bytes.Span));
+            sqlite3_stmt insert = _own.Get($"INSERT INTO {ReceiptTable} VALUES (?1, ?2)");
+            _connection.Check(raw.sqlite3_bind_int64(insert, 1, number));
+            _connection.Check(raw.sqlite3_bind_blob(insert, 2, bytes.Span));
             _connection.Run(insert);
-            if (receipt.DeleteBefore != _deletedBefore) _connection.Run($"DELETE FROM {ReceiptTable} WHERE number < {receipt.DeleteBefore}");
-            _deletedBefore = receipt.DeleteBefore;
-        }
-        catch (SqliteException failure)
-        {
-            throw SqliteErrors.ToLocalFailure(failure, _path);
-        }
-
-        Commit();
+            if (deleteBefore != _deletedBefore) _connection.Run($"DELETE FROM {ReceiptTable} WHERE number < {deleteBefore}");
+            _deletedBefore = deleteBefore;
+        });
     }
 
     public void Commit()
     {
-        if (!_isInTransaction) return;
-        try
-        {
-            _connection.Run(Own("COMMIT"));
-        }
-        catch (SqliteException failure)
-        {
-            throw SqliteErrors.ToLocalFailure(failure, _path);
-        }
-
-        _isInTransaction = false;
-        _truncator.ExitWrite();
+        if (_isInTransaction) Write(static () => { });
     }
+
+    /// <summary>Moves pages from the end of the file to free ones. The file shrinks at the next checkpoint.</summary>
+    public void Shrink(int pages) => Maintain(() => _connection.Run($"PRAGMA incremental_vacuum({pages})"));
+
+    /// <summary>Rebuilds an index from the rows, unless a migration has dropped it.</summary>
+    public void RebuildIndex(string name) => Maintain(() =>
+    {
+        if (_connection.Pragma("index_info", name, static _ => true).Count > 0) _connection.Run($"REINDEX main.{Connections.Quote(name)}");
+    });
 
     public long ReadNewestReceiptNumber() => Locally(() => _connection.SelectNumber($"SELECT coalesce(max(number), 0) FROM {ReceiptTable}"));
 
     public byte[]? ReadReceipt(long number) => Locally(() =>
     {
         // A restart reads thousands of receipts, so the statement is prepared only once.
-        sqlite3_stmt select = Own($"SELECT bytes FROM {ReceiptTable} WHERE number = ?1");
+        sqlite3_stmt select = _own.Get($"SELECT bytes FROM {ReceiptTable} WHERE number = ?1");
         _connection.Check(raw.sqlite3_bind_int64(select, 1, number));
         byte[]? bytes = raw.sqlite3_step(select) == raw.SQLITE_ROW ? raw.sqlite3_column_blob(select, 0).ToArray() : null;
         _connection.Check(raw.sqlite3_reset(select));
@@ -148,82 +143,86 @@ internal sealed class WriteConnection : IDisposable
 
     public void Dispose()
     {
-        _statements.Clear();
-        foreach (sqlite3_stmt statement in _ownStatements.Values) statement.Dispose();
+        _own.Dispose();
+        _handlers.Dispose();
         _connection.Dispose();
-        _functions.Dispose();
     }
 
-    [SuppressMessage("Design", "CA1031", Justification = "An exception that every node gets becomes the reply, and the others are rethrown.")]
-    private Exception? RunInSavepoint(ApplyContext context, SqlScope scope, Action<DatabaseWriter> handler)
+    private Exception? Apply(long index, bool shrinks, Func<Exception?> run) => Locally(
+        () =>
+        {
+            _failedAttempt.ThrowIfUnchanged(index);
+            Begin();
+            _lastIndex = index;
+            Exception? failure = run();
+            if (_checksEachCommand) Space.VerifyCommand(CurrentBytes, mayUseReserve: shrinks);
+            return failure;
+        },
+        index);
+
+    /// <summary>Makes a change that leaves the replicated state as it is, in its own transaction.</summary>
+    private void Maintain(Action change)
+    {
+        Invariant.Holds(!_isInTransaction, "maintenance never commits a command without its receipt (U15)", _directory.Path, SchemaVersion);
+        Write(change, requestsTruncation: true);
+    }
+
+    /// <summary>Adds a last change to the open transaction, or to a new one, and commits it.</summary>
+    private void Write(Action change, bool requestsTruncation = false) => Locally(() =>
     {
         Begin();
-        _connection.Run(Own("SAVEPOINT command"));
-        _functions.Enter(context);
-        var database = new DatabaseWriter(_connection, _statements, _rules, scope);
-        Exception? failure = null;
-        try
-        {
-            handler(database);
-        }
-        catch (Exception thrown)
-        {
-            failure = thrown;
-        }
-
-        database.End();
-        failure = ThrowIfLocal(database.Failure ?? failure);
-        Exception? flushFailure = ThrowIfLocal(FlushVirtualTables());
-        failure ??= flushFailure ?? FindDeferredViolation();
-        if (failure is not null) _connection.Run(Own("ROLLBACK TO command"));
-        _connection.Run(Own("RELEASE command"));
-        return failure;
-    }
-
-    /// <summary>Halts the replica on a failure of this node, and if SQLite has rolled back the whole transaction, with the batch's earlier commands.</summary>
-    private Exception? ThrowIfLocal(Exception? failure)
-    {
-        if (failure is null || (SqliteErrors.IsSameOnEveryNode(failure) && raw.sqlite3_get_autocommit(_connection.Handle) == 0)) return failure;
-        ExceptionDispatchInfo.Throw(failure);
-        return null;
-    }
-
-    /// <summary>
-    /// Makes FTS5 write the changes that it holds in memory, which it does at a savepoint. Its errors then belong to this command, and its segments do not
-    /// depend on the batch. A rollback needs this too, because it does not discard those changes for a table that the command has created.
-    /// </summary>
-    private SqliteException? FlushVirtualTables()
-    {
-        try
-        {
-            _connection.Run(Own("SAVEPOINT flush"));
-            return null;
-        }
-        catch (SqliteException failure)
-        {
-            return failure;
-        }
-    }
-
-    /// <summary>SQLite would check deferred foreign keys only at the commit, which depends on how this node batches commands.</summary>
-    private SqliteException? FindDeferredViolation()
-    {
-        _connection.Check(raw.sqlite3_db_status(_connection.Handle, raw.SQLITE_DBSTATUS_DEFERRED_FKS, out int violations, out _, 0));
-        return violations == 0 ? null : new SqliteException("A deferred foreign key is violated.", raw.SQLITE_CONSTRAINT, raw.SQLITE_CONSTRAINT_FOREIGNKEY);
-    }
+        change();
+        long bytes = CurrentBytes;
+        Space.VerifyCommit(bytes);
+        _own.Run("COMMIT");
+        Space.OnCommitted(bytes);
+        _failedAttempt.OnCommitted(_lastIndex);
+        End(requestsTruncation);
+        return true;
+    });
 
     private void Begin()
     {
         if (_isInTransaction) return;
+        _checksEachCommand = Space.BeginTransaction(_failedAttempt.Exists);
         _truncator.EnterWrite();
-        _connection.Run(Own("BEGIN IMMEDIATE"));
         _isInTransaction = true;
+        _own.Run("BEGIN IMMEDIATE");
     }
 
-    private sqlite3_stmt Own(string sql) =>
-        _ownStatements.TryGetValue(sql, out sqlite3_stmt? statement) ? statement : _ownStatements[sql] = _connection.Prepare(sql);
+    private void End(bool requestsTruncation)
+    {
+        _isInTransaction = false;
+        _truncator.ExitWrite(requestsTruncation);
+        _truncator.Poll(Space.AvailableBytes);
+    }
 
-    private T Locally<T>(Func<T> work)
+    /// <summary>A halted replica must not hold on to the space of its transaction, because the node needs space to log a skip.</summary>
+    private void RollBack()
+    {
+        if (!_isInTransaction) return;
+
+        // This fails if SQLite has already rolled back.
+        raw.sqlite3_exec(_connection.Handle, "ROLLBACK");
+        try
+        {
+            if (raw.sqlite3_get_autocommit(_connection.Handle) == 0) return;
+            Space.TrimWal();
+            SchemaVersion = (int)_connection.SelectNumber("PRAGMA user_version");
+        }
+        catch (Exception failure) when (failure is IOException or SqliteException)
+        {
+            // The caller reports the first failure.
+        }
+        finally
+        {
+            End(requestsTruncation: true);
+        }
+    }
+
+    /// <param name="work">Uses the connection.</param>
+    /// <param name="index">The entry that is being applied, or 0 if there is none.</param>
+    private T Locally<T>(Func<T> work, long index = 0)
     {
         try
         {
@@ -231,7 +230,18 @@ internal sealed class WriteConnection : IDisposable
         }
         catch (SqliteException failure)
         {
-            throw SqliteErrors.ToLocalFailure(failure, _path);
+            IOException local = SqliteErrors.ToLocalFailure(failure, _directory.DatabasePath);
+            string directory = _directory.Path;
+            if (local is DiskFullException && !Space.IsCauseOf(failure))
+                (local, directory) = (SqliteErrors.TemporaryDirectoryFull(failure), Volumes.TemporaryDirectory);
+            RollBack();
+            if (local is DiskFullException full) _failedAttempt.Record(index, full, directory);
+            throw local;
+        }
+        catch
+        {
+            RollBack();
+            throw;
         }
     }
 }

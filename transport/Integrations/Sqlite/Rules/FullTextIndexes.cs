@@ -1,18 +1,24 @@
+using System.Text.RegularExpressions;
 using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite;
 
-/// <summary>Checks and completes the FTS5 tables at the end of a migration.</summary>
-internal static class FullTextIndexes
+/// <summary>Checks the FTS5 tables, and keeps what FTS5 holds in memory from affecting the stored data.</summary>
+internal static partial class FullTextIndexes
 {
     /// <summary>The options that FTS5 keeps in memory after a rollback, unless it finds a stored value.</summary>
     private static readonly (string Name, string Value)[] DefaultOptions = [("rank", "'bm25()'"), ("secure-delete", "0"), ("insttoken", "0")];
 
     /// <summary>Rejects an index that does not match its external content, because FTS5 would later report the database as corrupted.</summary>
+    /// <param name="connection">The write connection, at the end of a migration.</param>
+    /// <param name="changes">Limits the check to the indexes that the migration can have affected, or null to check all.</param>
+    /// <param name="rules">The rules for the migration.</param>
     /// <exception cref="SqliteException">The migration must be rolled back.</exception>
-    public static void Verify(SqliteConnection connection)
+    public static void Verify(SqliteConnection connection, MigrationChanges? changes, RuleSet rules)
     {
-        foreach ((string name, _) in ReadTables(connection).Where(static table => table.Sql.Contains("content", StringComparison.OrdinalIgnoreCase)))
+        foreach ((string name, _) in ReadTables(connection).Where(table => changes is null
+            ? table.Sql.Contains("content", StringComparison.OrdinalIgnoreCase)
+            : IsAffected(connection, table.Name, table.Sql, changes)))
         {
             try
             {
@@ -22,7 +28,7 @@ internal static class FullTextIndexes
             {
                 throw new SqliteException(
                     $"The FTS5 index {name} does not match its content. End the migration with INSERT INTO {name} ({name}) VALUES ('rebuild'). "
-                        + failure.Message,
+                        + failure.Message + rules.UpgradeAdvice,
                     failure.SqliteErrorCode, failure.SqliteExtendedErrorCode);
             }
         }
@@ -38,6 +44,45 @@ internal static class FullTextIndexes
                 RunCommand(connection, name, option, value);
         }
     }
+
+    public static List<string> ReadNames(SqliteConnection connection) => ReadTables(connection).ConvertAll(static table => table.Name);
+
+    /// <summary>
+    /// Makes FTS5 read the version number of a table's options. 'rebuild' and 'delete-all' store the number that the connection last saw, which is 0 for a new
+    /// connection, and too high after a rollback.
+    /// </summary>
+    public static void LoadState(SqliteConnection connection, string table)
+    {
+        try
+        {
+            connection.Run($"SELECT rowid FROM {Connections.Quote(table)}('\"\"') LIMIT 1");
+        }
+        catch (SqliteException failure) when (SqliteErrors.IsSameOnEveryNode(failure))
+        {
+            // The table is unusable, which is an error only for the commands that use it.
+        }
+    }
+
+    private static bool IsAffected(SqliteConnection connection, string name, string sql, MigrationChanges changes) =>
+        ContentOption().Matches(sql).Select(static match => Unquote(match.Groups[1].Value)).Any(content => content.Length > 0
+            && (changes.HasWrites(name) || changes.HasWrites(content) || !IsTable(connection, content)));
+
+    /// <summary>Any change can affect a view.</summary>
+    private static bool IsTable(SqliteConnection connection, string name) =>
+        connection.Select("SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = ?1 COLLATE NOCASE", static _ => true, name).Count > 0;
+
+    private static string Unquote(string name) => name[0] switch
+    {
+        '[' => name[1..^1],
+        '\'' or '"' or '`' => name[1..^1].Replace(new string(name[0], 2), name[..1], StringComparison.Ordinal),
+        _ => name,
+    };
+
+    /// <summary>FTS5 also accepts an option's prefix, such as "cont".</summary>
+    [GeneratedRegex(
+        """\b(?:c|co|con|cont|conte|conten|content)\s*=\s*('(?:[^']|'')*'|"(?:[^"]|"")*"|`(?:[^`]|``)*`|\[[^\]]*\]|[^\s,)'"`\[]+)""",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex ContentOption();
 
     /// <summary>Of the supported modules, only FTS5 has a shadow table with the suffix "_config".</summary>
     private static List<(string Name, string Sql)> ReadTables(SqliteConnection connection) => connection.Select(

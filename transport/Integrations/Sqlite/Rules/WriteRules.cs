@@ -23,6 +23,12 @@ internal sealed class WriteRules
     /// <summary>Gets the first rule that has been broken since <see cref="Enter"/>, as a message for the developer.</summary>
     public string? Violation { get; private set; }
 
+    /// <summary>Gets or sets the rules for the running entry.</summary>
+    public RuleSet Set { get; set; }
+
+    /// <summary>Gets or sets the record of the running migration, or null if none is kept.</summary>
+    public MigrationChanges? Changes { get; set; }
+
     public static SqliteException Reject(string message) => new(message, raw.SQLITE_AUTH, raw.SQLITE_AUTH);
 
     public void Register(SqliteConnection connection)
@@ -57,6 +63,7 @@ internal sealed class WriteRules
     {
         if (_scope == SqlScope.Migration && action is raw.SQLITE_CREATE_TABLE or raw.SQLITE_ALTER_TABLE or raw.SQLITE_DROP_TEMP_TRIGGER)
             _needsTriggers = true;
+        if (_scope == SqlScope.Migration) Changes?.OnAuthorized(action, first.utf8_to_string(), second.utf8_to_string());
         if (_scope == SqlScope.Package
             || FindViolation(action, first.utf8_to_string(), second.utf8_to_string(), database.utf8_to_string()) is not { } violation)
             return raw.SQLITE_OK;

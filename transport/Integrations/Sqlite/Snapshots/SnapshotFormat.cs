@@ -6,7 +6,7 @@ namespace DEngine.Sqlite;
 /// <summary>The kinds of record in a snapshot. The values are stored.</summary>
 internal enum RecordKind : byte
 {
-    /// <summary>An SQL statement. One without parameters runs immediately.</summary>
+    /// <summary>An SQL statement. One without parameters runs immediately. An INSERT can name stored generated columns; see <see cref="TableLoader"/>.</summary>
     Statement = 1,
 
     /// <summary>The parameters for one execution of the last statement.</summary>
@@ -40,16 +40,21 @@ internal static class SnapshotFormat
     }
 
     /// <summary>Reads a value from a <see cref="MemoryStream"/>, and binds it. Text is never decoded, because SQLite also stores invalid UTF-8.</summary>
-    public static void BindValue(BinaryReader reader, SqliteConnection connection, sqlite3_stmt statement, int parameter) =>
+    /// <returns>True if the value is a floating-point number without a fractional part.</returns>
+    public static bool BindValue(BinaryReader reader, SqliteConnection connection, sqlite3_stmt statement, int parameter)
+    {
+        double? real = null;
         connection.Check((int)reader.ReadByte() switch
         {
             raw.SQLITE_INTEGER => raw.sqlite3_bind_int64(statement, parameter, reader.Read7BitEncodedInt64()),
-            raw.SQLITE_FLOAT => raw.sqlite3_bind_double(statement, parameter, reader.ReadDouble()),
+            raw.SQLITE_FLOAT => raw.sqlite3_bind_double(statement, parameter, (real = reader.ReadDouble()).Value),
             raw.SQLITE_TEXT => raw.sqlite3_bind_text(statement, parameter, ReadBytes(reader)),
             raw.SQLITE_BLOB => raw.sqlite3_bind_blob(statement, parameter, ReadBytes(reader)),
             raw.SQLITE_NULL => raw.sqlite3_bind_null(statement, parameter),
             var type => throw new InvalidDataException($"The snapshot has a value of the unknown type {type}."),
         });
+        return real is { } number && double.IsInteger(number);
+    }
 
     private static void WriteBytes(BinaryWriter writer, ReadOnlySpan<byte> bytes)
     {

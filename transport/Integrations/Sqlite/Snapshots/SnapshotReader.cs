@@ -15,8 +15,8 @@ internal sealed class SnapshotReader(DatabaseDirectory directory) : IStateRestor
     /// The rows have already passed their constraints and triggers. The table "unused" makes SQLite create sqlite_sequence, so that it exists on every node.
     /// </summary>
     private static readonly string Setup = $"""
-        PRAGMA page_size = {WriteConnection.PageBytes}; PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA cache_size = -16384;
-        PRAGMA foreign_keys = OFF; PRAGMA ignore_check_constraints = ON; PRAGMA writable_schema = ON;
+        PRAGMA page_size = {WriteConnection.PageBytes}; PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF;
+        PRAGMA cache_size = -16384; PRAGMA foreign_keys = OFF; PRAGMA ignore_check_constraints = ON; PRAGMA writable_schema = ON;
         BEGIN;
         CREATE TABLE {WriteConnection.ReceiptTable} (number INTEGER PRIMARY KEY, bytes BLOB NOT NULL);
         CREATE TABLE unused (id INTEGER PRIMARY KEY AUTOINCREMENT);
@@ -27,13 +27,14 @@ internal sealed class SnapshotReader(DatabaseDirectory directory) : IStateRestor
     private readonly MemoryStream _buffer = new();
     private SqliteConnection? _connection;
     private sqlite3_stmt? _statement;
+    private TableLoader? _table;
     private bool _isComplete, _ownsDirectory = true;
 
     /// <summary>Creates the initial state in an empty directory, and returns that directory.</summary>
     public static DatabaseDirectory CreateEmpty(DatabaseDirectory directory)
     {
         using var reader = new SnapshotReader(directory);
-        using var writer = new SnapshotWriter(null);
+        using var writer = new SnapshotWriter(directory: null);
         for (var piece = new ArrayBufferWriter<byte>(); writer.WriteNext(piece); piece.ResetWrittenCount()) reader.Read(piece.WrittenSpan);
         return reader.TakeDirectory();
     }
@@ -76,6 +77,7 @@ internal sealed class SnapshotReader(DatabaseDirectory directory) : IStateRestor
     public void Dispose()
     {
         _statement?.Dispose();
+        _table?.Dispose();
         _connection?.Dispose();
         _buffer.Dispose();
         if (_ownsDirectory) directory.RemoveUser();
@@ -106,9 +108,14 @@ internal sealed class SnapshotReader(DatabaseDirectory directory) : IStateRestor
         switch ((RecordKind)reader.ReadByte())
         {
             case RecordKind.Statement:
-                _statement?.Dispose();
-                _statement = connection.Prepare(reader.ReadString());
+                EndStatement();
+                string sql = reader.ReadString();
+                if ((_table = TableLoader.TryCreate(connection, sql)) is not null) break;
+                _statement = connection.Prepare(sql);
                 if (raw.sqlite3_bind_parameter_count(_statement) == 0) connection.Run(_statement);
+                break;
+            case RecordKind.Row when _table is not null:
+                _table.Insert(reader);
                 break;
             case RecordKind.Row when _statement is not null:
                 for (int i = 1, count = raw.sqlite3_bind_parameter_count(_statement); i <= count; i++)
@@ -123,12 +130,19 @@ internal sealed class SnapshotReader(DatabaseDirectory directory) : IStateRestor
         }
     }
 
+    private void EndStatement()
+    {
+        _statement?.Dispose();
+        _table?.Complete();
+        (_statement, _table) = (null, null);
+    }
+
     /// <summary>
     /// Flushes the file here, because this is not the event loop, and because SQLite holds no lock on the file once the connection is closed.
     /// </summary>
     private void Complete(SqliteConnection connection)
     {
-        _statement?.Dispose();
+        EndStatement();
         connection.Run("COMMIT; PRAGMA journal_mode = WAL");
         connection.Dispose();
         if (!directory.IsScratch) DatabaseFile.Flush(directory.DatabasePath);

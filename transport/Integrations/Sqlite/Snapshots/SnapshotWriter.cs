@@ -14,7 +14,9 @@ internal sealed class SnapshotWriter : IStateCapture
 {
     private const int PieceBytes = 64 << 10;
 
-    private readonly DatabaseFile? _file;
+    private readonly DatabaseDirectory? _directory;
+    private readonly ReaderSet? _readers;
+    private readonly bool _includesEverything;
     private readonly SqliteConnection? _connection;
     private readonly MemoryStream _buffer = new();
     private readonly BinaryWriter _writer;
@@ -22,28 +24,33 @@ internal sealed class SnapshotWriter : IStateCapture
     private int _sent;
     private bool _isDisposed;
 
-    /// <param name="file">The database, or null for the initial state.</param>
-    public SnapshotWriter(DatabaseFile? file)
+    /// <param name="directory">The database, or null for the initial state.</param>
+    /// <param name="readers">The other readers of the database, or null if it is not open.</param>
+    /// <param name="includesEverything">Whether to write a copy of this node's file, with its receipts, which replicas cannot compare.</param>
+    public SnapshotWriter(DatabaseDirectory? directory, ReaderSet? readers = null, bool includesEverything = false)
     {
         _writer = new BinaryWriter(_buffer);
         _writer.Write(SnapshotFormat.Header);
         _records = WriteRecords().GetEnumerator();
-        if (file is null) return;
+        if (directory is null) return;
 
-        _file = file;
-        file.Directory.AddUser();
-        file.Readers.AddSnapshot();
+        (_directory, _readers, _includesEverything) = (directory, readers, includesEverything);
+        directory.AddUser();
+        readers?.AddSnapshot();
         try
         {
-            _connection = Connections.Open(file.Directory.DatabasePath, SqliteOpenMode.ReadOnly);
+            _connection = Connections.Open(directory.DatabasePath, SqliteOpenMode.ReadOnly);
             _connection.BeginRead();
         }
         catch (SqliteException failure)
         {
             Dispose();
-            throw SqliteErrors.ToLocalFailure(failure, file.Directory.DatabasePath);
+            throw SqliteErrors.ToLocalFailure(failure, directory.DatabasePath);
         }
     }
+
+    /// <summary>Gets the action to run when the last piece has been read.</summary>
+    public Action? OnCompleted { get; init; }
 
     public bool WriteNext(IBufferWriter<byte> output)
     {
@@ -56,12 +63,13 @@ internal sealed class SnapshotWriter : IStateCapture
         }
         catch (SqliteException failure)
         {
-            throw SqliteErrors.ToLocalFailure(failure, _file!.Directory.DatabasePath);
+            throw SqliteErrors.ToLocalFailure(failure, _directory!.DatabasePath);
         }
 
         int length = (int)Math.Min(_buffer.Length - _sent, 2 * PieceBytes);
         output.Write(_buffer.GetBuffer().AsSpan(_sent, length));
         _sent += length;
+        if (length == 0) OnCompleted?.Invoke();
         return length > 0;
     }
 
@@ -72,8 +80,8 @@ internal sealed class SnapshotWriter : IStateCapture
         _records.Dispose();
         _writer.Dispose();
         _connection?.Dispose();
-        _file?.Readers.RemoveSnapshot();
-        _file?.Directory.RemoveUser();
+        _readers?.RemoveSnapshot();
+        _directory?.RemoveUser();
     }
 
     private bool WriteRecord()
@@ -99,12 +107,22 @@ internal sealed class SnapshotWriter : IStateCapture
         if (_connection?.SelectNumber("PRAGMA user_version") is > 0 and long version)
         {
             yield return Statement($"PRAGMA user_version = {version}");
+            var rules = RuleSet.RecordedIn(_connection);
+            if (rules.IsCurrent) yield return Statement(RuleSet.RecordSql);
             foreach (RecordKind record in WriteSchema(_connection)) yield return record;
-            foreach (RecordKind record in TableLayout.ReadAll(_connection).SelectMany(table => WriteRows(_connection, table))) yield return record;
+            foreach (TableLayout table in TableLayout.ReadAll(_connection))
+            {
+                foreach (RecordKind record in WriteRows(_connection, table, rules.SnapshotsStoredColumns || _includesEverything)) yield return record;
+            }
 
             // Inserting the rows has set the AUTOINCREMENT counters, but the stored ones may be higher.
             yield return Statement("DELETE FROM sqlite_sequence");
             foreach (RecordKind record in WriteRows(_connection, TableLayout.Read(_connection, "sqlite_sequence"))) yield return record;
+        }
+
+        if (_includesEverything && _connection is not null)
+        {
+            foreach (RecordKind record in WriteRows(_connection, TableLayout.Read(_connection, WriteConnection.ReceiptTable))) yield return record;
         }
 
         yield return RecordKind.End;
@@ -128,14 +146,14 @@ internal sealed class SnapshotWriter : IStateCapture
         }
     }
 
-    private IEnumerable<RecordKind> WriteRows(SqliteConnection connection, TableLayout table)
+    private IEnumerable<RecordKind> WriteRows(SqliteConnection connection, TableLayout table, bool withStoredColumns = false)
     {
-        yield return Statement(table.InsertSql);
-        using sqlite3_stmt rows = connection.Prepare(table.SelectSql);
-        int result;
+        yield return Statement(table.InsertSql(withStoredColumns));
+        using sqlite3_stmt rows = connection.Prepare(table.SelectSql(withStoredColumns));
+        int result, columns = raw.sqlite3_column_count(rows);
         while ((result = raw.sqlite3_step(rows)) == raw.SQLITE_ROW)
         {
-            for (int column = 0; column < table.Columns.Length; column++) SnapshotFormat.WriteValue(_writer, rows, column);
+            for (int column = 0; column < columns; column++) SnapshotFormat.WriteValue(_writer, rows, column);
             yield return RecordKind.Row;
         }
 

@@ -5,41 +5,67 @@ namespace DEngine.Sqlite;
 /// <summary>Describes how to read the rows of a table in a fixed order, and how to insert them again.</summary>
 /// <param name="Name">The name of the table.</param>
 /// <param name="Rowid">A name for the rowid that no column hides, or null for a WITHOUT ROWID table.</param>
-/// <param name="Columns">The rowid and the quoted names of the columns that are not generated.</param>
-/// <param name="VirtualColumns">The quoted names of the generated columns that are not stored.</param>
+/// <param name="Columns">The columns, in the order of their declaration.</param>
 /// <param name="Order">The terms for ORDER BY that match the table's B-tree.</param>
-internal sealed record TableLayout(string Name, string? Rowid, string[] Columns, string[] VirtualColumns, string[] Order)
+internal sealed record TableLayout(string Name, string? Rowid, List<TableLayout.Column> Columns, string[] Order)
 {
-    public string SelectSql => $"SELECT {string.Join(", ", Columns)} FROM {Connections.Quote(Name)} ORDER BY {string.Join(", ", Order)}";
+    /// <summary>The values are those of the column "hidden" in table_xinfo.</summary>
+    internal enum ColumnKind
+    {
+        Ordinary = 0,
+        Virtual = 2,
+        Stored = 3,
+    }
 
-    public string InsertSql =>
-        $"INSERT INTO {Connections.Quote(Name)} ({string.Join(", ", Columns)}) VALUES ({string.Join(", ", Columns.Select(static _ => "?"))})";
+    /// <summary>Gets the quoted names of the generated columns that are not stored.</summary>
+    public IEnumerable<string> VirtualColumns => Columns.Where(static column => column.Kind == ColumnKind.Virtual).Select(static column => column.QuotedName);
 
-    /// <summary>Reads the application's tables, including those in which virtual tables store their data, in the order of their creation.</summary>
-    public static IEnumerable<TableLayout> ReadAll(SqliteConnection connection) => connection
-        .Select(
-            $"SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0 AND name NOT IN ('sqlite_sequence', '{WriteConnection.ReceiptTable}') "
-                + "ORDER BY rowid",
-            static row => row.GetString(0))
-        .Select(table => Read(connection, table));
+    /// <summary>Reads the names of the application's tables, including those in which virtual tables store their data, in the order of their creation.</summary>
+    public static List<string> ReadNames(SqliteConnection connection) => connection.Select(
+        $"SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0 AND name NOT IN ('sqlite_sequence', '{WriteConnection.ReceiptTable}') "
+            + "ORDER BY rowid",
+        static row => row.GetString(0));
+
+    public static IEnumerable<TableLayout> ReadAll(SqliteConnection connection) => ReadNames(connection).Select(table => Read(connection, table));
 
     /// <exception cref="SqliteException">The table's rowids cannot be read.</exception>
     public static TableLayout Read(SqliteConnection connection, string table)
     {
-        // In table_xinfo, "hidden" is 0 for an ordinary column, 2 for a virtual generated one and 3 for a stored one.
-        List<(string Name, int Hidden)> columns =
-            connection.Select($"PRAGMA main.table_xinfo({Connections.Quote(table)})", static row => (row.GetString(1), row.GetInt32(6)));
-        string[] ordinary = Named(hidden: 0), generated = Named(hidden: 2);
+        List<Column> columns = connection.Pragma("table_xinfo", table, static row => new Column(row.GetString(1), row.GetString(2), (ColumnKind)row.GetInt32(6)));
 
         // Given the name of a table, index_xinfo returns rows only for a WITHOUT ROWID table. Its columns are seqno, cid, name, desc, coll and key.
-        string[] key = [.. connection.Select($"PRAGMA main.index_xinfo({Connections.Quote(table)})", static row => !row.GetBoolean(5) ? null
+        string[] key = [.. connection.Pragma("index_xinfo", table, static row => !row.GetBoolean(5) ? null
             : $"{Connections.Quote(row.GetString(2))} COLLATE {Connections.Quote(row.GetString(4))}{(row.GetBoolean(3) ? " DESC" : "")}").OfType<string>()];
-        if (key.Length > 0) return new TableLayout(table, null, ordinary, generated, key);
+        if (key.Length > 0) return new TableLayout(table, null, columns, key);
 
         string rowid = Array.Find(["_rowid_", "rowid", "oid"], name => !columns.Exists(column => name.Equals(column.Name, StringComparison.OrdinalIgnoreCase)))
             ?? throw WriteRules.Reject($"The table {table} has columns named rowid, _rowid_ and oid, so a snapshot cannot read its rowids. Rename one.");
-        return new TableLayout(table, rowid, [rowid, .. ordinary], generated, [rowid]);
+        return new TableLayout(table, rowid, columns, [rowid]);
+    }
 
-        string[] Named(int hidden) => [.. columns.Where(column => column.Hidden == hidden).Select(static column => Connections.Quote(column.Name))];
+    /// <summary>Returns the columns whose values a snapshot contains, after the rowid.</summary>
+    public List<Column> SnapshotColumns(bool withStoredColumns) =>
+        Columns.FindAll(column => column.Kind == ColumnKind.Ordinary || (withStoredColumns && column.Kind == ColumnKind.Stored));
+
+    public string SelectSql(bool withStoredColumns) =>
+        $"SELECT {string.Join(", ", NamesInRow(withStoredColumns))} FROM {Connections.Quote(Name)} ORDER BY {string.Join(", ", Order)}";
+
+    public string InsertSql(bool withStoredColumns)
+    {
+        string[] names = NamesInRow(withStoredColumns);
+        return $"INSERT INTO {Connections.Quote(Name)} ({string.Join(", ", names)}) VALUES ({string.Join(", ", names.Select(static _ => "?"))})";
+    }
+
+    private string[] NamesInRow(bool withStoredColumns) =>
+        [.. Rowid is null ? [] : (string[])[Rowid], .. SnapshotColumns(withStoredColumns).Select(static column => column.QuotedName)];
+
+    internal sealed record Column(string Name, string Type, ColumnKind Kind)
+    {
+        public string QuotedName => Connections.Quote(Name);
+
+        /// <summary>Gets whether an insert converts 1.0 to 1, by SQLite's rules for the affinity of a declared type.</summary>
+        public bool PrefersIntegers => Has("INT") || (Type.Length > 0 && !Array.Exists(["CHAR", "CLOB", "TEXT", "BLOB", "REAL", "FLOA", "DOUB"], Has));
+
+        private bool Has(string part) => Type.Contains(part, StringComparison.OrdinalIgnoreCase);
     }
 }

@@ -1,0 +1,40 @@
+using DEngine.Protocol.Identity;
+using Microsoft.Data.Sqlite;
+
+namespace DEngine.Sqlite;
+
+/// <summary>
+/// Lists every difference between the rules of release 0.7.0 and those of feature level 0.8. The rules decide replies and rows, so an entry always runs under
+/// those of the level at which it was written.
+/// </summary>
+/// <param name="IsCurrent">False for the rules of release 0.7.0.</param>
+internal readonly record struct RuleSet(bool IsCurrent)
+{
+    /// <summary>Snapshots have no log entry, so the first entry under the current rules runs this statement. The number is "DE" and the feature level.</summary>
+    public const string RecordSql = $"PRAGMA application_id = {ApplicationId}";
+
+    private const string ApplicationId = "1145372680";
+
+    /// <summary>Gets whether an array that C# has expanded into more arguments than the SQL uses fails the command.</summary>
+    public bool RejectsExpandedArrays => IsCurrent;
+
+    /// <summary>Gets whether a migration checks only what it can have changed, instead of every table.</summary>
+    public bool ChecksOnlyChanges => IsCurrent;
+
+    /// <summary>Gets whether FTS5 is made to read its stored state, so that 'rebuild' writes the same bytes on every connection.</summary>
+    public bool LoadsFullTextState => IsCurrent;
+
+    /// <summary>Gets whether commands have their own time limit, instead of the much longer one for migrations.</summary>
+    public bool LimitsCommandTime => IsCurrent;
+
+    /// <summary>Gets whether snapshots contain the values of stored generated columns, instead of computing them again.</summary>
+    public bool SnapshotsStoredColumns => IsCurrent;
+
+    /// <summary>Gets the advice to append to an error that only the old rules cause.</summary>
+    public string UpgradeAdvice => IsCurrent ? "" : " After `dengine upgrade`, a migration checks only the tables that it changes.";
+
+    /// <summary>A context that a test has created has no level.</summary>
+    public static RuleSet Of(FeatureLevel level) => new(level >= FeatureLevel.Sixth || level == FeatureLevel.None);
+
+    public static RuleSet RecordedIn(SqliteConnection connection) => new(connection.SelectNumber("PRAGMA application_id") != 0);
+}

@@ -1,0 +1,57 @@
+using System.Diagnostics;
+using System.Globalization;
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
+
+namespace DEngine.Sqlite;
+
+/// <summary>
+/// Stops a command or migration that runs for too long. Time differs between nodes, and so does a count of SQLite's steps, so this halts the replica instead
+/// of rejecting the command. A replica that was fast enough keeps running, and the others copy its state.
+/// </summary>
+internal sealed class TimeLimit(DatabaseLimits limits)
+{
+    private const int StepsBetweenChecks = 10_000;
+
+    /// <summary>A longer gap between two checks counts as this much, so that a suspended process does not halt when it continues.</summary>
+    private static readonly TimeSpan MaxGap = TimeSpan.FromSeconds(1);
+
+    private TimeSpan _limit, _elapsed;
+    private long _checkedAt;
+    private string? _setting;
+
+    public void Register(SqliteConnection connection) => raw.sqlite3_progress_handler(connection.Handle, StepsBetweenChecks, _ => IsExceeded() ? 1 : 0, null);
+
+    public void Start(SqlScope scope, RuleSet rules)
+    {
+        (_limit, _setting) = scope == SqlScope.Command && rules.LimitsCommandTime
+            ? (limits.CommandTimeout, nameof(limits.CommandTimeout))
+            : (limits.MigrationTimeout, nameof(limits.MigrationTimeout));
+        (_elapsed, _checkedAt) = (TimeSpan.Zero, Stopwatch.GetTimestamp());
+    }
+
+    /// <summary>Called before each statement, because a handler can also loop over short statements.</summary>
+    public void ThrowIfExceeded()
+    {
+        if (IsExceeded()) throw new TimeoutException("The time limit has passed.");
+    }
+
+    /// <exception cref="TimeoutException">The limit has stopped a statement. The replica must halt.</exception>
+    public void Stop()
+    {
+        (string? setting, _setting) = (_setting, null);
+        if (_elapsed > _limit)
+            throw new TimeoutException(string.Create(
+                CultureInfo.InvariantCulture,
+                $"The SQL was stopped after {_limit.TotalSeconds} s. A recursive statement may be following a cycle. If it only needs more time, increase {setting}"));
+    }
+
+    private bool IsExceeded()
+    {
+        if (_setting is null) return false;
+        long now = Stopwatch.GetTimestamp();
+        TimeSpan gap = Stopwatch.GetElapsedTime(_checkedAt, now);
+        (_elapsed, _checkedAt) = (_elapsed + (gap < MaxGap ? gap : MaxGap), now);
+        return _elapsed > _limit;
+    }
+}
