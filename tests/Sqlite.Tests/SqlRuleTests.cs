@@ -1,3 +1,6 @@
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
+
 namespace DEngine.Sqlite.Tests;
 
 public sealed class SqlRuleTests
@@ -106,5 +109,13 @@ public sealed class SqlRuleTests
     {
         using var replica = new Replica($"CREATE TABLE t (a); {sql}");
         replica.Reject("SELECT 1");
+    }
+
+    [Fact]
+    public void The_inner_exception_has_the_codes_that_plain_SQLite_reports()
+    {
+        using var replica = new Replica("CREATE TABLE t (a UNIQUE)");
+        var inner = Assert.IsType<SqliteException>(replica.Reject("INSERT INTO t VALUES (1), (1)").InnerException);
+        Assert.Equal((raw.SQLITE_CONSTRAINT, raw.SQLITE_CONSTRAINT_UNIQUE), (inner.SqliteErrorCode, inner.SqliteExtendedErrorCode));
     }
 }

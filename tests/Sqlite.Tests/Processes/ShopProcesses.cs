@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using DEngine.Server.Tests;
@@ -107,6 +108,21 @@ internal sealed class ShopProcesses : IDisposable
             long id = reply.GetProperty("result").GetInt64();
             Assert.True(Acknowledged.TryAdd(id, note.TrimEnd()), $"The order ID {id} was acknowledged twice.");
         }
+    }
+
+    /// <summary>Places one order without retrying it, and returns the status.</summary>
+    public async Task<HttpStatusCode> TryPlaceAsync(int at, int noteBytes)
+    {
+        string note = $"attempt {Interlocked.Increment(ref _sent)}";
+        using HttpResponseMessage response = await _http.PostAsJsonAsync(Web(at, "orders"), new { sku = "tea", count = 1, note = note.PadRight(noteBytes) });
+        if (response.IsSuccessStatusCode) Acknowledged[(await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("result").GetInt64()] = note;
+        return response.StatusCode;
+    }
+
+    public async Task CancelAsync(long order, int at)
+    {
+        await UntilOkAsync(() => _http.DeleteAsync(Web(at, $"orders/{order}")));
+        Acknowledged.TryRemove(order, out _);
     }
 
     /// <summary>Runs a scenario while every node receives orders.</summary>

@@ -1,0 +1,113 @@
+using DEngine.Protocol.Identity;
+using Microsoft.Data.Sqlite;
+
+namespace DEngine.Sqlite.Tests;
+
+/// <summary>The rules that begin with feature level 0.8. An entry below that level keeps the result that release 0.7.0 gives it.</summary>
+public sealed class FeatureLevelTests
+{
+    private const string Notes = "CREATE TABLE notes (text); INSERT INTO notes VALUES ('a'), ('b'), ('c')";
+
+    private const string Family = """
+        CREATE TABLE parents (id INTEGER PRIMARY KEY, name UNIQUE, note); CREATE TABLE children (parent REFERENCES parents, note);
+        CREATE TABLE other (a); CREATE TRIGGER purge AFTER DELETE ON other BEGIN DELETE FROM parents; END;
+        CREATE TABLE codes (code); CREATE UNIQUE INDEX by_code ON codes (code); CREATE TABLE coded (code REFERENCES codes (code));
+        INSERT INTO parents VALUES (1, 'a', 0); INSERT INTO children VALUES (1, 0); INSERT INTO other VALUES (1)
+        """;
+
+    [Theory]
+    [InlineData("DELETE FROM notes WHERE text IN (?1)", false)]
+    [InlineData("DELETE FROM notes WHERE text IN (?1)", true)]
+    [InlineData("DELETE FROM notes WHERE text = ?1", false)]
+    public void An_array_with_more_elements_than_the_SQL_uses_fails_the_command(string sql, bool isArrayOfObjects)
+    {
+        using var replica = new Replica(new Arrays()) { Level = FeatureLevel.Fifth };
+        Assert.Equal(1, replica.Send(new WithArray(sql, ["a", "b", "c"], isArrayOfObjects)));
+        replica.Level = FeatureLevel.Sixth;
+        Assert.Contains("json_each", Assert.Throws<ApplyFailedException>(() => replica.Send(new WithArray(sql, ["b", "c"], isArrayOfObjects))).Message);
+        Assert.Equal("b;c", replica.Run("SELECT text FROM notes"));
+    }
+
+    [Theory]
+    [InlineData("DELETE FROM notes WHERE text = ?1", true, 1)]
+    [InlineData("DELETE FROM notes WHERE text IN (?1, ?2)", false, 2)]
+    public void An_extra_argument_and_an_array_that_the_SQL_uses_up_are_accepted(string sql, bool isArrayOfObjects, int deleted)
+    {
+        using var replica = new Replica(new Arrays());
+        Assert.Equal(deleted, replica.Send(new WithArray(sql, ["a", "b"], isArrayOfObjects)));
+    }
+
+    /// <summary>A violation that is planted in the file shows whether a migration reads the table.</summary>
+    [Theory]
+    [InlineData("")]
+    [InlineData("CREATE TABLE more (a REFERENCES parents)")]
+    [InlineData("ALTER TABLE children ADD more REFERENCES parents")]
+    [InlineData("ALTER TABLE parents ADD more DEFAULT 1; CREATE INDEX by_note ON children (note)")]
+    [InlineData("UPDATE children SET note = 1; UPDATE parents SET note = 1; INSERT INTO parents VALUES (2, 'b', 0)")]
+    public void A_migration_does_not_check_foreign_keys_that_it_cannot_have_broken(string migration)
+    {
+        using var replica = new Replica(Family, migration) { Level = FeatureLevel.Fifth };
+        replica.Run("SELECT 1");
+        replica.Publish();
+        using (SqliteConnection file = Connections.Open(replica.Database.Files.Current.Directory.DatabasePath, SqliteOpenMode.ReadWrite))
+            file.Run("PRAGMA foreign_keys = OFF; INSERT INTO children VALUES (99, 0)");
+        Assert.NotNull(replica.TryMigrate());
+        replica.Level = FeatureLevel.Sixth;
+        Assert.Null(replica.TryMigrate());
+    }
+
+    [Theory]
+    [InlineData("DELETE FROM other")]
+    [InlineData("INSERT OR REPLACE INTO parents VALUES (2, 'a', 0)")]
+    [InlineData("UPDATE parents SET rowid = 2")]
+    [InlineData("INSERT INTO parents VALUES (5, 'a', 0) ON CONFLICT (name) DO UPDATE SET id = 2")]
+    [InlineData("DROP TABLE parents")]
+    [InlineData("DROP INDEX by_code")]
+    [InlineData("ALTER TABLE children ADD more DEFAULT 7 REFERENCES parents")]
+    [InlineData("ALTER TABLE children RENAME parent TO p; UPDATE children SET p = 7; ALTER TABLE children RENAME p TO parent")]
+    [InlineData("ALTER TABLE children RENAME TO away; INSERT INTO away VALUES (7, 0); ALTER TABLE away RENAME TO elsewhere")]
+    public void A_migration_that_breaks_a_foreign_key_indirectly_fails(string migration)
+    {
+        using var replica = new Replica(Family, migration);
+        replica.Run("SELECT 1");
+        Assert.Contains("foreign key", replica.TryMigrate()?.Message);
+    }
+
+    [Fact]
+    public void An_outdated_full_text_index_fails_only_the_migrations_that_touch_it()
+    {
+        using var replica = new Replica(
+            "CREATE TABLE posts (body); CREATE VIRTUAL TABLE search USING fts5(body, content = 'posts')", "CREATE TABLE t (a)", "UPDATE posts SET body = 'x'")
+        {
+            Level = FeatureLevel.Fifth,
+        };
+        replica.Run("INSERT INTO posts VALUES ('tea')");
+        Assert.Contains("dengine upgrade", replica.TryMigrate()?.Message);
+        replica.Level = FeatureLevel.Sixth;
+        Assert.Null(replica.TryMigrate());
+        Assert.Contains("rebuild", replica.TryMigrate()?.Message);
+    }
+
+    [Fact]
+    public void Snapshots_change_their_format_with_the_first_entry_at_the_new_level_also_on_a_restored_replica()
+    {
+        const string Schema = "CREATE TABLE t (a, wrapped AS (json_array(a)) STORED); INSERT INTO t VALUES (json('1'))";
+        using Replica original = new(Schema) { Level = FeatureLevel.Fifth }, restored = new(Schema);
+        original.Run("SELECT 1");
+        Assert.DoesNotContain("application_id", System.Text.Encoding.Latin1.GetString(original.Snapshot()[0]));
+        original.Level = FeatureLevel.Sixth;
+        original.Reject("SELECT json('{')");
+        restored.RestoreFrom(original);
+        Assert.Equal(original.Digest(), restored.Digest());
+        Assert.Equal("[1]", restored.Run("SELECT wrapped FROM t"));
+    }
+
+    private sealed record WithArray(string Sql, string[] Values, bool IsArrayOfObjects) : ICommand<int>;
+
+    private sealed class Arrays : AnySql
+    {
+        public Arrays()
+            : base(Notes) =>
+            AddCommand<WithArray, int>((db, command, _) => db.Execute(command.Sql, command.IsArrayOfObjects ? [.. command.Values] : (object[])command.Values));
+    }
+}

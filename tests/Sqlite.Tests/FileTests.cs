@@ -1,0 +1,118 @@
+using System.Collections.Concurrent;
+using DEngine.Core.Persistence;
+using DEngine.Core.StateMachine;
+using Microsoft.Data.Sqlite;
+
+namespace DEngine.Sqlite.Tests;
+
+/// <summary>What a node does with the database file that it finds at startup.</summary>
+public sealed class FileTests : IDisposable
+{
+    private readonly string _directory = Directory.CreateTempSubdirectory("dengine-sqlite-").FullName;
+    private readonly ConcurrentQueue<string> _warnings = [];
+
+    private string DatabasePath => Path.Combine(_directory, "database.db");
+
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
+
+    [Theory]
+    [InlineData("email")]
+    [InlineData("id, email")]
+    public async Task A_corrupted_index_halts_the_replica_after_the_first_comparison_and_can_then_be_adopted(string columns)
+    {
+        string schema = $"CREATE TABLE users (id, email); CREATE INDEX by_email ON users ({columns}); INSERT INTO users VALUES (1, 'bob@example.com')";
+        Store(schema);
+        CorruptIndex();
+        using Replica replica = Open(schema);
+        replica.Snapshot();
+        await Waiting.UntilAsync(() => Record.Exception(replica.Machine.CheckHealth) is StorageDamagedException { Message: var text } && text.Contains("by_email"));
+
+        replica.Machine.Open(_directory);
+        replica.Snapshot();
+        replica.Machine.CheckHealth();
+    }
+
+    [Fact]
+    public async Task A_computed_index_that_does_not_match_its_rows_is_rebuilt()
+    {
+        const string Schema = """
+            CREATE TABLE users (email, added CHECK (added >= CURRENT_DATE OR added < '2000')); CREATE INDEX by_email ON users (lower(email));
+            INSERT INTO users VALUES ('BOB@example.com', '1999')
+            """;
+        Store(Schema);
+        CorruptIndex();
+        using Replica replica = Open(Schema);
+        string digest = replica.Digest();
+        await Waiting.UntilAsync(() =>
+        {
+            replica.Machine.CheckHealth();
+            return replica.CheckIntegrity() == "" && _warnings.Any(warning => warning.Contains("by_email"));
+        });
+        Assert.Equal(digest, replica.Digest());
+    }
+
+    [Fact]
+    public void A_file_of_the_previous_release_is_rebuilt_with_its_rowids_and_receipts_so_that_it_can_shrink()
+    {
+        const string Schema = "CREATE TABLE t (id INTEGER PRIMARY KEY AUTOINCREMENT, a); CREATE TABLE keyless (a)";
+        Store(Schema);
+        using (SqliteConnection file = Connections.Open(DatabasePath, SqliteOpenMode.ReadWrite))
+        {
+            file.Run("""
+                PRAGMA auto_vacuum = NONE; VACUUM; INSERT INTO keyless (rowid, a) VALUES (7, 'kept'); INSERT INTO t VALUES (1, zeroblob(5000000));
+                PRAGMA wal_checkpoint(TRUNCATE); DELETE FROM t
+                """);
+        }
+
+        // A crash has interrupted an earlier rebuild.
+        File.WriteAllText(Path.Combine(Directory.CreateDirectory(Path.Combine(_directory, "rebuild")).FullName, "database.db"), "partial");
+        using Replica replica = Open(Schema);
+        Assert.True(replica.Database.Files.Current.Writer.CanShrink);
+        Assert.InRange(new FileInfo(DatabasePath).Length, 1, 100_000);
+        Assert.Equal([42], replica.Machine.ReadReceipt(1)!);
+        Assert.Equal("7,kept", replica.Run("SELECT rowid, a FROM keyless; SELECT * FROM t"));
+        Assert.Empty(Directory.GetDirectories(_directory));
+    }
+
+    [Fact]
+    public void The_space_of_a_transaction_that_a_crash_has_interrupted_is_released_at_startup()
+    {
+        const string Schema = "CREATE TABLE t (a); INSERT INTO t VALUES (1)";
+        Store(Schema);
+        using (Replica crashed = Open(Schema)) crashed.Run("INSERT INTO t VALUES (zeroblob(30000000))");
+        Assert.True(new FileInfo(DatabasePath + "-wal").Length > 10_000_000);
+        using Replica replica = Open(Schema);
+        Assert.InRange(new FileInfo(DatabasePath + "-wal").Length, 0, 1_000_000);
+        Assert.Equal("1", replica.Run("SELECT a FROM t"));
+    }
+
+    private void Store(string schema)
+    {
+        using Replica initial = new(schema), first = new(schema);
+        first.RestoreFrom(initial, _directory);
+        first.Run("SELECT 1");
+        first.Machine.Publish(1, new StateReceipt(1, new byte[] { 42 }, DeleteBefore: 0));
+    }
+
+    private Replica Open(string schema)
+    {
+        var replica = new Replica(schema);
+        replica.Database.Files.Warnings.Subscribe(_warnings.Enqueue);
+        Assert.Equal(1, replica.Machine.Open(_directory));
+        return replica;
+    }
+
+    private void CorruptIndex()
+    {
+        int start;
+        using (SqliteConnection file = Connections.Open(DatabasePath, SqliteOpenMode.ReadWrite))
+        {
+            file.Run("PRAGMA wal_checkpoint(TRUNCATE)");
+            start = (int)(file.SelectNumber("SELECT rootpage FROM sqlite_schema WHERE name = 'by_email'") - 1) * WriteConnection.PageBytes;
+        }
+
+        byte[] bytes = File.ReadAllBytes(DatabasePath);
+        bytes[start + bytes.AsSpan(start).IndexOf("bob@"u8)] ^= 1;
+        File.WriteAllBytes(DatabasePath, bytes);
+    }
+}

@@ -1,0 +1,75 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using DEngine.Server.Tests.Processes;
+using static DEngine.Sqlite.Tests.Processes.ShopProcesses;
+
+namespace DEngine.Sqlite.Tests.Processes;
+
+/// <summary>Three real processes have equal disks, which therefore fill up together.</summary>
+public sealed class FullDiskTests : IDisposable
+{
+    private const int Megabytes = 100, NoteBytes = 200_000;
+
+    private readonly ShopProcesses _shop = new();
+
+    public void Dispose() => _shop.Dispose();
+
+    [SmallDiskFact]
+    public async Task Nodes_that_have_filled_their_disks_recover_by_deleting_rows_and_lose_nothing()
+    {
+        foreach (int node in Nodes) _shop.Start(node, around: new SmallDisk(_shop.RootOf(node), Megabytes).Around());
+        await _shop.OpenAsync();
+        for (int round = 0; round < TestSize.Of(1, 3); round++)
+        {
+            await FillAsync();
+            long[] orders = [.. _shop.Acknowledged.Keys.Order()];
+            Assert.InRange(orders.Length, 150, 600);
+            await _shop.AssertAllRowsAsync();
+            foreach (long order in orders.Where(order => order % 10 != 0)) await _shop.CancelAsync(order, at: 2);
+
+            await _shop.PlaceAsync(50, at: 3, NoteBytes);
+            await _shop.CommandLineAsync("put", "key", "value", "--endpoints", _shop.EndpointOf(1));
+            await _shop.AssertAllRowsAsync();
+        }
+
+        Assert.All(Nodes, node => Assert.DoesNotContain("has halted", _shop[node].Said));
+    }
+
+    [SmallDiskFact]
+    [Trait("Size", "Long")]
+    public async Task A_migration_that_does_not_fit_can_be_skipped()
+    {
+        await File.WriteAllTextAsync(_shop.PathOf("migration.sql"), "");
+        foreach (int node in Nodes) _shop.Start(node, "DEngine.Sqlite.Tests", new SmallDisk(_shop.RootOf(node), Megabytes).Around(runsTwice: true));
+        await _shop.OpenAsync();
+        await _shop.PlaceAsync(100, at: 1, NoteBytes);
+        await File.WriteAllTextAsync(_shop.PathOf("migration.sql"), "CREATE TABLE copies AS SELECT note FROM orders, (VALUES (1), (2), (3), (4), (5))");
+        foreach (int node in Nodes)
+        {
+            await _shop[node].SignalChildAsync("KILL");
+            await _shop.QueryAsync(node, "SELECT 1");
+        }
+
+        Match halt = Match.Empty;
+        await Waiting.UntilAsync(async () =>
+        {
+            using RealNode raise = RealNode.Run([RealNode.Executable, "machine", "raise", "shop", "--endpoints", _shop.EndpointOf(1)]);
+            await raise.WaitForExitAsync();
+            return (halt = Regex.Match(_shop[1].Said, @"The disk that holds the database .*machine skip shop (\d+)")).Success;
+        });
+        await _shop.CommandLineAsync("put", "key", "value", "--endpoints", _shop.EndpointOf(2));
+        await _shop.CommandLineAsync("machine", "skip", "shop", halt.Groups[1].Value, "--endpoints", _shop.EndpointOf(2));
+        await _shop.PlaceAsync(10, at: 3, NoteBytes);
+        await _shop.AssertAllRowsAsync();
+    }
+
+    /// <summary>A rejection can be temporary while a node drops its log, so the disks count as full only after many in a row.</summary>
+    private Task FillAsync() => Task.WhenAll(Enumerable.Range(0, 6).Select(async caller =>
+    {
+        int rejections = 0;
+        await Waiting.UntilAsync(
+            async () => (rejections = await _shop.TryPlaceAsync((caller % 3) + 1, NoteBytes) == HttpStatusCode.InsufficientStorage ? rejections + 1 : 0) == 100,
+            () => _shop[1].Said,
+            3 * Waiting.Limit);
+    }));
+}

@@ -1,0 +1,91 @@
+using Microsoft.Data.Sqlite;
+
+namespace DEngine.Sqlite.Tests.PropertyTests;
+
+/// <summary>The reference: plain SQLite, with a transaction for each command, and with complete checks after each migration.</summary>
+internal sealed class PlainDatabase : IDisposable
+{
+    private readonly SqliteConnection _connection = new("Data Source=:memory:;Foreign Keys=True");
+
+    public PlainDatabase() => _connection.Open();
+
+    /// <returns>The rows, or null if the command has failed.</returns>
+    public string? Run(string sql)
+    {
+        try
+        {
+            using SqliteTransaction transaction = _connection.BeginTransaction();
+            string rows = Read(sql);
+            transaction.Commit();
+            return rows;
+        }
+        catch (SqliteException)
+        {
+            return null;
+        }
+    }
+
+    /// <param name="sql">The statements.</param>
+    /// <param name="hasSucceeded">The outcome to take if the full-text index did not match its content before, because either one is then correct.</param>
+    public bool Migrate(string sql, bool hasSucceeded)
+    {
+        bool wasOutdated = IsSearchOutdated();
+        Read("PRAGMA foreign_keys = OFF");
+        try
+        {
+            using SqliteTransaction transaction = _connection.BeginTransaction();
+            Read(sql);
+            foreach (string table in Tables()) Read($"SELECT * FROM {table}");
+            if (Read("PRAGMA foreign_key_check") != "" || (IsSearchOutdated() && !(wasOutdated && hasSucceeded))) return false;
+            transaction.Commit();
+            return true;
+        }
+        catch (SqliteException)
+        {
+            return false;
+        }
+        finally
+        {
+            Read("PRAGMA foreign_keys = ON");
+        }
+    }
+
+    /// <summary>Returns SQL that reads every value with its type, and every rowid.</summary>
+    public string DumpSql() => string.Join("; ", Tables().Select(table =>
+    {
+        string columns = Read($"SELECT group_concat('quote(' || name || ')') FROM pragma_table_xinfo('{table[1..^1].Replace("\"\"", "\"").Replace("'", "''")}')");
+        return Run($"SELECT rowid FROM {table}") is null ? $"SELECT {columns} FROM {table} ORDER BY a" : $"SELECT rowid, {columns} FROM {table} ORDER BY 1";
+    }));
+
+    public void Dispose() => _connection.Dispose();
+
+    private string[] Tables() => Read("SELECT printf('\"%w\"', name) FROM pragma_table_list WHERE type = 'table' AND name NOT LIKE 'sqlite%' ORDER BY 1")
+        .Split(';', StringSplitOptions.RemoveEmptyEntries);
+
+    private bool IsSearchOutdated()
+    {
+        try
+        {
+            if (Read("SELECT 1 FROM sqlite_schema WHERE name = 'search'") != "") Read("INSERT INTO search (search, rank) VALUES ('integrity-check', 1)");
+            return false;
+        }
+        catch (SqliteException)
+        {
+            return true;
+        }
+    }
+
+    private string Read(string sql)
+    {
+        using SqliteCommand command = _connection.CreateCommand();
+        command.CommandText = sql;
+        using SqliteDataReader reader = command.ExecuteReader();
+        List<string> rows = [];
+        do
+        {
+            while (reader.Read()) rows.Add(AnySql.Format(reader));
+        }
+        while (reader.NextResult());
+        return string.Join(';', rows);
+    }
+}
