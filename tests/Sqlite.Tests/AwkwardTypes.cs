@@ -55,6 +55,7 @@ internal static class AwkwardTypes
 
         ["ordinal dictionary"] = Row(
             Fate.IntactOnlyInDatabase, () => new SortedDictionary<string, int>(StringComparer.Ordinal) { ["a"] = 1, ["B"] = 2 }, value => $"{value["a"]}"),
+        ["ignored member"] = Row(Fate.IntactOnlyInDatabase, () => new Traced(1999) { TraceId = "local" }, value => $"{value.Cents}"),
         ["JSON node"] = Row(Fate.IntactOnlyInDatabase, () => new JsonObject { ["a"] = 1 }, value => value.ToJsonString()),
         ["vector"] = Row(Fate.IntactOnlyInDatabase, () => new ReadOnlyMemory<float>([1, 2]), value => Join(value.ToArray())),
         ["converted type with a cache"] = Row(Fate.IntactOnlyInDatabase, () => new Peer(new IPAddress([192, 0, 2, 1])), value => $"{value}"),
@@ -93,6 +94,12 @@ internal static class AwkwardTypes
     internal readonly struct Money(int cents)
     {
         public int Cents { get; } = cents;
+    }
+
+    internal sealed record Traced(int Cents)
+    {
+        [JsonIgnore]
+        public string? TraceId { get; init; }
     }
 
     internal record Payment(int Cents);

@@ -91,11 +91,11 @@ public sealed partial class IntactMessageTests
     }
 
     [Fact]
-    public void A_lazy_reply_never_runs_its_SQL_twice()
+    public void A_lazy_reply_runs_its_SQL_once()
     {
         using var replica = new LevelReplica(new Shelf(), FeatureLevel.Sixth);
-        Assert.Throws<ApplyFailedException>(() => replica.Send(new InsertLazily()));
-        Assert.Equal("0", replica.Send(CountHandled));
+        Assert.Equal([1, 1], replica.Send(new InsertLazily()));
+        Assert.Equal("2", replica.Send(CountHandled));
     }
 
     [Fact]

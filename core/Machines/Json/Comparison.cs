@@ -72,6 +72,7 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
         if (TypeFacts.Of(type).IsPlain) return written is JsonElement or ReadOnlyMemory<byte> or Memory<byte> ? null : OfPlainValues(written, read);
         foreach (StoredMember field in _members.Of(type))
         {
+            if (rules?.Tolerance?.Ignores(field) == true) continue;
             if (Inside(field, field.ValueIn(written), field.ValueIn(read)) is { } difference) return difference;
         }
 

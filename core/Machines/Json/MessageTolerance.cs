@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace DEngine.Core.StateMachine.Json;
@@ -14,6 +15,9 @@ internal sealed class MessageTolerance
     /// <summary>The types for which the application has a converter.</summary>
     private readonly Type[] _converted;
 
+    /// <summary>The members that the application has excluded with <see cref="JsonIgnoreAttribute"/>, such as caches.</summary>
+    private readonly HashSet<(Type Owner, string Name)> _ignored;
+
     private MessageTolerance(JsonTypeInfo message)
     {
         List<JsonTypeInfo> parts = JsonOptions.PartsOf(message);
@@ -21,6 +25,8 @@ internal sealed class MessageTolerance
         IEnumerable<Type> ofProperties = parts.SelectMany(part => part.Properties)
             .Where(property => property.CustomConverter is not null).Select(property => property.PropertyType);
         _converted = [.. ofTypes.Concat(ofProperties).Select(JsonOptions.Unwrap).Where(type => type != typeof(object)).Distinct()];
+        _ignored = [.. parts.SelectMany(part => part.Properties).Where(property => property is { Get: null, Set: null })
+            .Select(property => (property.DeclaringType, StoredMembers.NameOf(property)))];
     }
 
     /// <summary>Returns the rules for checking one type of message.</summary>
@@ -49,6 +55,8 @@ internal sealed class MessageTolerance
 
         return false;
     }
+
+    public bool Ignores(StoredMember member) => _ignored.Contains((member.Owner, member.Name));
 
     private static bool IsSortedOrdinally(IEnumerable collection)
     {

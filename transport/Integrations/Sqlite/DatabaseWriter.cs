@@ -28,6 +28,9 @@ public sealed class DatabaseWriter
     /// <summary>The first exception that a statement threw. A failed statement may have left partial changes, so it cannot be ignored.</summary>
     internal Exception? Failure { get; private set; }
 
+    /// <summary>Whether a statement was rejected because the handler had already returned.</summary>
+    internal bool WasUsedAfterEnd { get; private set; }
+
     /// <summary>Runs one or more SQL statements, and returns the number of rows that they inserted, updated or deleted.</summary>
     /// <param name="sql">The statements, separated by semicolons.</param>
     /// <param name="parameters">The values of <c>?1</c>, <c>?2</c> and so on.</param>
@@ -67,6 +70,7 @@ public sealed class DatabaseWriter
     private int Run(string sql, object?[]? parameters, Action<SqliteDataReader> onRow)
     {
         ArgumentNullException.ThrowIfNull(sql);
+        WasUsedAfterEnd |= _hasEnded;
         if (_hasEnded || _isRunning || _thread != Environment.CurrentManagedThreadId)
             throw new InvalidOperationException("A DatabaseWriter runs one statement at a time, and only inside its handler, on the handler's thread.");
         if (Failure is not null) throw new InvalidOperationException("An earlier statement has failed, so the command is being rolled back.", Failure);

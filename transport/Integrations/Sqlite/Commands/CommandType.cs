@@ -62,7 +62,15 @@ internal sealed class CommandType(
 
         // The comparison enumerates a lazy sequence again, which must not run its SQL a second time.
         database.End();
-        RoundTrip.Verify(reply, json, replyContract, "reply", ReplyRules);
+        try
+        {
+            RoundTrip.Verify(reply, json, replyContract, "reply", ReplyRules);
+        }
+        catch (NotSupportedException) when (database.WasUsedAfterEnd)
+        {
+            // Such a sequence cannot be compared, so only the sender checks it.
+        }
+
         return json;
     }
 }
