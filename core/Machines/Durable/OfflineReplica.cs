@@ -37,8 +37,8 @@ internal static class OfflineReplica
         if (replica.IsRunning || !NeedsFiles(replica)) return;
         throw new IOException(replica.Code?.Durable is null
             ? $"The state machine \"{replica.Name}\" keeps its state in its own files, which only the application's code can read. Nothing was changed. "
-                + "Call EmbeddedEngine.SaveDirectoryAsync or SalvageDirectoryAsync from the application, with its EngineServices, and restore that backup "
-                + "into a new data directory. See docs/guides/durable-state-machines.md."
+                + "Run the application with the arguments `dengine-recover --yes` (RunDEngineRecovery). An application without a host calls "
+                + "EmbeddedEngine.SaveDirectoryAsync or SalvageDirectoryAsync, and restores that backup. See docs/guides/durable-state-machines.md."
             : $"The state machine \"{replica.Name}\" cannot be saved: {replica.Fault?.Cause}. Nothing was changed. "
                 + "If the application's code has failed, fix it and save again. Otherwise, save the data directory of another node, or restore a backup. "
                 + "EmbeddedEngine.SalvageDirectoryAsync saves everything except this state machine.");

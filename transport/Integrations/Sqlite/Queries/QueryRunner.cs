@@ -3,6 +3,7 @@ using System.Runtime.ExceptionServices;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Messages;
 using Microsoft.Data.Sqlite;
+using SQLitePCL;
 
 namespace DEngine.Sqlite;
 
@@ -40,9 +41,12 @@ internal static class QueryRunner
         }
         catch (SqliteException failure) when (failure.SqliteErrorCode > byte.MaxValue)
         {
-            // The connection uses extended result codes, which Microsoft.Data.Sqlite then reports in both properties.
-            var usual = new SqliteException(failure.Message, failure.SqliteErrorCode & byte.MaxValue, failure.SqliteExtendedErrorCode);
-            throw ExceptionDispatchInfo.SetRemoteStackTrace(usual, failure.StackTrace ?? "");
+            throw ExceptionDispatchInfo.SetRemoteStackTrace(SqliteErrors.WithPrimaryCode(failure), failure.StackTrace ?? "");
+        }
+        catch (SqliteException failure) when (failure.SqliteErrorCode == raw.SQLITE_FULL)
+        {
+            // A query writes only temporary files, for sorts and recursions. SQLite's message would blame the database's disk.
+            throw new SqliteException(SqliteErrors.TemporaryDirectoryFull(failure).Message, raw.SQLITE_FULL);
         }
 
         throw new OverloadedException(
