@@ -47,7 +47,7 @@ public sealed class MixedDatabaseTests : IDisposable
         await RestartAsync(version: 3, current: Nodes);
         await AdministerAsync(1, "lead");
         await Waiting.UntilAsync(async () => await TryPostAsync(1, "upgrade") == $"{FeatureLevel.Newest}", Logs);
-        await PostAsync(2, "commands");
+        Assert.Contains(await PostAsync(2, "commands"), result => result.StartsWith("surplus parameters: failed", StringComparison.Ordinal));
         await AssertReplicasAgreeAsync();
     }
 
