@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using DEngine.Core.Persistence;
-using DEngine.Core.StateMachine;
 using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite.Tests;

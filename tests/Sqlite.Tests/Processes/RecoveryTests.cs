@@ -1,6 +1,5 @@
 using DEngine.Server.Tests.Processes;
 using Microsoft.Data.Sqlite;
-using ReplicatedSqlite;
 using static DEngine.Sqlite.Tests.Processes.ShopProcesses;
 
 namespace DEngine.Sqlite.Tests.Processes;

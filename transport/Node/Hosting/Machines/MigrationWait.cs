@@ -31,7 +31,7 @@ internal sealed class MigrationWait(StoreService service, Func<bool> reachesMajo
     /// <summary>Like <see cref="StoreService.CatchUpAsync"/>, but also waits for a migration that is already running.</summary>
     public Task CatchUpAsync(CancellationToken cancellationToken) => CatchUpAsync(service.Now + Limit, cancellationToken);
 
-    private Task CatchUpAsync(TimeSpan deadline, CancellationToken cancellationToken) => WaitAsync(
+    private async Task CatchUpAsync(TimeSpan deadline, CancellationToken cancellationToken) => await WaitAsync(
         async token =>
         {
             while (true)
@@ -46,7 +46,7 @@ internal sealed class MigrationWait(StoreService service, Func<bool> reachesMajo
                 }
             }
         },
-        deadline, cancellationToken);
+        deadline, cancellationToken).ConfigureAwait(false);
 
     private async Task<T> WaitAsync<T>(Func<CancellationToken, Task<T>> send, TimeSpan deadline, CancellationToken cancellationToken)
     {
