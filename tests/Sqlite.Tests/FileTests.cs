@@ -16,7 +16,7 @@ public sealed class FileTests : IDisposable
 
     [Theory]
     [InlineData("email")]
-    [InlineData("id, email")]
+    [InlineData("id, lower(email)")]
     public async Task A_corrupted_index_halts_the_replica_after_the_first_comparison_and_can_then_be_adopted(string columns)
     {
         string schema = $"CREATE TABLE users (id, email); CREATE INDEX by_email ON users ({columns}); INSERT INTO users VALUES (1, 'bob@example.com')";
@@ -31,23 +31,18 @@ public sealed class FileTests : IDisposable
         replica.Machine.CheckHealth();
     }
 
-    [Fact]
-    public async Task A_computed_index_that_does_not_match_its_rows_is_rebuilt()
+    [Theory]
+    [InlineData("CREATE TABLE t (a, z); CREATE INDEX wrapped ON t (json_array(a))")]
+    [InlineData("CREATE TABLE t (a, z, g AS (json_object('d', a))); CREATE INDEX wrapped ON t (g)")]
+    [InlineData("CREATE TABLE t (a, z CHECK (z > CURRENT_DATE OR z < 5), g AS (json_object('d', a)) STORED); CREATE INDEX wrapped ON t (g)")]
+    public async Task An_index_that_SQLite_itself_computes_inconsistently_is_reported_and_halts_no_replica(string tables)
     {
-        const string Schema = """
-            CREATE TABLE users (email, added CHECK (added >= CURRENT_DATE OR added < '2000')); CREATE INDEX by_email ON users (lower(email));
-            INSERT INTO users VALUES ('BOB@example.com', '1999')
-            """;
-        Store(Schema);
-        CorruptIndex();
-        using Replica replica = Open(Schema);
-        string digest = replica.Digest();
-        await Waiting.UntilAsync(() =>
-        {
-            replica.Machine.CheckHealth();
-            return replica.CheckIntegrity() == "" && _warnings.Any(warning => warning.Contains("by_email"));
-        });
-        Assert.Equal(digest, replica.Digest());
+        string schema = $"{tables}; INSERT INTO t (a, z) VALUES (json_object('k', 1), 0); UPDATE t SET z = 1";
+        Store(schema);
+        using Replica replica = Open(schema);
+        replica.Snapshot();
+        await Waiting.UntilAsync(() => _warnings.Any(warning => warning.Contains("wrapped")) && !replica.Database.Files.Current.Readers.HasSnapshots);
+        replica.Machine.CheckHealth();
     }
 
     [Fact]

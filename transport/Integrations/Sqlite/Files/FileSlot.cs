@@ -52,14 +52,12 @@ internal sealed class FileSlot : IDisposable
         ? new SnapshotWriter(file.Directory, file.Readers) { OnCompleted = () => _integrityCheck?.Start(file) }
         : new SnapshotWriter(directory: null);
 
-    /// <summary>Throws if a background thread has found a failure, and otherwise does one step of the work that keeps the file healthy.</summary>
+    /// <summary>Throws if a background thread has found a failure, and otherwise releases the space that the disk needs.</summary>
     public void CheckHealth()
     {
         if (_file is not { } file) return;
         file.ThrowIfFailed();
-        if (file.Writer.IsInTransaction) return;
-        if (_integrityCheck?.OutdatedIndexes.TryDequeue(out string? index) == true) file.Writer.RebuildIndex(index);
-        file.ReleaseSpace();
+        if (!file.Writer.IsInTransaction) file.ReleaseSpace();
     }
 
     public void Dispose()

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
@@ -10,19 +9,13 @@ namespace DEngine.Sqlite;
 /// find such corruption. The check runs once in each process, so an operator can still adopt a corrupted file if there is no other.
 /// </summary>
 /// <param name="path">The path of that database. One that replaces it is built from rows, and needs no check.</param>
-/// <param name="warnings">Receives the names of outdated indexes.</param>
+/// <param name="warnings">Receives the problems that do not halt the replica.</param>
 internal sealed partial class IntegrityCheck(string path, DatabaseWarnings warnings)
 {
     private const int StepsBetweenChecks = 100_000;
 
     private readonly HashSet<string> _checkedTables = new(StringComparer.Ordinal);
     private int _isRunningOrDone;
-
-    /// <summary>
-    /// Gets the computed indexes that do not match their rows. They are rebuilt instead of halting the replica, because that can happen on all nodes without
-    /// any corruption: a new version of SQLite can compute another value, and JSON functions can compute another one during the insert than later.
-    /// </summary>
-    public ConcurrentQueue<string> OutdatedIndexes { get; } = [];
 
     /// <summary>Starts the check, or continues one that was interrupted. Can be called from any thread.</summary>
     public void Start(DatabaseFile file)
@@ -36,14 +29,26 @@ internal sealed partial class IntegrityCheck(string path, DatabaseWarnings warni
     private static bool MustPause(DatabaseFile file) =>
         file.Readers.IsClosed || Volumes.FileBytes(file.Directory.WalPath) > Volumes.FreeBytes(file.Directory.Path) / 4;
 
-    private static List<string> ReadComputedIndexes(SqliteConnection connection, string table)
+    /// <summary>
+    /// Returns the indexes that can differ from their rows on all nodes, without any corruption. The functions that build JSON embed an argument that comes
+    /// straight from another JSON function, but quote the same text once it has been stored, so SQLite itself can compute two values for one row.
+    /// </summary>
+    private static IEnumerable<string> ReadUnreliableIndexes(SqliteConnection connection, string table)
     {
-        // In index_xinfo, the column ID -2 stands for an expression. In table_xinfo, "hidden" is 2 for a virtual generated column.
-        List<int> computed = [-2, .. connection.Pragma("table_xinfo", table, static row => row.GetInt32(6) == 2 ? row.GetInt32(0) : -2)];
-        return [.. connection.Pragma("index_list", table, static row => (Name: row.GetString(1), IsPartial: row.GetBoolean(4)))
-            .Where(index => index.IsPartial || connection.Pragma("index_xinfo", index.Name, static row => row.GetInt32(1)).Exists(computed.Contains))
-            .Select(static index => index.Name)];
+        List<int> generated = connection.Pragma("table_xinfo", table, static row => row.GetBoolean(6) ? row.GetInt32(0) : int.MinValue);
+        return connection.Pragma("index_list", table, static row => row.GetString(1)).Where(index =>
+            BuildsJson(index) || (BuildsJson(table) && connection.Pragma("index_xinfo", index, static row => row.GetInt32(1)).Exists(IsComputed)));
+
+        // The column ID -2 stands for an expression, which may use a generated column.
+        bool IsComputed(int column) => generated.Contains(column) || (column == -2 && generated.Exists(static id => id >= 0));
+
+        bool BuildsJson(string name) => connection
+            .Select("SELECT sql FROM sqlite_schema WHERE name = ?1 AND type <> 'trigger' AND sql IS NOT NULL", static row => row.GetString(0), name)
+            .Exists(JsonConstructor().IsMatch);
     }
+
+    [GeneratedRegex(@"\bjsonb?_(?:array|array_insert|object|quote|insert|replace|set)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex JsonConstructor();
 
     /// <summary>Matches the problems of a row's own values. The replica comparison covers those, and all replicas may have them.</summary>
     [GeneratedRegex(@"^(?:ok$|CHECK constraint|(?:NULL|TEXT|NUMERIC|non-\w+) value in )|imprecise floating-point")]
@@ -66,6 +71,10 @@ internal sealed partial class IntegrityCheck(string path, DatabaseWarnings warni
         {
             file.Fail(failure);
         }
+        catch (SqliteException failure) when (failure.SqliteErrorCode == raw.SQLITE_IOERR && !file.Readers.IsClosed)
+        {
+            warnings.Report($"The indexes in {path} could not be checked: {failure.Message}");
+        }
         catch (SqliteException)
         {
             // The check was paused, or a migration has dropped a table. It continues after the next comparison.
@@ -84,11 +93,12 @@ internal sealed partial class IntegrityCheck(string path, DatabaseWarnings warni
         {
             connection.BeginRead();
             List<string> problems = connection.Pragma("integrity_check", table, static row => row.GetString(0)).FindAll(static text => !Harmless().IsMatch(text));
-            foreach (string index in problems.Count > 0 ? ReadComputedIndexes(connection, table) : [])
+            foreach (string index in problems.Count > 0 ? ReadUnreliableIndexes(connection, table) : [])
             {
                 if (problems.RemoveAll(text => text.EndsWith($" index {index}", StringComparison.Ordinal)) == 0) continue;
-                warnings.Report($"The index {Connections.Quote(index)} in {path} does not match the values that SQLite computes for it. The node rebuilds it.");
-                OutdatedIndexes.Enqueue(index);
+                warnings.Report(
+                    $"The index {Connections.Quote(index)} in {path} does not match its rows, which SQLite's JSON functions can cause. Add a migration that "
+                    + "drops it, or indexes the result of json_extract instead.");
             }
 
             connection.Run("COMMIT");

@@ -121,13 +121,11 @@ internal sealed class WriteConnection : IDisposable
     }
 
     /// <summary>Moves pages from the end of the file to free ones. The file shrinks at the next checkpoint.</summary>
-    public void Shrink(int pages) => Maintain(() => _connection.Run($"PRAGMA incremental_vacuum({pages})"));
-
-    /// <summary>Rebuilds an index from the rows, unless a migration has dropped it.</summary>
-    public void RebuildIndex(string name) => Maintain(() =>
+    public void Shrink(int pages)
     {
-        if (_connection.Pragma("index_info", name, static _ => true).Count > 0) _connection.Run($"REINDEX main.{Connections.Quote(name)}");
-    });
+        Invariant.Holds(!_isInTransaction, "a command is never committed without its receipt (U15)", _directory.Path, _lastIndex);
+        Write(() => _connection.Run($"PRAGMA incremental_vacuum({pages})"), requestsTruncation: true);
+    }
 
     public long ReadNewestReceiptNumber() => Locally(() => _connection.SelectNumber($"SELECT coalesce(max(number), 0) FROM {ReceiptTable}"));
 
@@ -159,13 +157,6 @@ internal sealed class WriteConnection : IDisposable
             return failure;
         },
         index);
-
-    /// <summary>Makes a change that leaves the replicated state as it is, in its own transaction.</summary>
-    private void Maintain(Action change)
-    {
-        Invariant.Holds(!_isInTransaction, "maintenance never commits a command without its receipt (U15)", _directory.Path, SchemaVersion);
-        Write(change, requestsTruncation: true);
-    }
 
     /// <summary>Adds a last change to the open transaction, or to a new one, and commits it.</summary>
     private void Write(Action change, bool requestsTruncation = false) => Locally(() =>
