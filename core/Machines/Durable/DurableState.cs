@@ -102,7 +102,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
         ReceiptFormat.WriteStep(_receipt, step, replies, reply);
         _appliedIndex = step.Index;
         _recorded = new AppliedEntry(new LogPosition(step.Context.Term, step.Index), step.Context.Time, step.Context.History);
-        if (_receipt.WrittenCount >= ReceiptBytesMax) PublishReceipt(step.Index);
+        if (_receipt.WrittenCount >= ReceiptBytesMax || machine is IDeferredWrites { WantsPublish: true }) PublishReceipt(step.Index);
     }
 
     /// <summary>

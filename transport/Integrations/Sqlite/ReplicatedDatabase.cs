@@ -93,6 +93,8 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
 
     long IDeferredWrites.PendingBytes => Files.Existing is { Directory.IsScratch: false } file ? file.Writer.Space.PendingBytes : 0;
 
+    bool IDeferredWrites.WantsPublish => Files.Existing?.Writer.WantsCommit == true;
+
     int IVersionedStateMachine.Version => Runner.Migrations.Version > 0 ? Runner.Migrations.Version
         : throw new InvalidOperationException($"{GetType().Name} has no schema. Call AddMigration(1, ...) in its constructor.");
 

@@ -1,5 +1,6 @@
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Protocol.Primitives;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
@@ -59,6 +60,9 @@ internal sealed class WriteConnection : IDisposable
             Space.OnCommitted(CurrentBytes);
             Space.TrimWal();
             _handlers.Register();
+
+            // A halted replica gets no other chance to truncate the write-ahead log, whose space its next attempt may need.
+            if (failedAttempt.Exists) truncator.Poll(Space.AvailableBytes);
         }
         catch (Exception failure)
         {
@@ -77,6 +81,9 @@ internal sealed class WriteConnection : IDisposable
     public SpaceGuard Space { get; }
 
     public bool IsInTransaction => _isInTransaction;
+
+    /// <inheritdoc cref="IDeferredWrites.WantsPublish"/>
+    public bool WantsCommit => _isInTransaction && _checksEachCommand;
 
     public long SizeInBytes => Space.CommittedBytes;
 
@@ -176,7 +183,7 @@ internal sealed class WriteConnection : IDisposable
     {
         if (_isInTransaction) return;
         _checksEachCommand = Space.BeginTransaction(_failedAttempt.Exists);
-        _truncator.EnterWrite();
+        _truncator.EnterWrite(needsSpace: _checksEachCommand && Space.IsWalLarge);
         _isInTransaction = true;
         _own.Run("BEGIN IMMEDIATE");
     }

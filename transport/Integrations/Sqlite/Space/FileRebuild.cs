@@ -19,15 +19,20 @@ internal static class FileRebuild
         var staging = new DatabaseDirectory(Path.Combine(directory.Path, "rebuild"));
         try
         {
-            if (Directory.Exists(staging.Path)) Directory.Delete(staging.Path, recursive: true);
-            if (File.Exists(directory.DatabasePath) && TryBuild(directory, staging)) Replace(directory, staging);
+            Delete(staging);
+            try
+            {
+                if (File.Exists(directory.DatabasePath) && TryBuild(directory, staging)) Replace(directory, staging);
+            }
+            finally
+            {
+                Delete(staging);
+            }
         }
-        catch (Exception failure) when (failure is IOException or SqliteException or InvalidDataException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or SqliteException or InvalidDataException)
         {
-            warnings.Report($"The database {directory.DatabasePath} could not be rebuilt, so deleting rows does not shrink it: {failure.Message}");
+            warnings.Report($"The database {directory.DatabasePath} could not be rebuilt, so deleting rows may not shrink it: {failure.Message}");
         }
-
-        if (Directory.Exists(staging.Path)) Directory.Delete(staging.Path, recursive: true);
     }
 
     /// <summary>Returns whether the file holds so many free pages that it is worth a slow startup, or an operator's attention.</summary>
@@ -39,6 +44,11 @@ internal static class FileRebuild
 
     /// <summary>Indexes that are filled in the order of the rows can be larger than the original ones.</summary>
     private static long RequiredBytes(long usedBytes) => usedBytes + (usedBytes / 4) + (4 << 20);
+
+    private static void Delete(DatabaseDirectory staging)
+    {
+        if (Directory.Exists(staging.Path)) Directory.Delete(staging.Path, recursive: true);
+    }
 
     private static bool TryBuild(DatabaseDirectory directory, DatabaseDirectory staging)
     {

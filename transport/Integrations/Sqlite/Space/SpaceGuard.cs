@@ -40,6 +40,9 @@ internal sealed class SpaceGuard(SqliteConnection connection, DatabaseDirectory 
     /// <summary>Gets the free space, less <see cref="PendingBytes"/>, as of the last measurement.</summary>
     public long AvailableBytes => _availableBytes;
 
+    /// <summary>Gets whether truncating the WAL would add much to the free space.</summary>
+    public bool IsWalLarge => Volumes.FileBytes(directory.WalPath) > _availableBytes / 4;
+
     /// <summary>Records the size of the database. Call it outside a transaction.</summary>
     public void OnCommitted(long databaseBytes) => Volatile.Write(ref _committedBytes, _checkedBytes = databaseBytes);
 

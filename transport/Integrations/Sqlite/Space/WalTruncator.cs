@@ -14,6 +14,7 @@ internal sealed class WalTruncator(DatabaseDirectory directory, ReaderSet reader
     private const long UsualBytes = 16 << 20, MinBytes = 256 << 10;
 
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(1), RetryInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WriterDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly object _lock = new();
 
@@ -31,10 +32,13 @@ internal sealed class WalTruncator(DatabaseDirectory directory, ReaderSet reader
     }
 
     /// <summary>Called before a write transaction begins. It waits for a truncation, which needs SQLite's write lock.</summary>
-    public void EnterWrite()
+    /// <param name="needsSpace">Whether to also give a running attempt a moment to finish, so that quick commands do not outrun it and fill the disk.</param>
+    public void EnterWrite(bool needsSpace)
     {
+        long start = Stopwatch.GetTimestamp();
         lock (_lock)
         {
+            while (needsSpace && _isRunning && WriterDelay - Stopwatch.GetElapsedTime(start) is { Ticks: > 0 } left) Monitor.Wait(_lock, left);
             while (_isTruncating) Monitor.Wait(_lock);
             _isWriting = true;
         }
@@ -136,6 +140,7 @@ internal sealed class WalTruncator(DatabaseDirectory directory, ReaderSet reader
                 if (isTruncated) _isRequested = _hasWarned = false;
                 _isRunning = false;
                 _blocked = isTruncated ? null : (bytes, Stopwatch.GetTimestamp());
+                Monitor.PulseAll(_lock);
             }
         }
     }
