@@ -11,7 +11,7 @@ namespace DEngine.Sqlite;
 /// </summary>
 internal sealed class TimeLimit(DatabaseLimits limits)
 {
-    private const int StepsBetweenChecks = 10_000;
+    private const int StepsBetweenChecks = 200;
 
     /// <summary>A longer gap between two checks counts as this much, so that a suspended process does not halt when it continues.</summary>
     private static readonly TimeSpan MaxGap = TimeSpan.FromSeconds(1);
