@@ -18,7 +18,7 @@ public sealed class FeatureLevelTests
     [Theory]
     [InlineData("DELETE FROM notes WHERE text IN (?1)", false)]
     [InlineData("DELETE FROM notes WHERE text IN (?1)", true)]
-    [InlineData("DELETE FROM notes WHERE text = ?1", false)]
+    [InlineData("DELETE FROM notes WHERE text = ?1 AND text <> '/p?2'", false)]
     public void An_array_with_more_elements_than_the_SQL_uses_fails_the_command(string sql, bool isArrayOfObjects)
     {
         using var replica = new Replica(new Arrays()) { Level = FeatureLevel.Fifth };

@@ -9,8 +9,8 @@ namespace DEngine;
 /// statement fails, the whole command is rolled back, even if the handler catches the exception.
 /// </summary>
 /// <remarks>
-/// Parameters are named <c>?1</c>, <c>?2</c> and so on, and accept the types that Microsoft.Data.Sqlite does. C# passes each element of an array as a separate
-/// parameter, so an array with more elements than the SQL uses fails the command.
+/// Parameters are named <c>?1</c>, <c>?2</c> and so on, and accept the types that Microsoft.Data.Sqlite does. C# passes each element of a string array as a
+/// separate parameter, so an array with more elements than the SQL uses fails the command.
 /// </remarks>
 public sealed class DatabaseWriter
 {
@@ -122,7 +122,10 @@ public sealed class DatabaseWriter
             // Microsoft.Data.Sqlite has no exception type for a missing parameter, and its message does not say which syntax works here.
             if (failure is InvalidOperationException && failure.Message.StartsWith("Must add values", StringComparison.Ordinal))
                 throw new InvalidOperationException(
-                    "A parameter in the SQL has no value. Write parameters as ?1, ?2 and so on, not as ? or @name, and pass one argument for each.", failure);
+                    "A parameter in the SQL has no value. Write parameters as ?1, ?2 and so on, not as ? or @name, and pass one argument for each. "
+                    + "A statement cannot skip a number, so give one that does its own call.", failure);
+            if (failure is InvalidOperationException && failure.Message.StartsWith("No mapping exists", StringComparison.Ordinal))
+                throw new InvalidOperationException($"{failure.Message} {SqlText.ListAdvice}", failure);
             throw;
         }
         finally

@@ -7,6 +7,8 @@ namespace DEngine.Sqlite;
 /// <summary>Examines the application's SQL before SQLite prepares it.</summary>
 internal static partial class SqlText
 {
+    public const string ListAdvice = "For a list, write IN (SELECT value FROM json_each(?1)), and pass the list as JSON text.";
+
     /// <summary>Rejects the SQL that SQLite's authorizer does not see, or cannot tell from SQLite's own statements.</summary>
     public static void Verify(string sql)
     {
@@ -26,13 +28,16 @@ internal static partial class SqlText
     /// </summary>
     public static void VerifyArguments(string sql, object?[] arguments)
     {
-        if (arguments.Length < 2 || sql.Contains(string.Create(CultureInfo.InvariantCulture, $"?{arguments.Length}"), StringComparison.Ordinal)) return;
+        if (arguments.Length < 2) return;
+
+        // The usual statement uses its last argument before any quoted text or comment, which takes no parsing to see.
+        ReadOnlySpan<char> start = sql.AsSpan().IndexOfAny("'\"`[-/") is >= 0 and var end ? sql.AsSpan(0, end) : sql;
+        if (start.Contains(string.Create(CultureInfo.InvariantCulture, $"?{arguments.Length}"), StringComparison.Ordinal)) return;
         string code = Blank(sql);
         int used = Parameter().Matches(code).Select(NumberOf).DefaultIfEmpty().Max();
         if (used < arguments.Length && (arguments.GetType() != typeof(object[]) || SingleItemList().Matches(code).Any(match => NumberOf(match) == used)))
             throw new ArgumentException(
-                $"The SQL uses {used} of {arguments.Length} arguments, because C# passes each element of an array as a separate argument. For a list, write "
-                + "IN (SELECT value FROM json_each(?1)), and pass the list as JSON text.");
+                $"The SQL uses {used} of {arguments.Length} arguments, because C# passes each element of an array as a separate argument. {ListAdvice}");
 
         static int NumberOf(Match match) => int.TryParse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture, out int number) ? number : int.MaxValue;
     }
