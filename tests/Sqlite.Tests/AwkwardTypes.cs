@@ -32,7 +32,6 @@ internal static class AwkwardTypes
         ["readonly struct"] = Row(Fate.Rejected, () => new Money(1999), value => $"{value.Cents}", ".Cents"),
         ["derived record"] = Row<Payment>(Fate.Rejected, () => new CardPayment(1999, "visa"), value => $"{value}", " is a CardPayment"),
         ["stack"] = Row(Fate.Rejected, () => new Stack<int>([1, 2, 3]), Join, "[]"),
-        ["number as object"] = Row<object>(Fate.Rejected, () => 1999, value => value.GetType().Name),
         ["case-insensitive keys"] = Row(
             Fate.Rejected, () => new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase) { ["a"] = 1 }, value => $"{value.ContainsKey("A")}"),
         ["lossy item of a list"] = Row(Fate.Rejected, () => new List<Money> { new(1999) }, value => $"{value[0].Cents}", "[].Cents"),
@@ -56,6 +55,8 @@ internal static class AwkwardTypes
         ["ordinal dictionary"] = Row(
             Fate.IntactOnlyInDatabase, () => new SortedDictionary<string, int>(StringComparer.Ordinal) { ["a"] = 1, ["B"] = 2 }, value => $"{value["a"]}"),
         ["ignored member"] = Row(Fate.IntactOnlyInDatabase, () => new Traced(1999) { TraceId = "local" }, value => $"{value.Cents}"),
+        ["members of type object"] = Row(
+            Fate.IntactOnlyInDatabase, () => new Dictionary<string, object> { ["a"] = 1999, ["b"] = new { Cents = 5 } }, value => JsonSerializer.Serialize(value)),
         ["JSON node"] = Row(Fate.IntactOnlyInDatabase, () => new JsonObject { ["a"] = 1 }, value => value.ToJsonString()),
         ["vector"] = Row(Fate.IntactOnlyInDatabase, () => new ReadOnlyMemory<float>([1, 2]), value => Join(value.ToArray())),
         ["converted type with a cache"] = Row(Fate.IntactOnlyInDatabase, () => new Peer(new IPAddress([192, 0, 2, 1])), value => $"{value}"),

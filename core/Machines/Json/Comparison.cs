@@ -61,7 +61,7 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
 
         if (ReferenceEquals(written, read)) return null;
         if (written is null || read is null || _path.Count > 2 * RoundTrip.DepthMax) return At(Changed);
-        if (written is IConvertible) return OfPlainValues(written, read);
+        if (written is IConvertible && (rules?.Tolerance is null || read is not JsonElement)) return OfPlainValues(written, read);
         if (written is byte[] bytes && read is byte[] again) return bytes.AsSpan().SequenceEqual(again) ? null : At(Changed);
         if (rules?.Tolerance?.AreEquivalent(written, read) == true) return null;
         if (written is IEnumerable items && read is IEnumerable others)

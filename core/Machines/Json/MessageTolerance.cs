@@ -46,7 +46,8 @@ internal sealed class MessageTolerance
     /// <summary>Returns true if two values have the same data although their fields may differ, for example because one of them has filled a cache.</summary>
     public bool AreEquivalent(object written, object read)
     {
-        if ((written, read) is (JsonNode, JsonNode) or (JsonDocument, JsonDocument)) return true;
+        // A member of type object is written with all the data of its runtime type, and is read as JSON.
+        if (read is JsonElement || (written, read) is (JsonNode, JsonNode) or (JsonDocument, JsonDocument)) return true;
         if (written.GetType() == read.GetType() && IsMemoryOfNumbers(written.GetType())) return true;
         foreach (Type type in _converted)
         {

@@ -58,7 +58,7 @@ internal sealed class CommandType(
     {
         object? reply = handler(database, command, context);
         byte[] json = JsonSerializer.SerializeToUtf8Bytes(reply, replyContract);
-        if (level < FeatureLevel.Sixth) return json;
+        if (!RuleSet.Of(level).VerifiesReplies) return json;
 
         // The comparison enumerates a lazy sequence again, which must not run its SQL a second time.
         database.End();

@@ -18,6 +18,9 @@ internal readonly record struct RuleSet(bool IsCurrent)
     /// <summary>Gets whether an array that C# has expanded into more arguments than the SQL uses fails the command.</summary>
     public bool RejectsExpandedArrays => IsCurrent;
 
+    /// <summary>Gets whether a reply that JSON would change fails the command.</summary>
+    public bool VerifiesReplies => IsCurrent;
+
     /// <summary>Gets whether a migration checks only what it can have changed, instead of every table.</summary>
     public bool ChecksOnlyChanges => IsCurrent;
 
