@@ -9,6 +9,13 @@ public sealed class MigrationTests
         """;
 
     [Fact]
+    public void The_error_names_the_one_of_several_migrations_that_has_failed()
+    {
+        using var replica = new Replica("CREATE TABLE t (a)", "DROP TABLE missing", "CREATE TABLE u (a)") { Version = 3 };
+        Assert.StartsWith("In migration 2: ", replica.Reject("SELECT 1").InnerException!.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Rebuilding_a_table_keeps_the_rows_that_reference_it_and_foreign_keys_apply_again_afterward()
     {
         using var replica = new Replica(

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Json;
+using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite;
 
@@ -41,11 +42,20 @@ internal sealed class CommandRunner(CommandTable commands)
         int from = writer.SchemaVersion, to = Math.Max(context.Version, 1);
         if (from >= to) return null;
         using var culture = new InvariantCultureScope(isWanted: true);
+        int completed = from;
         Exception? failure = writer.TryMigrate(context, to, database =>
         {
-            for (int version = from + 1; version <= to; version++) Migrations.Find(version, to)?.Invoke(database, new DatabaseContext(context, version));
+            for (int version = from + 1; version <= to; version++)
+            {
+                Migrations.Find(version, to)?.Invoke(database, new DatabaseContext(context, version));
+                if (database.Failure is null) completed = version;
+            }
         });
         if (failure is null) return null;
+
+        // A developer needs the number of the failed migration to replace it.
+        if (failure is SqliteException sql && to > from + 1 && completed < to)
+            failure = new SqliteException($"In migration {completed + 1}: {sql.Message}", sql.SqliteErrorCode, sql.SqliteExtendedErrorCode);
         MigrationFailed?.Invoke(to, failure);
         return new LocalFailure(failure, (from, to));
     }
