@@ -220,6 +220,7 @@ public sealed partial class Node
             IsStorageFull = _freeSpace.IsLogFull,
             HaveOthersRoom = _fullDisks.HaveOthersRoom,
             IsRoomShort = _freeSpace.WasLow,
+            RetainedLogBytes = _freeSpace.RetainedLogBytes,
             BacklogRule = _freeSpace.BacklogRule,
             IsSaving = _saves.IsSaving,
             IsStateDamaged = _pages is { IsDamaged: true },

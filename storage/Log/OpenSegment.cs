@@ -32,6 +32,9 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
     /// <summary>Highest index of an entry in this segment; 0: none.</summary>
     public long HighestIndex { get; set; }
 
+    /// <summary>The offset at which the log last checked whether to close this segment early for lack of disk space.</summary>
+    public long SpaceCheckedAt { get; set; }
+
     /// <summary>Whether so many bytes belong here; a segment without records takes any number.</summary>
     public bool HasRoomFor(long bytes) => End.Offset + bytes + NoteBytes <= options.SegmentBytes || End.Offset == SegmentHeader.Bytes;
 

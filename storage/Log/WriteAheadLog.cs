@@ -135,7 +135,7 @@ public sealed partial class WriteAheadLog : ILogStorage
 
             // A cut without anything in its place makes room, like a drop; and a start on a full disk has to be able to say that it recovers.
             bool isNote = batch is { EntryCount: 0, Fills.Count: 0 } and ({ TruncateFrom: not null } or { Recovery: > RecoveryReason.None });
-            if (isNote ? !segment.HasRoomForNote(bytes) : !segment.HasRoomFor(bytes)) segment = Rotate(segment);
+            if (isNote ? !segment.HasRoomForNote(bytes) : !segment.HasRoomFor(bytes) || ShouldCloseForSpace(segment)) segment = Rotate(segment);
             LeaveStandingFor(batch);
             LogExtent extent = Encode(batch, segment, bytes);
             Append(segment, isNote);
@@ -426,6 +426,14 @@ public sealed partial class WriteAheadLog : ILogStorage
         _background = null;
         segment.Sync();
         _syncedThrough = segment.End;
+    }
+
+    /// <summary>Applies <see cref="WriteAheadLogOptions.SegmentBytesOnLowDisk"/>. It measures the free space only once per that many bytes.</summary>
+    private bool ShouldCloseForSpace(OpenSegment segment)
+    {
+        if (_options.SegmentBytesOnLowDisk == 0 || segment.End.Offset - segment.SpaceCheckedAt < _options.SegmentBytesOnLowDisk) return false;
+        segment.SpaceCheckedAt = segment.End.Offset;
+        return _files.IsRoomShort && _disk.FreeBytes > 2L * (SegmentHeader.Bytes + _options.ZeroAheadBytes);
     }
 
     private OpenSegment Rotate(OpenSegment segment)

@@ -93,6 +93,12 @@ public sealed record WriteAheadLogOptions
     /// <summary>The most that is read of a segment at a time, unless a record is longer.</summary>
     internal int ReadAheadBytes { get; init; } = 256 << 10;
 
+    /// <summary>
+    /// The size at which a segment is closed while disk space is short, or 0 for <see cref="SegmentBytes"/>. Space is freed in whole segments, so a node that
+    /// keeps its newest entries even on a full disk needs small ones (D7).
+    /// </summary>
+    internal int SegmentBytesOnLowDisk { get; init; }
+
     /// <summary>Of the file system.</summary>
     internal int BlockBytes { get; init; } = 4 << 10;
 

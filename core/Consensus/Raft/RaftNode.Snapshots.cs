@@ -101,7 +101,9 @@ public sealed partial class RaftNode
         if (Snapshot.IsNone) return;
         bool keepsLeast = LacksData || IsRoomShort || Log.Bytes > LogBytesMax;
         _keepInBacklog ??= through => Backlog.Keep(BacklogNeededAfter(), through);
-        if (_compaction.Compact(Log, Snapshot.Last.Index, Pin.Index, appliedIndex, keepsLeast, _keepInBacklog)) Effects.Persist.DropBefore = Log.FirstIndex;
+        long retainedBytes = LacksData ? 0 : Math.Min(Resources.RetainedLogBytes, LogBytesMax);
+        if (_compaction.Compact(Log, Snapshot.Last.Index, Pin.Index, appliedIndex, keepsLeast, _keepInBacklog, retainedBytes))
+            Effects.Persist.DropBefore = Log.FirstIndex;
         if (Backlog.Bytes == 0) return;
         Backlog.DropThrough(BacklogNeededAfter());
 

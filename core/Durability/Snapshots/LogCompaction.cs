@@ -41,13 +41,16 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
     /// </param>
     /// <param name="keepsLeast">Nothing is kept that the newest snapshot covers.</param>
     /// <param name="beforeDrop">Told the last entry that goes.</param>
+    /// <param name="retainedBytes">The size up to which the log keeps its usual entries despite <paramref name="keepsLeast"/>.</param>
     /// <returns>Whether the disk is to drop what precedes the log.</returns>
-    public bool Compact(RaftLog log, long snapshotIndex, long transferIndex, long appliedIndex, bool keepsLeast, Action<long>? beforeDrop = null)
+    public bool Compact(
+        RaftLog log, long snapshotIndex, long transferIndex, long appliedIndex, bool keepsLeast, Action<long>? beforeDrop = null, long retainedBytes = 0)
     {
         Invariant.Holds(snapshotIndex <= log.LastIndex, "log and snapshot join (K4)", snapshotIndex, log.LastIndex);
         long through = Math.Min(snapshotIndex - policy.RetainedEntries, transferIndex);
         bool isDamaged = DamagedThrough > log.Base.Index && DamagedThrough <= snapshotIndex;
-        if (keepsLeast || isDamaged) through = snapshotIndex;
+        if (isDamaged || (keepsLeast && retainedBytes == 0)) through = snapshotIndex;
+        else if (keepsLeast) through = Math.Min(snapshotIndex, Math.Max(through, LastToDrop(log, snapshotIndex, retainedBytes)));
         through = Math.Min(through, appliedIndex);
         if (through >= log.FirstIndex) beforeDrop?.Invoke(through);
         if (through >= log.FirstIndex) log.DropThrough(through);
@@ -55,5 +58,13 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
         Invariant.Holds(log.Base.Index <= snapshotIndex, "what was dropped is in a snapshot (K2)", log.Base, snapshotIndex);
         _isDropOwed = false;
         return true;
+    }
+
+    /// <summary>Returns the index through which the log must be dropped to fit into a size, but at most <paramref name="snapshotIndex"/>.</summary>
+    private static long LastToDrop(RaftLog log, long snapshotIndex, long bytesMax)
+    {
+        long index = log.Base.Index;
+        for (long bytes = log.Bytes; bytes > bytesMax && index < snapshotIndex;) bytes -= log[++index].Size;
+        return index;
     }
 }

@@ -71,6 +71,12 @@ internal readonly record struct DiskFloors(long ReserveBytes, DiskUse Use = defa
     public long SmallBacklogBytes => ReserveBytes / 4;
 
     /// <summary>
+    /// How much log a node with a database keeps on a low disk, although its newest save covers it. Without it, a peer that has missed one deletion would need
+    /// a second copy of the database, which does not fit on a full disk. Every node keeps it, because any of them may be the next leader.
+    /// </summary>
+    public long RetainedLogBytes => Use.HasDeferredWrites ? ReserveBytes / 2 : 0;
+
+    /// <summary>
     /// What it takes beside a save to empty a full store: one step of cleaning pages. A store that saves whole snapshots needs room for the deletions instead.
     /// A database also needs space for its own log.
     /// </summary>

@@ -36,6 +36,32 @@ public sealed class FullDiskTests : IDisposable
     }
 
     [SmallDiskFact]
+    public async Task A_follower_that_missed_a_deletion_catches_up_on_full_disks_even_after_the_others_have_restarted()
+    {
+        _shop.RetainedEntries = 5_000;
+        foreach (int node in Nodes) _shop.Start(node, around: new SmallDisk(_shop.RootOf(node), Megabytes).Around(runsTwice: true));
+        await _shop.OpenAsync();
+        await FillAsync();
+        await _shop.AssertAllRowsAsync();
+        Assert.InRange(_shop.Acknowledged.Count, 150, 600);
+
+        // The shell that holds the disk starts the node again only when it continues.
+        int follower = await _shop.FollowerAsync();
+        int[] others = [.. Nodes.Where(node => node != follower)];
+        await _shop[follower].SignalAsync("STOP");
+        await _shop[follower].SignalChildAsync("KILL");
+        foreach (int node in others)
+        {
+            await _shop.CancelAsync(_shop.Acknowledged.Keys.Max(), at: node);
+            await _shop[node].SignalChildAsync("KILL");
+            await _shop.QueryAsync(node, "SELECT 1");
+        }
+
+        await _shop[follower].SignalAsync("CONT");
+        await _shop.AssertAllRowsAsync();
+    }
+
+    [SmallDiskFact]
     [Trait("Size", "Long")]
     public async Task A_migration_that_does_not_fit_can_be_skipped()
     {

@@ -28,6 +28,9 @@ internal sealed class ShopProcesses : IDisposable
     /// <summary>Further sections for the configuration files.</summary>
     public string Settings { get; set; } = "";
 
+    /// <summary>The setting <c>retained_log_entries</c>. With the default of 0, a node that is behind soon needs a snapshot.</summary>
+    public int RetainedEntries { get; set; }
+
     /// <summary>The only voter of a cluster that the other nodes join, or null if all nodes start as voters.</summary>
     public int? Founder { get; set; }
 
@@ -50,7 +53,7 @@ internal sealed class ShopProcesses : IDisposable
             initial_cluster = [{string.Join(", ", MembersKnownTo(node))}]
             [raft.snapshot]
             max_log_entries_before_snapshot = 20
-            retained_log_entries = 0
+            retained_log_entries = {RetainedEntries}
             {Settings}
             """);
         return PathOf($"n{node}.toml");

@@ -61,6 +61,9 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     /// <summary>For which peers a leader has room to keep old entries, as of the end of the last pass.</summary>
     public BacklogRule BacklogRule { get; private set; }
 
+    /// <summary><see cref="DiskFloors.RetainedLogBytes"/> as of the end of the last pass. It is 0 if deletions need that space.</summary>
+    public long RetainedLogBytes { get; private set; }
+
     /// <summary>The most history that the disk allows. Snapshots hold history too, so without this limit a small store could fill its disk for good.</summary>
     public long HistoryBytesMax
     {
@@ -148,6 +151,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
         _keepsRoomForState = pages is { LacksValueForEntry: true } && (_keepsRoomForState || _freeBytes > store!.StateBytes);
         WasLow = _hasFloors && IsLow;
         BacklogRule = WasLow ? BacklogRuleOnLowDisk(now) : BacklogRule.ForAll;
+        RetainedLogBytes = WasLow && HasDeferredWrites && !BlocksDeletions(0, now) ? Floors.RetainedLogBytes : 0;
     }
 
     public void OnMeasured(long freeBytes) => _freeBytes = freeBytes;

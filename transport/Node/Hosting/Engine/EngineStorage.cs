@@ -282,6 +282,7 @@ internal sealed class EngineStorage : IDisposable
                 ? new FasterLogStorage(disk, new FasterLogOptions { Owner = life.Directory, Life = life.Incarnation.Starts, LifeKnown = life.InLog })
                 : new WriteAheadLog(disk, EngineSettings.ToLog(options, services.MachineRun) with
                 {
+                    SegmentBytesOnLowDisk = machines.All.Any(static hosted => hosted.Machine is IDeferredWrites) ? 1 << 20 : 0,
                     Owner = life.Directory,
                     Life = life.Incarnation.Starts,
                     LifeKnown = life.InLog,
