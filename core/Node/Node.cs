@@ -171,13 +171,14 @@ public sealed partial class Node
         _storeKeeper?.OnRestored(start.Restore?.Ages ?? default, _applier.Time);
         if (_storeKeeper is not null) _donor = new ValueDonor(_storeKeeper.Store, ports.Snapshots, _sender);
         if (_storeKeeper is not null) _upkeep = new StoreUpkeep(_storeKeeper.Store, Memory);
-        if (_storeKeeper?.Store is IPagedStore paged)
+        if (_storeKeeper?.Store is IPagedStore paged) _pages = new PageKeeper(paged, _raft, _applier, ports, _sender, _options.Raft);
+        _freeSpace = new FreeSpace(_raft, _applier, _options, _fullDisks, _storeKeeper, _pages) { HasDeferredWrites = Machines?.HasDeferredWrites == true };
+        if (_pages is not null)
         {
-            _pages = new PageKeeper(paged, _raft, _applier, ports, _sender, _options.Raft);
-            _offers = new OfferScheduler(_raft, _applier, _pages, _timer, _options.Snapshots.Patience);
+            var offerSpace = new OfferSpace(_freeSpace, Machines, ports.Observer, _options.Snapshots.RetryInterval);
+            _offers = new OfferScheduler(_raft, _applier, _pages, offerSpace, _timer, _options.Snapshots.Patience);
         }
 
-        _freeSpace = new FreeSpace(_raft, _applier, _options, _fullDisks, _storeKeeper, _pages) { HasDeferredWrites = Machines?.HasDeferredWrites == true };
         _saves = new SaveScheduler(_raft, _applier, _options, _freeSpace, ports.Snapshots, _timer)
         {
             Store = _storeKeeper,

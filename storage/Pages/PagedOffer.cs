@@ -49,6 +49,7 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Store
         catch (Exception failure) when (failure is DiskFullException or StorageDamagedException or CaptureFailedException)
         {
             // It has no name then, and the leader tries again later.
+            HasLackedSpace = failure is DiskFullException;
             if (failure is StorageDamagedException { IsReadFailure: true }) ReadFailure = failure.Message;
         }
 
@@ -107,6 +108,7 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Store
             }
 
             if (_placeholder is { IsReached: true }) _partAfterStore ??= _parts.Count;
+            if (FloorBytes > 0 && files.Disk.FreeBytes - _piece.WrittenCount < FloorBytes) throw new DiskFullException($"{name} does not fit on the disk.");
             file.Write(_scratchBytes, _piece.WrittenSpan);
             _parts.Add(new Part(section, _scratchBytes, _piece.WrittenCount, Crc32C.Compute(_piece.WrittenSpan)));
         }

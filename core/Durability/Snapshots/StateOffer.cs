@@ -28,6 +28,12 @@ internal abstract class StateOffer(LogPosition last) : StoreJob
     /// <summary>The read that the system has refused in the first pass; null: none.</summary>
     public string? ReadFailure { get; protected set; }
 
+    /// <summary>The disk space that the first pass must leave free, or 0 for no limit. Set it before the first step.</summary>
+    public long FloorBytes { get; set; }
+
+    /// <summary>Whether the first pass has failed for lack of disk space.</summary>
+    public bool HasLackedSpace { get; protected set; }
+
     /// <summary>As <see cref="ISnapshotStorage.Read"/>, with a place of its own for each peer. It gives 0 if a value cannot be read.</summary>
     public abstract int Read(NodeId peer, long offset, Span<byte> bytes);
 

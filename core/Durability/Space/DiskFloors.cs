@@ -49,6 +49,9 @@ internal readonly record struct DiskFloors(long ReserveBytes, DiskUse Use = defa
     /// <summary>A leader keeps old entries for a peer only while its own checkpoint and one step of cleaning still fit.</summary>
     public long Backlog => Use.SnapshotBytes + Use.UnwrittenBytes + (Use.CleaningBytes ?? 0) + LastSaves;
 
+    /// <summary>For the scratch copy of a durable state machine that a leader prepares for a peer. Deletions must still work while that copy exists.</summary>
+    public long TransferCopy => Deletions + ReserveBytes + (ReserveBytes / 2);
+
     /// <summary>Room for the save that follows the deletions. Their tombstones do not count, because a compaction can drop those unwritten.</summary>
     public long Deletions => Use.SnapshotBytes + Use.LogBytes + LastSaves;
 

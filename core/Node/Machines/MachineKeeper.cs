@@ -89,6 +89,17 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         }
     }
 
+    /// <summary>The part of <see cref="StateBytes"/> that belongs to durable state machines.</summary>
+    public long DurableBytes
+    {
+        get
+        {
+            long sum = 0;
+            foreach (Replica replica in set.Replicas) sum += replica.Code is { Durable: not null } code ? code.Bytes : 0;
+            return sum;
+        }
+    }
+
     /// <summary>Whether every replica has compared its state with what a majority has agreed on.</summary>
     public bool IsVerified
     {

@@ -11,7 +11,7 @@ namespace DEngine.Core.Nodes;
 /// Begins an offer when a peer needs the whole state. A checkpoint cannot be sent, because pages differ from node to node. An offer pins the present state
 /// instead, and produces the bytes of a whole snapshot from it. A node without checkpoints saves a snapshot: see <see cref="SaveReason.PeerNeedsState"/>.
 /// </summary>
-internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageKeeper pages, MachineTimer timer, TimeSpan retryInterval)
+internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageKeeper pages, OfferSpace space, MachineTimer timer, TimeSpan retryInterval)
 {
     /// <summary>No offer begins before this instant, because the last one has failed.</summary>
     private TimeSpan _retryAt;
@@ -21,9 +21,11 @@ internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageKeeper 
 
     public void Tick(TimeSpan now)
     {
-        if (!IsWanted || !pages.WritesCheckpoints || pages.IsDamaged || now < _retryAt) return;
+        if (!IsWanted || !pages.WritesCheckpoints || pages.IsDamaged || now < _retryAt || !space.TryBegin(now, out long floorBytes)) return;
         using MachineTimer.Scope timed = timer.Time(nameof(IStateMachine.Capture), applier.AppliedIndex);
-        raft.Offers.Begin(pages.Store.BeginOffer(Capture()));
+        StateOffer offer = pages.Store.BeginOffer(Capture());
+        offer.FloorBytes = floorBytes;
+        raft.Offers.Begin(offer);
     }
 
     /// <summary>The snapshot thread has read the offer once to learn its length and checksum. If that has failed, the offer has no id.</summary>
@@ -32,6 +34,7 @@ internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageKeeper 
         raft.OnReadEnded(now);
         raft.Offers.OnMeasured(offer);
         pages.OnOfferMeasured(offer);
+        space.OnMeasured(offer);
         if (offer.Id.IsNone) _retryAt = now + retryInterval;
     }
 

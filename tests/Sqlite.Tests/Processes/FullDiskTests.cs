@@ -62,6 +62,23 @@ public sealed class FullDiskTests : IDisposable
     }
 
     [SmallDiskFact]
+    public async Task A_leader_reports_that_a_snapshot_does_not_fit_and_sends_it_after_deletions()
+    {
+        foreach (int node in Nodes) _shop.Start(node, around: new SmallDisk(_shop.RootOf(node), Megabytes).Around(runsTwice: true));
+        await _shop.OpenAsync();
+        int follower = await _shop.FollowerAsync(), other = (follower % 3) + 1;
+        await _shop[follower].SignalAsync("STOP");
+        await _shop[follower].SignalChildAsync("KILL");
+        await _shop.PlaceAsync(300, other, NoteBytes);
+        await _shop[follower].SignalAsync("CONT");
+        await Waiting.UntilAsync(() => Nodes.Any(node => _shop[node].Said.Contains("lacks disk space to prepare a snapshot", StringComparison.Ordinal)));
+
+        foreach (long order in _shop.Acknowledged.Keys.Where(order => order % 4 != 0)) await _shop.CancelAsync(order, other);
+        await _shop.AssertAllRowsAsync();
+        Assert.All(Nodes, node => Assert.DoesNotContain("has halted", _shop[node].Said));
+    }
+
+    [SmallDiskFact]
     [Trait("Size", "Long")]
     public async Task A_migration_that_does_not_fit_can_be_skipped()
     {

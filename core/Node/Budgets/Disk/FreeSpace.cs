@@ -78,7 +78,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
 
     private bool IsIncomingRefused => applier.AppliedIndex <= _refusedPart?.Snapshot.Last.Index;
 
-    private DiskFloors Floors => options.Snapshots.FloorsFor(new DiskUse
+    public DiskFloors Floors => options.Snapshots.FloorsFor(new DiskUse
     {
         SnapshotBytes = raft.Snapshot.Bytes,
         LogBytes = raft.Log.Bytes,

@@ -71,7 +71,8 @@ internal sealed class NodeCondition(
     /// <summary>Why a follower that is behind will not catch up by itself; null: it knows no reason.</summary>
     public string? WhyBehind => Pressure != DiskPressure.NoRoomForState && !metrics.IsStorageFull ? null
         : "This node's disk has no space for the data that the leader sends. Free up space on the volume of its data directory; no restart is needed. "
-            + $"Alternatively, if the volume can hold one copy of the data, {ToReplace}.";
+            + "If the leader's log says that it lacks disk space to prepare a snapshot, free up space there first, because a reset does not help until then. "
+            + $"Otherwise, if this node's volume can hold one copy of the data, you can also {ToReplace}.";
 
     /// <summary>Why a loss cannot be accepted here.</summary>
     public string WhyNoLossToAccept => Advise(OfStanding(counters.Standing) is { } standing
@@ -128,6 +129,8 @@ internal sealed class NodeCondition(
     {
         LagStage.None or LagStage.FillsGap => null,
         LagStage.RefusesState => StageText.OfLag(LagStage.RefusesState, counters),
+        LagStage.AwaitsLeader when WhyBehind is null =>
+            $"{StageText.OfLag(LagStage.AwaitsLeader, counters)} If this persists, see the leader's log. {NeedsNoOperator}",
         var stage => $"{StageText.OfLag(stage, counters)} {(counters.Leader.Value == node ? null : WhyBehind) ?? NeedsNoOperator}",
     };
 

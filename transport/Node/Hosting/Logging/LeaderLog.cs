@@ -1,4 +1,5 @@
 using DEngine.Core.Elections;
+using DEngine.Core.Nodes;
 using DEngine.Core.Orders;
 using DEngine.Core.Output;
 using DEngine.Core.Replication;
@@ -58,6 +59,9 @@ internal sealed partial class LeaderLog(NodeId self, ILoggerFactory loggers)
             case PreferredLeaderUnknown unknown:
                 UnknownPreferred(_roles, self.Value, unknown.Node.Value);
                 break;
+            case OfferLacksSpace lack:
+                NoSpaceForSnapshot(_roles, self.Value, (lack.NeededBytes >> 20) + 1, lack.FreeBytes >> 20);
+                break;
             case TransferRestarted restarted when _restarts.IsDue(restarted, _clock.Now, out _):
                 TransferRestarts(_roles, self.Value, restarted.Peer.Value, restarted.IsDiskShort
                     ? "this node is low on disk space, so it cannot keep the entries that follow that state. Free up space in its data directory"
@@ -92,6 +96,11 @@ internal sealed partial class LeaderLog(NodeId self, ILoggerFactory loggers)
 
     [LoggerMessage(216, LogLevel.Warning, "[Node {Node}] Restarting the state transfer to node {Peer}: {Reason}")]
     private static partial void TransferRestarts(ILogger logger, uint node, uint peer, string reason);
+
+    [LoggerMessage(217, LogLevel.Warning, "[Node {Node}] The leader lacks disk space to prepare a snapshot for a node that is behind: it needs about "
+        + "{NeededMiB} MiB free, and has {FreeMiB} MiB. Enlarge this node's volume, or delete data with commands that are declared with Shrinks(). "
+        + "The transfer then starts automatically. Do not reset the other node, because an empty node needs the same snapshot")]
+    private static partial void NoSpaceForSnapshot(ILogger logger, uint node, long neededMiB, long freeMiB);
 
     [LoggerMessage(990, LogLevel.Information, "[Node {Node}] Transferring leadership to node {Successor}, which is in cluster.preferred_leaders")]
     private static partial void MovesToPreferred(ILogger logger, uint node, uint successor);
