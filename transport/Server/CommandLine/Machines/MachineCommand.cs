@@ -49,16 +49,30 @@ internal static class MachineCommand
     {
         string state = machine.Problem is null ? "" : "; not serving requests on the queried node";
         string schema = machine.SchemaVersion is { } schemaVersion ? $", schema version {schemaVersion}" : "";
-        output.WriteLine($"{machine.Name}: version {machine.Version}{schema}, compared up to entry {machine.ComparedIndex}{state}");
+        output.WriteLine($"{machine.Name}: {DescribeHalt(machine)}version {machine.Version}{schema}, compared up to entry {machine.ComparedIndex}{state}");
         foreach (MachineMemberAnswer member in machine.Members)
         {
             string code = member.Version is { } version ? $"has version {version}" : "has not announced a version";
             output.WriteLine($"  node {member.Id} {code}{(member.HaltedAt is { } index ? $", halted at entry {index}" : "")}");
         }
-        foreach (string problem in machine.Members.Select(member => member.Problem).Prepend(machine.Problem).OfType<string>().Distinct())
+        IEnumerable<string?> otherProblems = machine.Members.Where(member => !IsQueriedNodesHalt(machine, member)).Select(member => member.Problem);
+        foreach (string problem in otherProblems.Prepend(machine.Problem).OfType<string>().Distinct())
             output.WriteLine($"  {problem}");
         if (machine.MigrationProblem is { } failure) output.WriteLine($"  {Shown(failure)}");
     }
+
+    /// <summary>Names the entry that an operator would skip: the queried node's, or else the one at which most members have halted.</summary>
+    private static string DescribeHalt(MachineAnswer machine)
+    {
+        IGrouping<long?, MachineMemberAnswer>? halted = machine.Members.Where(member => member.HaltedAt is not null).GroupBy(member => member.HaltedAt)
+            .MaxBy(members => (members.Any(member => IsQueriedNodesHalt(machine, member)), members.Count()));
+        return halted is null ? ""
+            : $"halted at entry {halted.Key} on {(halted.Count() == 1 ? "node" : "nodes")} {string.Join(", ", halted.Select(member => member.Id))}; ";
+    }
+
+    /// <summary>The state machine's problem is the queried node's halt message, which may be followed by the progress of its repair.</summary>
+    private static bool IsQueriedNodesHalt(MachineAnswer machine, MachineMemberAnswer member) =>
+        member.Problem is { } halt && machine.Problem?.StartsWith(halt, StringComparison.Ordinal) == true;
 
     /// <summary>The message of a failed migration can quote the application's data.</summary>
     private static string Shown(string text) => ScreenText.Show(Encoding.UTF8.GetBytes(text));

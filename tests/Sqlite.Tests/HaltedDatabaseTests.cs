@@ -1,0 +1,46 @@
+using System.Text.RegularExpressions;
+
+namespace DEngine.Sqlite.Tests;
+
+/// <summary>What an operator sees and can do while a statement that never ends has halted the database.</summary>
+public sealed class HaltedDatabaseTests
+{
+    private const string Schema = "CREATE TABLE t (a); INSERT INTO t VALUES (1)";
+
+    private const string Endless = "WITH RECURSIVE s(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s) UPDATE t SET a = (SELECT max(i) FROM s)";
+
+    [Fact]
+    public async Task The_list_names_the_halted_entry_first_and_prints_each_halt_once()
+    {
+        await using EmbeddedTestCluster cluster = await StartAsync(3);
+        long entry = await HaltAsync(cluster);
+        string list = "";
+        await Waiting.UntilAsync(async () =>
+            (list = (await new Operator(cluster).RunAsync(1, "machine", "list")).Out).Contains("on nodes 1, 2, 3;", StringComparison.Ordinal));
+        Assert.StartsWith($"db: halted at entry {entry} on nodes 1, 2, 3; version 1, compared up to entry ", list, StringComparison.Ordinal);
+        foreach (int node in (int[])[1, 2, 3]) Assert.Equal(1, Regex.Count(list, $"has halted on node {node}"));
+    }
+
+    private static long EntryIn(string message) => long.Parse(Regex.Match(message, @"machine skip db (\d+)").Groups[1].Value, null);
+
+    private static async Task<long> HaltAsync(EmbeddedTestCluster cluster)
+    {
+        IReplicated<AnySql> database = (await cluster.WaitForLeaderAsync()).StateMachine<AnySql>();
+        return EntryIn((await Assert.ThrowsAnyAsync<DEngineException>(async () => await database.SendAsync(new Sql(Endless)))).Message);
+    }
+
+    /// <summary>Starts a cluster whose checkpoints reference the database's files.</summary>
+    private static async Task<EmbeddedTestCluster> StartAsync(int nodes)
+    {
+        EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(nodes, Operator.Services(() => new Impatient(Schema)));
+        await cluster[1].StateMachine<AnySql>().MigrateAsync();
+        await Waiting.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.SnapshotIndex > 0));
+        return cluster;
+    }
+
+    private sealed class Impatient : AnySql
+    {
+        public Impatient(params string[] migrations)
+            : base(migrations) => (CommandTimeout, MigrationTimeout) = (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
+    }
+}
