@@ -1,3 +1,4 @@
+using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Log;
 
@@ -10,16 +11,34 @@ namespace DEngine.Core.StateMachine.Durable;
 internal static class OfflineReplica
 {
     /// <summary>Makes a replica run if its files allow that. Call it after the whole log has been applied.</summary>
-    /// <returns>A warning if the files had to be accepted without verification, and otherwise null.</returns>
-    public static string? Recover(Replica replica, SnapshotId snapshot)
+    /// <param name="replica">The replica.</param>
+    /// <param name="snapshot">The snapshot that it was restored from.</param>
+    /// <param name="isSalvage">Whether commands that halt the replica are skipped.</param>
+    /// <returns>A warning if commands were skipped or the files had to be accepted without verification, and otherwise null.</returns>
+    public static string? Recover(Replica replica, SnapshotId snapshot, bool isSalvage)
     {
         if (replica.Code?.Durable is null) return null;
-        Drive(replica, snapshot);
-        if (replica.IsRunning || !(replica.IsReplaying || NeedsFiles(replica))) return null;
-        string reason = replica.Fault?.Cause ?? "they contain commands that had not reached this node's log";
-        replica.AdoptFiles();
-        Drive(replica, snapshot);
-        return $"The state of \"{replica.Name}\" was saved from files that could not be verified. The cause is that {reason}";
+        List<string> warnings = [];
+        Run();
+        if (!replica.IsRunning && (replica.IsReplaying || NeedsFiles(replica)))
+        {
+            string reason = replica.Fault?.Cause ?? "they contain commands that had not reached this node's log";
+            warnings.Add($"The state of \"{replica.Name}\" was saved from files that could not be verified. The cause is that {reason}");
+            replica.AdoptFiles();
+            Run();
+        }
+
+        return warnings.Count > 0 ? string.Join(". ", warnings) : null;
+
+        void Run()
+        {
+            Drive(replica, snapshot);
+            while (isSalvage && NeedsFiles(replica) && replica.Fault is { Kind: HaltKind.Command } fault && replica.TrySkipForSalvage(fault.Index))
+            {
+                warnings.Add($"Entry {fault.Index} of \"{replica.Name}\" was skipped, and its changes are lost. The cause is that {fault.Cause}");
+                Drive(replica, snapshot);
+            }
+        }
     }
 
     /// <summary>Replaces a state that the application's code cannot provide with the initial state, so that the rest of the node can be saved.</summary>
@@ -41,7 +60,10 @@ internal static class OfflineReplica
                 + "EmbeddedEngine.SaveDirectoryAsync or SalvageDirectoryAsync, and restores that backup. See docs/guides/durable-state-machines.md."
             : $"The state machine \"{replica.Name}\" cannot be saved: {replica.Fault?.Cause}. Nothing was changed. "
                 + "If the application's code has failed, fix it and save again. Otherwise, save the data directory of another node, or restore a backup. "
-                + "EmbeddedEngine.SalvageDirectoryAsync saves everything except this state machine.");
+                + "As a last resort, `dengine-recover --yes --salvage` (EmbeddedEngine.SalvageDirectoryAsync) "
+                + (replica.Fault?.Kind == HaltKind.Command
+                    ? "skips the commands that fail, lists them, and keeps the rest of the state."
+                    : "saves everything except this state machine."));
     }
 
     private static bool NeedsFiles(Replica replica) => replica.LastGoodState?.Header.Files is not null;

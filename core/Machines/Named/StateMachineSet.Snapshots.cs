@@ -58,13 +58,15 @@ public sealed partial class StateMachineSet
     /// <summary>For a tool without a loop: halts the state machines that cannot be saved, and has all halted ones read their last good states.</summary>
     /// <param name="storage">Has the snapshot that the set was restored from.</param>
     /// <param name="snapshot">That snapshot.</param>
-    /// <param name="discardsUnusable">Whether a durable state machine whose state cannot be read is saved with its initial state.</param>
-    /// <returns>The warnings about durable state machines whose files could not be verified or read.</returns>
+    /// <param name="discardsUnusable">
+    /// Whether a durable state machine skips the commands that halt it, and is saved with its initial state if its state still cannot be read.
+    /// </param>
+    /// <returns>The warnings about durable state machines that have skipped commands, or whose files could not be verified or read.</returns>
     /// <exception cref="IOException">The state of a durable state machine cannot be read.</exception>
     internal List<string> PrepareCapture(ISnapshotStorage storage, SnapshotId snapshot, bool discardsUnusable = false)
     {
         Images = new ImageSpace((storage as IKeepsImages)?.ImageFiles);
-        string?[] warnings = [.. _replicas.Select(replica => OfflineReplica.Recover(replica, snapshot))];
+        string?[] warnings = [.. _replicas.Select(replica => OfflineReplica.Recover(replica, snapshot, isSalvage: discardsUnusable))];
         foreach (Replica replica in _replicas.Where(replica => IsIsolating && replica is { IsRunning: true, Record.IsUsed: true })) replica.TrySave();
         foreach (Replica replica in _replicas.Where(replica => replica is { IsRunning: false, LastGoodState: null, Record.IsUsed: true }))
         {

@@ -11,6 +11,9 @@ internal sealed partial class Replica
     /// <summary>The commands that the state under way has left out.</summary>
     private readonly HashSet<long> _skipped = [];
 
+    /// <summary>The failing commands that a salvage skips, although the log has no order to skip them.</summary>
+    private readonly HashSet<long> _skippedBySalvage = [];
+
     /// <summary>Its last good state, from a halt until it has saved a newer one; null: that is in the snapshot.</summary>
     private MachineImage? _image;
     private MachineImage? _fetched;
@@ -165,6 +168,15 @@ internal sealed partial class Replica
         Rebuild();
     }
 
+    /// <summary>For a salvage: rebuilds without the command at the given entry, as if an operator had skipped it.</summary>
+    /// <returns>False if the salvage has skipped that entry already.</returns>
+    public bool TrySkipForSalvage(long index)
+    {
+        if (!_skippedBySalvage.Add(index)) return false;
+        Rebuild();
+        return true;
+    }
+
     /// <summary>For a salvage: makes the backup contain the initial state in place of a state that cannot be read.</summary>
     public void DiscardState()
     {
@@ -223,6 +235,7 @@ internal sealed partial class Replica
         (_phase, _image, _replies, _wantsRebuild, _fetched) = (Phase.CatchingUp, build.Image, build.Image.Header.Replies, false, null);
         _next = _journal.CountUpTo(_image.Index);
         _skipped.Clear();
+        _skipped.UnionWith(_skippedBySalvage);
         _adoptedAt = 0;
         _archived = new ArchivedCommands(_journal.From(_next));
         MachineStep? adoption = null;

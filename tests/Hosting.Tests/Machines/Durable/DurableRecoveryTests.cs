@@ -1,6 +1,7 @@
 using DEngine.Directories;
 using DEngine.Hosting.Tests.Archive;
 using DEngine.Hosting.Tests.Engine;
+using DEngine.Tests.Durable;
 
 namespace DEngine.Hosting.Tests.Machines.Durable;
 
@@ -146,6 +147,43 @@ public sealed class DurableRecoveryTests
         await cluster.AssertCountsAsync("");
         Assert.Equal("value", (await cluster.Any.Client.GetAsync("kept"))?.ValueText);
         Assert.Equal(1, await cluster.Any.CountAsync("a"));
+    }
+
+    [Theory]
+    [InlineData(FileTally.Poison, false)]
+    [InlineData(FileTally.Poison, true)]
+    [InlineData(FileTally.IoPoison, false)]
+    public async Task A_salvage_skips_the_command_that_has_halted_the_state_machine_and_keeps_the_state(string poison, bool checkpointsWhileHalted)
+    {
+        await using EngineCluster cluster = await TallyCluster.StartAsync(1);
+        await Assert.ThrowsAsync<UnknownOutcomeException>(() => cluster.Any.CountAsync(poison));
+        long entry = await cluster.HaltedEverywhereAsync();
+        if (checkpointsWhileHalted) await cluster.CheckpointAsync();
+        await cluster.StopNodeAsync(1);
+        var unsaved = await Assert.ThrowsAsync<IOException>(
+            () => EmbeddedEngine.SaveDirectoryAsync(cluster.DirectoryOf(1), Stream.Null, TallyCluster.Services));
+        Assert.Contains("--salvage", unsaved.Message, StringComparison.Ordinal);
+
+        using var backup = new MemoryStream();
+        IReadOnlyList<string> warnings = await EmbeddedEngine.SalvageDirectoryAsync(cluster.DirectoryOf(1), backup, TallyCluster.Services);
+        Assert.StartsWith($"Entry {entry} of \"tally\" was skipped", warnings[0], StringComparison.Ordinal);
+        Assert.Equal("a=2 b=1", await TallyCluster.CountsInAsync(backup.ToArray()));
+    }
+
+    [Fact]
+    public async Task A_salvage_lists_every_failing_command_and_applies_those_between_them()
+    {
+        await using EngineCluster cluster = await TallyCluster.StartAsync(1);
+        string[] words = [FileTally.Poison, "c", FileTally.Poison];
+        Exception?[] outcomes = await Task.WhenAll(words.Select(word => Record.ExceptionAsync(() => cluster.Any.CountAsync(word))));
+        await cluster.StopNodeAsync(1);
+
+        // A command that arrives after the halt is rejected, and is not in the log.
+        string[] logged = [.. words.Where((_, position) => outcomes[position] is not StateMachineHaltedException)];
+        using var backup = new MemoryStream();
+        IReadOnlyList<string> warnings = await EmbeddedEngine.SalvageDirectoryAsync(cluster.DirectoryOf(1), backup, TallyCluster.Services);
+        Assert.Equal(logged.Count(word => word == FileTally.Poison), warnings[0].Split("was skipped").Length - 1);
+        Assert.Equal(logged.Contains("c") ? "a=2 b=1 c=1" : "a=2 b=1", await TallyCluster.CountsInAsync(backup.ToArray()));
     }
 
     [Fact]
