@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using DEngine.Server.Tests.CommandLine;
 
 namespace DEngine.Sqlite.Tests;
 
@@ -19,6 +20,23 @@ public sealed class HaltedDatabaseTests
             (list = (await new Operator(cluster).RunAsync(1, "machine", "list")).Out).Contains("on nodes 1, 2, 3;", StringComparison.Ordinal));
         Assert.StartsWith($"db: halted at entry {entry} on nodes 1, 2, 3; version 1, compared up to entry ", list, StringComparison.Ordinal);
         foreach (int node in (int[])[1, 2, 3]) Assert.Equal(1, Regex.Count(list, $"has halted on node {node}"));
+    }
+
+    [Fact]
+    public async Task A_backup_fails_with_the_cause_of_the_halt()
+    {
+        await using EmbeddedTestCluster cluster = await StartAsync(1);
+        await HaltAsync(cluster);
+        var admin = new Operator(cluster);
+        string file = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
+        await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => admin.GetAsync(1, "/snapshot"))
+            is HttpRequestException { StatusCode: System.Net.HttpStatusCode.ServiceUnavailable });
+
+        Session save = await admin.RunAsync(1, "snapshot", "save", file);
+        Assert.True(save.ExitCode == 3, save.ToString());
+        Assert.Contains("cannot be copied", save.Error, StringComparison.Ordinal);
+        Assert.Contains("CommandTimeout", save.Error, StringComparison.Ordinal);
+        Assert.False(File.Exists(file));
     }
 
     private static long EntryIn(string message) => long.Parse(Regex.Match(message, @"machine skip db (\d+)").Groups[1].Value, null);

@@ -33,6 +33,11 @@ internal sealed class HaltedPartCapture : IStateCapture, IReadsAhead
         return new(replica.Name, Write(replica.Prefix, () => Checked(part.Header!.Value, replica.Name, purpose), part.ReadInSteps(), part.Steps.Concat(steps)));
     }
 
+    /// <summary>Says why a durable state machine that is not running cannot be part of a backup or of a snapshot for a peer.</summary>
+    public static string DescribeUncopyable(string name) =>
+        $"The state machine \"{name}\" cannot be copied, because it keeps its state in its own files and is not running on this node. "
+        + "Use another node, or try again when it has recovered.";
+
     public bool ReadAhead()
     {
         if (_next is not null) return false;
@@ -66,9 +71,7 @@ internal sealed class HaltedPartCapture : IStateCapture, IReadsAhead
     /// </summary>
     private static ImageHeader Checked(ImageHeader header, string name, CapturePurpose purpose) => header.Files is null || purpose is CapturePurpose.Checkpoint
         ? header
-        : throw new CaptureFailedException(
-            $"The state machine \"{name}\" cannot be copied, because it keeps its state in its own files and is not running on this node. "
-            + "Use another node, or try again when it has recovered.");
+        : throw new CaptureFailedException(DescribeUncopyable(name));
 
     /// <summary>Header and steps are asked for as late as possible, because they may come from a snapshot that is being read.</summary>
     private static IEnumerable<byte[]?> Write(byte[] prefix, Func<ImageHeader> header, IEnumerable<byte[]?> pieces, IEnumerable<MachineStep> laterSteps)

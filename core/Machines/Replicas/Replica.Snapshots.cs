@@ -20,6 +20,9 @@ internal sealed partial class Replica
     private StateReference? _savingFiles;
     private int _saveFailures;
 
+    /// <summary>Why a backup is certain to fail on this replica's part, or null if no reason is known before that part is written.</summary>
+    public string? BackupProblem => !IsRunning && _image?.Header.Files is not null ? $"{HaltedPartCapture.DescribeUncopyable(name)} {Outage}" : null;
+
     /// <summary>Whether checkpoints reference its directory. Until the cluster has a durable version, the application may still be rolled back.</summary>
     private bool IsSavedByReference => code?.Durable is { IsOpen: true } durable && Record.Code.Version >= durable.FirstVersion;
 

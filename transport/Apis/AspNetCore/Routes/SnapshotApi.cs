@@ -1,4 +1,5 @@
 using DEngine.Core.Persistence;
+using DEngine.Core.StateMachine;
 using DEngine.Engine;
 using DEngine.Protocol.Messages;
 
@@ -43,9 +44,18 @@ internal sealed class SnapshotApi(NodeHandle node, RequestLimits limits)
         {
             await backups.WriteSnapshotAsync(Callers.AdministratorOf(context), response.BodyWriter.AsStream(), consistency, context.RequestAborted).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is StorageDamagedException or DEngineException && response.HasStarted && LateError.IsAskedFor(context.Request))
+        catch (CaptureFailedException failure) when (!response.HasStarted)
         {
-            await response.BodyWriter.WriteAsync(LateError.Encode(ApiError.From(e)), context.RequestAborted).ConfigureAwait(false);
+            throw new ApiException(ErrorOf(failure));
+        }
+        catch (Exception e) when (
+            e is StorageDamagedException or CaptureFailedException or DEngineException && response.HasStarted && LateError.IsAskedFor(context.Request))
+        {
+            await response.BodyWriter.WriteAsync(LateError.Encode(ErrorOf(e)), context.RequestAborted).ConfigureAwait(false);
         }
     }
+
+    private static ApiError ErrorOf(Exception failure) => failure is CaptureFailedException
+        ? new ApiError(StatusCodes.Status503ServiceUnavailable, ErrorCodes.Halted, failure.Message)
+        : ApiError.From(failure);
 }

@@ -70,6 +70,11 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
             throw new NotReadyException(
                 "This node cannot create a backup, because a stored value on its disk is corrupted. See the node's log for details, and use another node.");
 
+        string? problem = await loop.AskAsync(
+            by, static (node, _) => node.Machines?.Set.Replicas.ToArray().Select(replica => replica.BackupProblem).FirstOrDefault(text => text is not null),
+            cancellationToken).ConfigureAwait(false);
+        if (problem is not null) throw new CaptureFailedException(problem);
+
         // Not cancelled: a capture that no caller takes would keep old values for good. The caller's thread does not write it out, for that may block.
         using SnapshotCapture capture =
             await loop.AskAsync(by, static (node, _) => node.Capture(), CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
