@@ -39,6 +39,23 @@ public sealed class HaltedDatabaseTests
         Assert.False(File.Exists(file));
     }
 
+    [Fact]
+    public async Task A_migration_that_halts_and_is_skipped_is_never_reported_as_done()
+    {
+        await using EmbeddedTestCluster cluster = await StartAsync(1);
+        var admin = new Operator(cluster);
+        await admin.DeployAsync(() => new Impatient(Schema, Endless), version: 2);
+        Session raise = await admin.RunAsync(1, "machine", "raise", "db");
+        Assert.Equal((1, ""), (raise.ExitCode, raise.Out));
+
+        long entry = EntryIn(raise.Error);
+        await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => cluster[1].SkipCommandAsync("db", entry)) is null);
+        string list = "";
+        await Waiting.UntilAsync(async () => (list = (await admin.RunAsync(1, "machine", "list")).Out).Contains("schema version 1", StringComparison.Ordinal));
+        Assert.Contains("or was skipped", list, StringComparison.Ordinal);
+        Assert.Contains("MigrationTimeout", list, StringComparison.Ordinal);
+    }
+
     private static long EntryIn(string message) => long.Parse(Regex.Match(message, @"machine skip db (\d+)").Groups[1].Value, null);
 
     private static async Task<long> HaltAsync(EmbeddedTestCluster cluster)

@@ -107,8 +107,11 @@ internal static class MachineCommand
     {
         private string? _halt;
 
-        protected override Command Define() =>
-            new("raise", "Upgrade a state machine to the version that all members run; this cannot be undone. Exit code 1 if its migration fails") { Name };
+        protected override Command Define() => new(
+            "raise", "Upgrade a state machine to the version that all members run; this cannot be undone. Exit code 1 if it halts or its migration fails")
+        {
+            Name,
+        };
 
         /// <summary>The answer says only that the order is in the log. The application's OnVersionRaised may have thrown.</summary>
         protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
@@ -129,7 +132,8 @@ internal static class MachineCommand
                 Terminal.Warn("the version was upgraded, but no node reported whether the state machine is still running: see `dengine machine list`");
             }
 
-            if (_halt is not null) Terminal.Warn($"the version was upgraded, but {parsed.GetValue(Name)} has halted. {_halt}");
+            if (_halt is not null)
+                Terminal.Warn($"the version was upgraded, but {parsed.GetValue(Name)} has halted, and may not have been migrated. {_halt}");
             return reply;
         }
 
@@ -137,7 +141,8 @@ internal static class MachineCommand
 
         protected override int Show(ParseResult parsed, byte[] body)
         {
-            if (AnswerOf(body) is { MigrationProblem: null } raised) Terminal.Out.WriteLine($"{parsed.GetValue(Name)} is at version {raised.Version}");
+            // After a halt, the state or schema may still be at the previous version.
+            if (Judge(body) == ExitCode.Done) Terminal.Out.WriteLine($"{parsed.GetValue(Name)} is at version {AnswerOf(body).Version}");
             return Judge(body);
         }
 
