@@ -24,21 +24,22 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
             cancellationToken);
 
     public Task<int> RaiseVersionAsync(Administrator? by, string name, CancellationToken cancellationToken) =>
-        OrderMachineAsync(by, new MachineControl.Raise(name), cancellationToken);
+        OrderMachineAsync(by, new MachineControl.Raise(name), migrations.NewDeadline(), cancellationToken);
 
     /// <summary>
     /// Raises the version for an operator, and returns the status that results. If a database's migration to that version has failed before, it is retried.
     /// </summary>
     public async Task<StateMachineStatus> RaiseAndMigrateAsync(Administrator? by, string name, CancellationToken cancellationToken)
     {
-        await migrations.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        TimeSpan deadline = migrations.NewDeadline();
+        await migrations.CatchUpAsync(deadline, cancellationToken).ConfigureAwait(false);
         StateMachineStatus? before = await FindAsync().ConfigureAwait(false);
-        int version = await RaiseVersionAsync(by, name, cancellationToken).ConfigureAwait(false);
+        int version = await OrderMachineAsync(by, new MachineControl.Raise(name), deadline, cancellationToken).ConfigureAwait(false);
         if (before?.MigrationProblem is not null && before.Version == version)
         {
             var form = new ReplyForm<bool>(static _ => true) { Machine = name };
             CommandBuffer migrate = CommandBuffer.Copy([.. MachineName.ToPrefix(name), .. DatabaseCommand.Migrate]);
-            _ = await migrations.ExecuteAsync(RequestContext.Internal, migrate, form, cancellationToken).ConfigureAwait(false);
+            _ = await migrations.ExecuteAsync(RequestContext.Internal, migrate, form, deadline, cancellationToken).ConfigureAwait(false);
         }
 
         StateMachineStatus after = (await FindAsync().ConfigureAwait(false))!;
@@ -54,10 +55,10 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
     }
 
     public Task SkipCommandAsync(Administrator? by, string name, long index, CancellationToken cancellationToken) =>
-        OrderMachineAsync(by, new MachineControl.Skip(name, index), cancellationToken);
+        OrderMachineAsync(by, new MachineControl.Skip(name, index), migrationDeadline: null, cancellationToken);
 
     public Task AdoptStateAsync(Administrator? by, string name, uint nodeId, CancellationToken cancellationToken) =>
-        OrderMachineAsync(by, new MachineControl.Adopt(name, new NodeId(nodeId)), cancellationToken);
+        OrderMachineAsync(by, new MachineControl.Adopt(name, new NodeId(nodeId)), migrationDeadline: null, cancellationToken);
 
     /// <summary>On the loop.</summary>
     public static StateMachineStatus StatusOf(Replica replica, Node node)
@@ -90,11 +91,13 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
         }
     }
 
-    private async Task<int> OrderMachineAsync(Administrator? by, MachineControl.OfMachine order, CancellationToken cancellationToken)
+    /// <summary>An order that may run a migration has a deadline from <see cref="MigrationWait"/>. Any other order has the usual request timeout.</summary>
+    private async Task<int> OrderMachineAsync(
+        Administrator? by, MachineControl.OfMachine order, TimeSpan? migrationDeadline, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(order.Name, "name");
-        bool mayMigrate = order is MachineControl.Raise;
-        await (mayMigrate ? migrations.CatchUpAsync(cancellationToken) : service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(false);
+        if (migrationDeadline is null) _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        else await migrations.CatchUpAsync(migrationDeadline.Value, cancellationToken).ConfigureAwait(false);
         (bool isIsolating, FeatureLevel level, string[] names) = await loop.AskAsync(
             by, static (node, _) => (node.Machines!.Set.IsIsolating, node.Raft.Membership.Level, node.Machines.Set.Replicas.ToArray().Select(replica => replica.Name).ToArray()),
             cancellationToken).ConfigureAwait(false);
@@ -114,13 +117,13 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
                 ErrorCodes.UpgradeRequired);
         var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = order.Name };
         CommandBuffer command = CommandBuffer.Copy(order.ToBytes());
-        ControlReply reply = ControlReply.Read(mayMigrate
-            ? await migrations.ExecuteAsync(RequestContext.Internal, command, form, cancellationToken).ConfigureAwait(false)
+        ControlReply reply = ControlReply.Read(migrationDeadline is { } deadline
+            ? await migrations.ExecuteAsync(RequestContext.Internal, command, form, deadline, cancellationToken).ConfigureAwait(false)
             : await service.ExecuteAsync(RequestContext.Internal, command, form, cancellationToken).ConfigureAwait(false));
         if (reply.Refusal.Length > 0) throw new InvalidRequestException(reply.Refusal);
 
         // So that the caller's next request at this node meets the effect.
-        if (!mayMigrate) await ((Task)service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (migrationDeadline is null) await ((Task)service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return reply.Version;
     }
 }

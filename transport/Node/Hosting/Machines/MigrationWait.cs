@@ -16,12 +16,16 @@ internal sealed class MigrationWait(StoreService service, Func<bool> reachesMajo
 
     private TimeSpan Limit => service.Errors.Timeout > WaitMax ? service.Errors.Timeout : WaitMax;
 
+    /// <summary>Returns the deadline of an operation that starts now. All waits of one operation share it.</summary>
+    public TimeSpan NewDeadline() => service.Now + Limit;
+
     /// <summary>Sends a command once, because a retry would run a migration that fails a second time. Then waits until this node has applied it.</summary>
-    public async ValueTask<T> ExecuteAsync<T>(RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken)
+    public async ValueTask<T> ExecuteAsync<T>(
+        RequestContext context, CommandBuffer command, ReplyForm<T> form, TimeSpan deadline, CancellationToken cancellationToken)
     {
-        TimeSpan deadline = service.Now + Limit;
         T reply = await WaitAsync(
-            token => service.ExecuteAsync(context, command, form with { Timeout = Limit }, token).AsTask(), deadline, cancellationToken).ConfigureAwait(false);
+            token => service.ExecuteAsync(context, command, form with { Timeout = Limit }, token).AsTask(), lastError: static () => null, deadline,
+            cancellationToken).ConfigureAwait(false);
 
         // The other nodes may still be migrating, and the caller's next request should find a cluster that serves it. The reply is valid in any case.
         await CatchUpAsync(deadline, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -29,26 +33,29 @@ internal sealed class MigrationWait(StoreService service, Func<bool> reachesMajo
     }
 
     /// <summary>Like <see cref="StoreService.CatchUpAsync"/>, but also waits for a migration that is already running.</summary>
-    public Task CatchUpAsync(CancellationToken cancellationToken) => CatchUpAsync(service.Now + Limit, cancellationToken);
-
-    private async Task CatchUpAsync(TimeSpan deadline, CancellationToken cancellationToken) => await WaitAsync(
-        async token =>
-        {
-            while (true)
+    public async Task CatchUpAsync(TimeSpan deadline, CancellationToken cancellationToken)
+    {
+        string? lastError = null;
+        _ = await WaitAsync(
+            async token =>
             {
-                try
+                while (true)
                 {
-                    return await service.CatchUpAsync(token).ConfigureAwait(false);
+                    try
+                    {
+                        return await service.CatchUpAsync(token).ConfigureAwait(false);
+                    }
+                    catch (NoLeaderException failure) when (reachesMajority())
+                    {
+                        lastError = failure.Message;
+                        await Task.Delay(LoopCalls.Pause, token).ConfigureAwait(false);
+                    }
                 }
-                catch (NoLeaderException) when (reachesMajority())
-                {
-                    await Task.Delay(LoopCalls.Pause, token).ConfigureAwait(false);
-                }
-            }
-        },
-        deadline, cancellationToken).ConfigureAwait(false);
+            },
+            () => lastError, deadline, cancellationToken).ConfigureAwait(false);
+    }
 
-    private async Task<T> WaitAsync<T>(Func<CancellationToken, Task<T>> send, TimeSpan deadline, CancellationToken cancellationToken)
+    private async Task<T> WaitAsync<T>(Func<CancellationToken, Task<T>> send, Func<string?> lastError, TimeSpan deadline, CancellationToken cancellationToken)
     {
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task<T> request = send(cancellation.Token);
@@ -61,7 +68,7 @@ internal sealed class MigrationWait(StoreService service, Func<bool> reachesMajo
         }
 
         string cause = service.Now < deadline ? "fewer than a majority of the voters are reachable"
-            : $"the cluster has not responded for {Limit.TotalMinutes:0} minutes, probably because a migration is still running";
+            : $"the cluster has not responded for {Limit.TotalMinutes:0} minutes: a migration is still running, or no leader can be elected";
         await cancellation.CancelAsync().ConfigureAwait(false);
         try
         {
@@ -69,7 +76,8 @@ internal sealed class MigrationWait(StoreService service, Func<bool> reachesMajo
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new NoLeaderException($"No leader accepted the request: {cause}. Nothing was changed.");
+            string detail = lastError() is { } error ? $" The last attempt failed with: {error}" : "";
+            throw new NoLeaderException($"No leader accepted the request, because {cause}. Nothing was changed.{detail}");
         }
         catch (UnknownOutcomeException) when (!cancellationToken.IsCancellationRequested)
         {

@@ -32,7 +32,7 @@ internal sealed class Replicated<TMachine>(
         command.Span.CopyTo(buffer.Span[hosted.Prefix.Length..]);
         ReplyForm<ReadOnlyMemory<byte>> form = HandlerFlow.Machine is { } sender ? _reply with { Sender = sender } : _reply;
         if (command.Span.SequenceEqual(DatabaseCommand.Migrate) && hosted.Machine is IDatabaseStateMachine)
-            return migrations.ExecuteAsync(context, buffer, form, cancellationToken);
+            return migrations.ExecuteAsync(context, buffer, form, migrations.NewDeadline(), cancellationToken);
         return service.ExecuteAsync(context, buffer, form, cancellationToken);
     }
 
