@@ -65,7 +65,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// <summary>Null unless it is an <see cref="IDurableStateMachine"/> that has been given directories.</summary>
     internal DurableState? Durable { get; private set; }
 
-    /// <summary>Null unless it is a replicated database.</summary>
+    /// <summary>The state machine as a replicated database, or null if it is another kind of state machine.</summary>
     internal IDatabaseStateMachine? Database { get; } = machine as IDatabaseStateMachine;
 
     /// <summary>A copy of <see cref="Replica.Schema"/> that is at most one heartbeat interval old. Any thread may read it.</summary>

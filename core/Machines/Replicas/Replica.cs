@@ -76,7 +76,7 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
     /// <summary>While it is halted, they end with the last command that it has executed.</summary>
     public RecentCommands Recent { get; } = new();
 
-    /// <summary>Null unless it is a database that is running and has had a command.</summary>
+    /// <summary>The status of the database's schema, or null if the replica is not a database, is not running, or has had no command.</summary>
     public SchemaStatus? Schema => IsRunning && Record.IsUsed && code?.Database is { } database
         ? new(database.SchemaVersion, Record.Code.Version, database.FindMigrationFailure(Record.Code.Version))
         : null;
