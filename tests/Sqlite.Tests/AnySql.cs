@@ -98,7 +98,11 @@ internal sealed class Replica(ReplicatedDatabase database) : IDisposable
     public string CheckIntegrity()
     {
         using SqliteConnection connection = Connections.Open(database.Files.Current.Directory.DatabasePath, SqliteOpenMode.ReadOnly);
-        return AnySql.Read(connection, "SELECT * FROM pragma_integrity_check WHERE integrity_check <> 'ok' AND integrity_check NOT LIKE '%fts5%'");
+
+        // SQLite reports a number as text if it has just passed that number to a virtual column's JSON function.
+        return AnySql.Read(connection, """
+            SELECT integrity_check AS problem FROM pragma_integrity_check WHERE problem <> 'ok' AND problem NOT LIKE '%fts5%' AND problem NOT LIKE 'TEXT value%'
+            """);
     }
 
     public void RestoreFrom(Replica other, string? directory = null)

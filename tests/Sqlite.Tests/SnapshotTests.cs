@@ -70,6 +70,13 @@ public sealed class SnapshotTests : IDisposable
         "CREATE VIRTUAL TABLE boxes USING rtree(id, low, high); WITH n(i) AS (SELECT 1 UNION SELECT i + 1 FROM n LIMIT 500) "
             + "INSERT INTO boxes SELECT i, i, i + 2 FROM n",
         "INSERT INTO boxes VALUES (NULL, 0, 400); SELECT id FROM boxes WHERE low < 300 AND high > 300")]
+    [InlineData(
+        "CREATE VIRTUAL TABLE search USING fts5(text, content = '', contentless_delete = 1); INSERT INTO search (rowid, text) VALUES (1, '')",
+        "INSERT INTO search (rowid, text) VALUES (2, 'tea'); SELECT rowid FROM search('tea')")]
+    [InlineData(
+        "CREATE VIRTUAL TABLE search USING fts5(text); INSERT INTO search VALUES ('tea')",
+        "INSERT INTO search (search) VALUES ('rebuild'); SELECT rowid FROM search('tea')")]
+    [InlineData("CREATE TABLE t AS SELECT CAST(1 AS REAL) AS a UNION ALL SELECT 2; CREATE INDEX i ON t (a)", "SELECT a / 2, typeof(a) FROM t WHERE a < 2")]
     [InlineData("CREATE TABLE t (a); INSERT INTO t VALUES (1), (zeroblob(3000000)), (2)", "SELECT length(a) FROM t")]
     public void A_restored_database_behaves_like_the_original(string migration, string probe)
     {

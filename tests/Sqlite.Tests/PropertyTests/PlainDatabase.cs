@@ -26,17 +26,22 @@ internal sealed class PlainDatabase : IDisposable
     }
 
     /// <param name="sql">The statements.</param>
-    /// <param name="hasSucceeded">The outcome to take if the full-text index did not match its content before, because either one is then correct.</param>
+    /// <param name="hasSucceeded">
+    /// The outcome to take for a problem that existed before, because either one is then correct. Commands can leave a full-text index outdated, and
+    /// SQLite lets a REPLACE violate a foreign key, because it only counts violations.
+    /// </param>
     public bool Migrate(string sql, bool hasSucceeded)
     {
         bool wasOutdated = IsSearchOutdated();
+        string? violations = Run("PRAGMA foreign_key_check");
         Read("PRAGMA foreign_keys = OFF");
         try
         {
             using SqliteTransaction transaction = _connection.BeginTransaction();
             Read(sql);
             foreach (string table in Tables()) Read($"SELECT * FROM {table}");
-            if (Read("PRAGMA foreign_key_check") != "" || (IsSearchOutdated() && !(wasOutdated && hasSucceeded))) return false;
+            if (Read("PRAGMA foreign_key_check").Split(';').Except(hasSucceeded ? (violations ?? "").Split(';') : []).Any(row => row != "")) return false;
+            if (IsSearchOutdated() && !(wasOutdated && hasSucceeded)) return false;
             transaction.Commit();
             return true;
         }

@@ -16,13 +16,15 @@ public sealed class ReplicaAgreementTests : IDisposable
     {
         int seeds = int.TryParse(Environment.GetEnvironmentVariable("DENGINE_SQL_SEEDS"), CultureInfo.InvariantCulture, out int count) ? count : TestSize.Of(25, 1000);
         int succeeded = 0;
-        for (int seed = 1; seed <= seeds; seed++)
+        List<string> failures = [];
+        for (int seed = 1; seed <= seeds && failures.Count < 5; seed++)
         {
             List<string> history = [];
             Exception? failure = Record.Exception(() => succeeded += Run(seed, history));
-            Assert.True(failure is null, $"Seed {seed}: {failure}\n{string.Join('\n', history)}");
+            if (failure is not null) failures.Add($"Seed {seed}: {failure}\n{string.Join('\n', history)}");
         }
 
+        Assert.True(failures.Count == 0, string.Join("\n\n", failures));
         Assert.InRange(succeeded, seeds * Steps / 4, seeds * Steps * 9 / 10);
     }
 

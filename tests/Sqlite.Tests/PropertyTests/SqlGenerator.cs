@@ -48,7 +48,10 @@ internal sealed class SqlGenerator(int seed)
             ("INTEGER PRIMARY KEY", ""), ("INTEGER PRIMARY KEY AUTOINCREMENT", ""), ($"{Pick(Types)} PRIMARY KEY", ""),
             ($"{Pick(Types)} PRIMARY KEY DESC", "WITHOUT ROWID"));
         string constraint = Pick("", "", "UNIQUE", "UNIQUE ON CONFLICT REPLACE", $"REFERENCES {Table} {Pick(Actions)}", $"REFERENCES {Table} (a)");
-        string generated = Chance(0.5) ? $"g {Pick(Types)} AS ({Pick(Expressions)}) {Pick("STORED", "STORED", "VIRTUAL")}, " : "";
+
+        // Whether JSON functions see an argument as JSON depends on whether the table has a trigger, and the package adds one for AUTOINCREMENT.
+        string expression = Pick(key.Contains("AUTOINCREMENT") ? Expressions[..^2] : Expressions);
+        string generated = Chance(0.5) ? $"g {Pick(Types)} AS ({expression}) {Pick("STORED", "STORED", "VIRTUAL")}, " : "";
         return $"CREATE TABLE {name} ({generated}b {Pick(Types)} {constraint}, a {key}, c {Pick(Types)} DEFAULT ({Value})) {suffix}";
     }
 

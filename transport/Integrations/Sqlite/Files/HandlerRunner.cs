@@ -17,7 +17,7 @@ internal sealed class HandlerRunner(SqliteConnection connection, OwnStatements o
     private readonly SqlFunctions _functions = new();
     private readonly TimeLimit _timeLimit = new(limits);
     private RuleSet _recordedRules;
-    private List<string>? _fullTextTables;
+    private List<(string Name, string Sql)>? _fullTextTables;
     private bool _isFullTextStateLoaded;
 
     public void Register()
@@ -97,9 +97,11 @@ internal sealed class HandlerRunner(SqliteConnection connection, OwnStatements o
         failure = ThrowIfLocal(database.Failure ?? failure);
         Exception? flushFailure = ThrowIfLocal(FlushVirtualTables());
         failure ??= flushFailure ?? FindDeferredViolation();
-        if (failure is not null)
+
+        // A rollback to the savepoint of the flush changes no data, and makes FTS5 discard what it still holds in memory.
+        if (failure is not null || (_rules.Set.LoadsFullTextState && (scope == SqlScope.Migration || _fullTextTables!.Exists(FullTextIndexes.CountsRows))))
         {
-            own.Run("ROLLBACK TO command");
+            own.Run(failure is null ? "ROLLBACK TO flush" : "ROLLBACK TO command");
             _isFullTextStateLoaded = false;
         }
 
@@ -117,7 +119,7 @@ internal sealed class HandlerRunner(SqliteConnection connection, OwnStatements o
         }
 
         if (!rules.LoadsFullTextState || _isFullTextStateLoaded) return;
-        foreach (string table in _fullTextTables ??= FullTextIndexes.ReadNames(connection)) FullTextIndexes.LoadState(connection, table);
+        foreach ((string table, _) in _fullTextTables ??= FullTextIndexes.ReadTables(connection)) FullTextIndexes.LoadState(connection, table);
         _isFullTextStateLoaded = true;
     }
 

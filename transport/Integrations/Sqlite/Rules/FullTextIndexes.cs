@@ -45,7 +45,19 @@ internal static partial class FullTextIndexes
         }
     }
 
-    public static List<string> ReadNames(SqliteConnection connection) => ReadTables(connection).ConvertAll(static table => table.Name);
+    /// <summary>Reads the FTS5 tables. No other supported module has a shadow table with the suffix "_config".</summary>
+    public static List<(string Name, string Sql)> ReadTables(SqliteConnection connection) => connection.Select(
+        """
+        SELECT name, sql FROM sqlite_schema
+        WHERE type = 'table' AND rootpage = 0 AND name || '_config' IN (SELECT name FROM pragma_table_list WHERE type = 'shadow') ORDER BY rowid
+        """,
+        static row => (row.GetString(0), row.GetString(1)));
+
+    /// <summary>
+    /// Returns whether a table stores the number of rows in each segment. FTS5 keeps the count of rows without any token in memory, even across commits, and
+    /// adds it to the next segment. The option's shortest accepted prefix is "contentl".
+    /// </summary>
+    public static bool CountsRows((string Name, string Sql) table) => table.Sql.Contains("contentl", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>
     /// Makes FTS5 read the version number of a table's options. 'rebuild' and 'delete-all' store the number that the connection last saw, which is 0 for a new
@@ -83,14 +95,6 @@ internal static partial class FullTextIndexes
         """\b(?:c|co|con|cont|conte|conten|content)\s*=\s*('(?:[^']|'')*'|"(?:[^"]|"")*"|`(?:[^`]|``)*`|\[[^\]]*\]|[^\s,)'"`\[]+)""",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex ContentOption();
-
-    /// <summary>Of the supported modules, only FTS5 has a shadow table with the suffix "_config".</summary>
-    private static List<(string Name, string Sql)> ReadTables(SqliteConnection connection) => connection.Select(
-        """
-        SELECT name, sql FROM sqlite_schema
-        WHERE type = 'table' AND rootpage = 0 AND name || '_config' IN (SELECT name FROM pragma_table_list WHERE type = 'shadow') ORDER BY rowid
-        """,
-        static row => (row.GetString(0), row.GetString(1)));
 
     private static void RunCommand(SqliteConnection connection, string table, string command, string value) =>
         connection.Run($"INSERT INTO {Connections.Quote(table)} ({Connections.Quote(table)}, rank) VALUES ('{command}', {value})");

@@ -24,7 +24,7 @@ internal readonly record struct RuleSet(bool IsCurrent)
     /// <summary>Gets whether a migration checks only what it can have changed, instead of every table.</summary>
     public bool ChecksOnlyChanges => IsCurrent;
 
-    /// <summary>Gets whether FTS5 is made to read its stored state, so that 'rebuild' writes the same bytes on every connection.</summary>
+    /// <summary>Gets whether FTS5 starts each command from its stored state, so that it writes the same bytes on every connection.</summary>
     public bool LoadsFullTextState => IsCurrent;
 
     /// <summary>Gets whether commands have their own time limit, instead of the much longer one for migrations.</summary>

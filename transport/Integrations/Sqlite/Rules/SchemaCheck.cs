@@ -17,7 +17,7 @@ internal static class SchemaCheck
         foreach (TableLayout table in TableLayout.ReadAll(connection)) VerifyVirtualColumns(connection, table);
     }
 
-    /// <summary>Reads rows only where the migration can have broken something. Commands enforce the foreign keys, so all held before it.</summary>
+    /// <summary>Reads rows only where the migration can have broken something.</summary>
     public static void VerifyChanges(SqliteConnection connection, MigrationChanges changes)
     {
         List<TableLayout> tables = [.. TableLayout.ReadAll(connection)];
