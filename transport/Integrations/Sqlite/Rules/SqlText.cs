@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using SQLitePCL;
@@ -8,6 +9,8 @@ namespace DEngine.Sqlite;
 internal static partial class SqlText
 {
     public const string ListAdvice = "For a list, write IN (SELECT value FROM json_each(?1)), and pass the list as JSON text.";
+
+    private static readonly SearchValues<char> QuoteOrCommentStart = SearchValues.Create("'\"`[-/");
 
     /// <summary>Rejects the SQL that SQLite's authorizer does not see, or cannot tell from SQLite's own statements.</summary>
     public static void Verify(string sql)
@@ -31,7 +34,7 @@ internal static partial class SqlText
         if (arguments.Length < 2) return;
 
         // The usual statement uses its last argument before any quoted text or comment, which takes no parsing to see.
-        ReadOnlySpan<char> start = sql.AsSpan().IndexOfAny("'\"`[-/") is >= 0 and var end ? sql.AsSpan(0, end) : sql;
+        ReadOnlySpan<char> start = sql.AsSpan().IndexOfAny(QuoteOrCommentStart) is >= 0 and var end ? sql.AsSpan(0, end) : sql;
         if (start.Contains(string.Create(CultureInfo.InvariantCulture, $"?{arguments.Length}"), StringComparison.Ordinal)) return;
         string code = Blank(sql);
         int used = Parameter().Matches(code).Select(NumberOf).DefaultIfEmpty().Max();
