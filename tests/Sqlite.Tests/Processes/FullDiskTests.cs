@@ -80,6 +80,32 @@ public sealed class FullDiskTests : IDisposable
 
     [SmallDiskFact]
     [Trait("Size", "Long")]
+    public async Task Deletions_that_do_not_fit_during_a_backup_resume_when_it_has_ended()
+    {
+        // Each deletion writes 3 MB to the write-ahead log, which cannot be truncated while the backup is being read.
+        await File.WriteAllTextAsync(_shop.PathOf("migration.sql"), """
+            CREATE TABLE audit (text); INSERT INTO audit VALUES (zeroblob(3000000));
+            CREATE TRIGGER audited AFTER DELETE ON orders BEGIN UPDATE audit SET text = randomblob(3000000); END
+            """);
+        foreach (int node in Nodes) _shop.Start(node, "DEngine.Sqlite.Tests", new SmallDisk(_shop.RootOf(node), Megabytes).Around());
+        await _shop.OpenAsync();
+        await FillAsync();
+        int leader = await _shop.LeaderAsync();
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 });
+        Task deletions;
+        using (HttpResponseMessage backup = await http.GetAsync($"http://{_shop.EndpointOf(leader)}/snapshot", HttpCompletionOption.ResponseHeadersRead))
+        {
+            backup.EnsureSuccessStatusCode();
+            deletions = Task.WhenAll(_shop.Acknowledged.Keys.Order().Take(30).Select(order => _shop.CancelAsync(order, leader)).ToList());
+            await _shop[leader].UntilSaidAsync("The disk that holds the database");
+        }
+
+        await deletions;
+        await _shop.AssertAllRowsAsync();
+    }
+
+    [SmallDiskFact]
+    [Trait("Size", "Long")]
     public async Task A_migration_that_does_not_fit_can_be_skipped()
     {
         await File.WriteAllTextAsync(_shop.PathOf("migration.sql"), "");
