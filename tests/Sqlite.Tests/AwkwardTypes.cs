@@ -56,7 +56,8 @@ internal static class AwkwardTypes
             Fate.IntactOnlyInDatabase, () => new SortedDictionary<string, int>(StringComparer.Ordinal) { ["a"] = 1, ["B"] = 2 }, value => $"{value["a"]}"),
         ["ignored member"] = Row(Fate.IntactOnlyInDatabase, () => new Traced(1999) { TraceId = "local" }, value => $"{value.Cents}"),
         ["members of type object"] = Row(
-            Fate.IntactOnlyInDatabase, () => new Dictionary<string, object> { ["a"] = 1999, ["b"] = new { Cents = 5 } }, value => JsonSerializer.Serialize(value)),
+            Fate.IntactOnlyInDatabase, () => new Dictionary<string, object> { ["a"] = 1999, ["b"] = new { Cents = 5 } },
+            value => JsonSerializer.Serialize(value)),
         ["JSON node"] = Row(Fate.IntactOnlyInDatabase, () => new JsonObject { ["a"] = 1 }, value => value.ToJsonString()),
         ["vector"] = Row(Fate.IntactOnlyInDatabase, () => new ReadOnlyMemory<float>([1, 2]), value => Join(value.ToArray())),
         ["converted type with a cache"] = Row(Fate.IntactOnlyInDatabase, () => new Peer(new IPAddress([192, 0, 2, 1])), value => $"{value}"),

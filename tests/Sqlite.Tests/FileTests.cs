@@ -24,7 +24,8 @@ public sealed class FileTests : IDisposable
         CorruptIndex();
         using Replica replica = Open(schema);
         replica.Snapshot();
-        await Waiting.UntilAsync(() => Record.Exception(replica.Machine.CheckHealth) is StorageDamagedException { Message: var text } && text.Contains("by_email"));
+        await Waiting.UntilAsync(() =>
+            Record.Exception(replica.Machine.CheckHealth) is StorageDamagedException { Message: var text } && text.Contains("by_email"));
 
         replica.Machine.Open(_directory);
         replica.Snapshot();

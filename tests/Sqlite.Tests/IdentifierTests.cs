@@ -16,7 +16,8 @@ public sealed class IdentifierTests
     public static TheoryData<string> Names =>
     [
         "IF", "if", "temp", "main", "nocase", "rowid", "oid", "unused", "replace", "virtual", "without", "if$", "true", "flush", "command",
-        "dengine_rowid_1", "pragma_table_list", "pragma_foreign_key_check", "pragma_table_xinfo", "json_each", "[]", "[5]", "[?1]", "[a\"b'c]", "[a\" (]", "[ü;\n--]",
+        "dengine_rowid_1", "pragma_table_list", "pragma_foreign_key_check", "pragma_table_xinfo", "json_each",
+        "[]", "[5]", "[?1]", "[a\"b'c]", "[a\" (]", "[ü;\n--]",
     ];
 
     [Theory]

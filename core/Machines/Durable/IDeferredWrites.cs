@@ -9,6 +9,8 @@ internal interface IDeferredWrites
     /// <summary>Gets the number of bytes by which the files will still grow for published changes. The node does not count them as free. Thread-safe.</summary>
     long PendingBytes { get; }
 
-    /// <summary>Gets whether the current group should end now, because the disk is low, and only published changes can release their space in that log.</summary>
+    /// <summary>
+    /// Gets whether the current group should end now, because the disk is low, and only published changes can release their space in that log.
+    /// </summary>
     bool WantsPublish { get; }
 }

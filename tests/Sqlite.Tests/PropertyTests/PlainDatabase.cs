@@ -58,7 +58,8 @@ internal sealed class PlainDatabase : IDisposable
     /// <summary>Returns SQL that reads every value with its type, and every rowid.</summary>
     public string DumpSql() => string.Join("; ", Tables().Select(table =>
     {
-        string columns = Read($"SELECT group_concat('quote(' || name || ')') FROM pragma_table_xinfo('{table[1..^1].Replace("\"\"", "\"").Replace("'", "''")}')");
+        string name = table[1..^1].Replace("\"\"", "\"").Replace("'", "''");
+        string columns = Read($"SELECT group_concat('quote(' || name || ')') FROM pragma_table_xinfo('{name}')");
         return Run($"SELECT rowid FROM {table}") is null ? $"SELECT {columns} FROM {table} ORDER BY a" : $"SELECT rowid, {columns} FROM {table} ORDER BY 1";
     }));
 

@@ -14,7 +14,9 @@ public sealed class ReplicaAgreementTests : IDisposable
     [Fact]
     public void A_continuous_a_reopened_and_a_restored_replica_behave_like_plain_SQLite()
     {
-        int seeds = int.TryParse(Environment.GetEnvironmentVariable("DENGINE_SQL_SEEDS"), CultureInfo.InvariantCulture, out int count) ? count : TestSize.Of(25, 1000);
+        int seeds = int.TryParse(Environment.GetEnvironmentVariable("DENGINE_SQL_SEEDS"), CultureInfo.InvariantCulture, out int count)
+            ? count
+            : TestSize.Of(25, 1000);
         int succeeded = 0;
         List<string> failures = [];
         for (int seed = 1; seed <= seeds && failures.Count < 5; seed++)

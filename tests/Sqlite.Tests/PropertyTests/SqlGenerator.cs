@@ -11,7 +11,8 @@ internal sealed class SqlGenerator(int seed)
         "json('1')", "json('[2]')", "TRUE",
     ];
 
-    private static readonly string[] Expressions = ["b", "b / 2", "typeof(b) || quote(c)", "json_array(CAST(b AS TEXT))", "json_quote(iif(typeof(c) = 'blob', 0, c))"];
+    private static readonly string[] Expressions =
+        ["b", "b / 2", "typeof(b) || quote(c)", "json_array(CAST(b AS TEXT))", "json_quote(iif(typeof(c) = 'blob', 0, c))"];
     private static readonly string[] Actions = ["", "ON DELETE CASCADE ON UPDATE CASCADE", "ON DELETE SET NULL", "DEFERRABLE INITIALLY DEFERRED"];
 
     private readonly Random _random = new(seed);
@@ -61,7 +62,8 @@ internal sealed class SqlGenerator(int seed)
     private string SchemaChange(string table) => _random.Next(14) switch
     {
         0 => $"DROP TABLE {table}; {CreateTable(table)}",
-        1 => $"{CreateTable("next")}; INSERT OR IGNORE INTO next (a, b, c) SELECT a, b, c FROM {table}; DROP TABLE {table}; ALTER TABLE next RENAME TO {table}",
+        1 => $"{CreateTable("next")}; INSERT OR IGNORE INTO next (a, b, c) SELECT a, b, c FROM {table}; DROP TABLE {table}; "
+            + $"ALTER TABLE next RENAME TO {table}",
         2 => $"CREATE TABLE next AS SELECT a, CAST(b AS REAL) AS b, c FROM {table} UNION ALL SELECT 9, CAST(1 AS REAL), {Value}; DROP TABLE {table}; "
             + $"ALTER TABLE next RENAME TO {table}",
         3 => $"ALTER TABLE {table} ADD d{_random.Next(3)} {Pick(Types)} DEFAULT {Pick("1", "1.0", "'1'", "NULL")} {Pick("", $"REFERENCES {Table}")}",

@@ -47,7 +47,9 @@ internal sealed class FileSlot : IDisposable
         return _file = new DatabaseFile(directory, Limits, Warnings, _failedAttempt);
     }
 
-    /// <summary>Captures the published state. The first capture after a restart is normally that of the comparison, and the integrity check follows it.</summary>
+    /// <summary>
+    /// Captures the published state. The first capture after a restart is normally that of the comparison, and the integrity check follows it.
+    /// </summary>
     public SnapshotWriter Capture() => _file is { } file
         ? new SnapshotWriter(file.Directory, file.Readers) { OnCompleted = () => _integrityCheck?.Start(file) }
         : new SnapshotWriter(directory: null);

@@ -92,7 +92,8 @@ internal sealed partial class IntegrityCheck(string path, DatabaseWarnings warni
         try
         {
             connection.BeginRead();
-            List<string> problems = connection.Pragma("integrity_check", table, static row => row.GetString(0)).FindAll(static text => !Harmless().IsMatch(text));
+            List<string> problems = connection.Pragma("integrity_check", table, static row => row.GetString(0))
+                .FindAll(static text => !Harmless().IsMatch(text));
             foreach (string index in problems.Count > 0 ? ReadUnreliableIndexes(connection, table) : [])
             {
                 if (problems.RemoveAll(text => text.EndsWith($" index {index}", StringComparison.Ordinal)) == 0) continue;

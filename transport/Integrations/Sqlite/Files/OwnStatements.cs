@@ -3,7 +3,9 @@ using SQLitePCL;
 
 namespace DEngine.Sqlite;
 
-/// <summary>The package's own prepared statements. They are separate from the application's, because SQLite authorizes a statement only when it is prepared.</summary>
+/// <summary>
+/// The package's own prepared statements. They are separate from the application's, because SQLite authorizes a statement only when it is prepared.
+/// </summary>
 internal sealed class OwnStatements(SqliteConnection connection) : IDisposable
 {
     private readonly Dictionary<string, sqlite3_stmt> _statements = new(StringComparer.Ordinal);

@@ -16,7 +16,8 @@ internal sealed class MigrationChanges
 
     public MigrationChanges(SqliteConnection connection)
     {
-        _existing = new(connection.Select("SELECT name FROM sqlite_schema WHERE type = 'table'", static row => row.GetString(0)), StringComparer.OrdinalIgnoreCase);
+        _existing = new(
+            connection.Select("SELECT name FROM sqlite_schema WHERE type = 'table'", static row => row.GetString(0)), StringComparer.OrdinalIgnoreCase);
         _mayReplaceRows = connection.SelectNumber("SELECT count(*) FROM sqlite_schema WHERE sql LIKE '%REPLACE%'") > 0;
     }
 

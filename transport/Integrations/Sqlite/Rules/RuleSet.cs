@@ -10,7 +10,9 @@ namespace DEngine.Sqlite;
 /// <param name="IsCurrent">False for the rules of release 0.7.0.</param>
 internal readonly record struct RuleSet(bool IsCurrent)
 {
-    /// <summary>Snapshots have no log entry, so the first entry under the current rules runs this statement. The number is "DE" and the feature level.</summary>
+    /// <summary>
+    /// Snapshots have no log entry, so the first entry under the current rules runs this statement. The number is "DE" and the feature level.
+    /// </summary>
     public const string RecordSql = $"PRAGMA application_id = {ApplicationId}";
 
     private const string ApplicationId = "1145372680";

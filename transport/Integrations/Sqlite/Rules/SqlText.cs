@@ -87,7 +87,8 @@ internal static partial class SqlText
     private static partial Regex SingleItemList();
 
     [GeneratedRegex(
-        @"^[\s;]*CREATE\s+(?:(?:UNIQUE|VIRTUAL)\s+)?(?:TABLE|VIEW|INDEX|TRIGGER)\s*(?:IF\s+NOT\s+EXISTS\s*(?:\w+\s*\.\s*)?|\w+\s*\.\s*)\b(IF)(?![\w$\u0080-\uFFFF])",
+        @"^[\s;]*CREATE\s+(?:(?:UNIQUE|VIRTUAL)\s+)?(?:TABLE|VIEW|INDEX|TRIGGER)\s*"
+        + @"(?:IF\s+NOT\s+EXISTS\s*(?:\w+\s*\.\s*)?|\w+\s*\.\s*)\b(IF)(?![\w$\u0080-\uFFFF])",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex ObjectNamedIf();
 

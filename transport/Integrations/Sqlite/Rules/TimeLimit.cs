@@ -41,9 +41,9 @@ internal sealed class TimeLimit(DatabaseLimits limits)
     {
         (string? setting, _setting) = (_setting, null);
         if (_elapsed > _limit)
-            throw new TimeoutException(string.Create(
-                CultureInfo.InvariantCulture,
-                $"The SQL was stopped after {_limit.TotalSeconds} s. A recursive statement may be following a cycle. If it only needs more time, increase {setting}"));
+            throw new TimeoutException(
+                $"The SQL was stopped after {_limit.TotalSeconds.ToString(CultureInfo.InvariantCulture)} s. A recursive statement may be following a cycle. "
+                + $"If it only needs more time, increase {setting}");
     }
 
     private bool IsExceeded()

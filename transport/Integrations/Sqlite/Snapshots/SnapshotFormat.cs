@@ -6,7 +6,9 @@ namespace DEngine.Sqlite;
 /// <summary>The kinds of record in a snapshot. The values are stored.</summary>
 internal enum RecordKind : byte
 {
-    /// <summary>An SQL statement. One without parameters runs immediately. An INSERT can name stored generated columns; see <see cref="TableLoader"/>.</summary>
+    /// <summary>
+    /// An SQL statement. One without parameters runs immediately. An INSERT can name stored generated columns; see <see cref="TableLoader"/>.
+    /// </summary>
     Statement = 1,
 
     /// <summary>The parameters for one execution of the last statement.</summary>

@@ -20,7 +20,9 @@ internal sealed record TableLayout(string Name, string? Rowid, List<TableLayout.
     /// <summary>Gets the quoted names of the generated columns that are not stored.</summary>
     public IEnumerable<string> VirtualColumns => Columns.Where(static column => column.Kind == ColumnKind.Virtual).Select(static column => column.QuotedName);
 
-    /// <summary>Reads the names of the application's tables, including those in which virtual tables store their data, in the order of their creation.</summary>
+    /// <summary>
+    /// Reads the names of the application's tables, including those in which virtual tables store their data, in the order of their creation.
+    /// </summary>
     public static List<string> ReadNames(SqliteConnection connection) => connection.Select(
         $"SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0 AND name NOT IN ('sqlite_sequence', '{WriteConnection.ReceiptTable}') "
             + "ORDER BY rowid",
@@ -31,7 +33,8 @@ internal sealed record TableLayout(string Name, string? Rowid, List<TableLayout.
     /// <exception cref="SqliteException">The table's rowids cannot be read.</exception>
     public static TableLayout Read(SqliteConnection connection, string table)
     {
-        List<Column> columns = connection.Pragma("table_xinfo", table, static row => new Column(row.GetString(1), row.GetString(2), (ColumnKind)row.GetInt32(6)));
+        List<Column> columns =
+            connection.Pragma("table_xinfo", table, static row => new Column(row.GetString(1), row.GetString(2), (ColumnKind)row.GetInt32(6)));
 
         // Given the name of a table, index_xinfo returns rows only for a WITHOUT ROWID table. Its columns are seqno, cid, name, desc, coll and key.
         string[] key = [.. connection.Pragma("index_xinfo", table, static row => !row.GetBoolean(5) ? null

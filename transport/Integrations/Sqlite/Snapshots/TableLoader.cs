@@ -28,7 +28,8 @@ internal sealed partial class TableLoader : IDisposable
         (_connection, _table) = (connection, table);
         bool hasAllValues = sql == table.InsertSql(withStoredColumns: true);
         _prefersIntegers = !hasAllValues ? []
-            : [.. table.Rowid is null ? [] : (bool[])[false], .. table.SnapshotColumns(withStoredColumns: true).Select(static column => column.PrefersIntegers)];
+            : [.. table.Rowid is null ? [] : (bool[])[false],
+                .. table.SnapshotColumns(withStoredColumns: true).Select(static column => column.PrefersIntegers)];
         _insert = hasAllValues && sql != table.InsertSql(withStoredColumns: false) ? PrepareAlias() : connection.Prepare(sql);
     }
 
