@@ -20,7 +20,7 @@ internal abstract record AwkwardValue(Fate Fate, string Member)
     public abstract ReplicatedDatabase CreateDatabase();
 
     /// <summary>Sends the value in a command or fetches it in a reply, and describes what has arrived.</summary>
-    public abstract string ThroughDatabase(LevelReplica replica, bool isReply);
+    public abstract string ThroughDatabase(Replica replica, bool isReply);
 
     /// <inheritdoc cref="ThroughDatabase"/>
     public abstract string ThroughService(bool isReply);
@@ -32,7 +32,7 @@ internal sealed record AwkwardValue<T>(Fate Fate, string Member, Func<T> Create,
 
     public override ReplicatedDatabase CreateDatabase() => new Database(this);
 
-    public override string ThroughDatabase(LevelReplica replica, bool isReply) =>
+    public override string ThroughDatabase(Replica replica, bool isReply) =>
         isReply ? Describe(replica.Send(new Fetch<T>())) : replica.Send(new Carry<T>(Create()));
 
     public override string ThroughService(bool isReply)

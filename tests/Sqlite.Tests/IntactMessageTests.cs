@@ -28,7 +28,7 @@ public sealed partial class IntactMessageTests
     public void A_database_delivers_a_value_intact_or_changes_nothing(string name)
     {
         AwkwardValue row = AwkwardTypes.All[name];
-        using var replica = new LevelReplica(row.CreateDatabase(), FeatureLevel.Sixth);
+        using var replica = new Replica(row.CreateDatabase()) { Level = FeatureLevel.Sixth };
         if (row.Fate is Fate.Intact or Fate.IntactOnlyInDatabase)
         {
             Assert.Equal(row.Original, row.ThroughDatabase(replica, isReply: false));
@@ -46,7 +46,7 @@ public sealed partial class IntactMessageTests
     public void Below_level_0_8_a_command_is_applied_whatever_its_reply_loses(string name)
     {
         AwkwardValue row = AwkwardTypes.All[name];
-        using var replica = new LevelReplica(row.CreateDatabase(), FeatureLevel.Fifth);
+        using var replica = new Replica(row.CreateDatabase()) { Level = FeatureLevel.Fifth };
         if (row.Fate is Fate.Intact or Fate.IntactOnlyInDatabase) Assert.Equal(row.Original, row.ThroughDatabase(replica, isReply: true));
         else _ = Record.Exception(() => row.ThroughDatabase(replica, isReply: true));
         Assert.Equal("1", replica.Send(CountHandled));
@@ -62,7 +62,7 @@ public sealed partial class IntactMessageTests
     public void Below_level_0_8_the_sender_reports_a_reply_that_it_cannot_read_back(string name)
     {
         AwkwardValue row = AwkwardTypes.All[name];
-        using var replica = new LevelReplica(row.CreateDatabase(), FeatureLevel.Fifth);
+        using var replica = new Replica(row.CreateDatabase()) { Level = FeatureLevel.Fifth };
         NotSupportedException error = Assert.Throws<NotSupportedException>(() => row.ThroughDatabase(replica, isReply: true));
         AssertNamesMember(row, isReply: true, error);
         Assert.StartsWith("The command was applied", error.Message, StringComparison.Ordinal);
@@ -75,7 +75,7 @@ public sealed partial class IntactMessageTests
     [Fact]
     public void A_logged_command_that_would_be_rejected_today_is_replayed_with_its_original_result()
     {
-        using var replica = new LevelReplica(AwkwardTypes.All["private setter"].CreateDatabase(), FeatureLevel.Fifth);
+        using var replica = new Replica(AwkwardTypes.All["private setter"].CreateDatabase()) { Level = FeatureLevel.Fifth };
         Assert.Equal("=\"0\"", Encoding.UTF8.GetString(replica.Apply(CommandFormat.Write("Carry", """{"Value":{"Cents":1999}}"""u8))));
         Assert.Equal("""={"Cents":1999}""", Encoding.UTF8.GetString(replica.Apply(CommandFormat.Write("Fetch", "{}"u8))));
     }
@@ -93,7 +93,7 @@ public sealed partial class IntactMessageTests
     [Fact]
     public void A_lazy_reply_runs_its_SQL_once()
     {
-        using var replica = new LevelReplica(new Shelf(), FeatureLevel.Sixth);
+        using var replica = new Replica(new Shelf()) { Level = FeatureLevel.Sixth };
         Assert.Equal([1, 1], replica.Send(new InsertLazily()));
         Assert.Equal("2", replica.Send(CountHandled));
     }
@@ -101,7 +101,7 @@ public sealed partial class IntactMessageTests
     [Fact]
     public void With_generated_JSON_a_command_is_checked_when_it_is_sent_and_not_when_it_is_registered()
     {
-        using var replica = new LevelReplica(new GeneratedShelf(), FeatureLevel.Sixth);
+        using var replica = new Replica(new GeneratedShelf()) { Level = FeatureLevel.Sixth };
         Assert.Equal(new AwkwardTypes.Line(2, "tea"), replica.Send(new Echo(new AwkwardTypes.Line(2, "tea"))));
         Assert.Contains("Item1", Assert.Throws<InvalidRequestException>(() => replica.Send(new Carry<(int, int)>((1, 2)))).Message, StringComparison.Ordinal);
     }
