@@ -102,7 +102,7 @@ public sealed class FeatureLevelTests
 
         // The second voter never starts, so the old program forms no cluster.
         Exception? refusal = await Record.ExceptionAsync(() => StartAsync(cluster, 1, new FeatureLevel(0, Math.Min(minor, FeatureLevel.Fourth.Minor))));
-        Assert.Equal(minor == 5, refusal?.Message.Contains(Needed, StringComparison.Ordinal) ?? false);
+        Assert.Equal(minor == 5, refusal?.Message.Contains("Install DEngine 0.5", StringComparison.Ordinal) ?? false);
         if (refusal is null) await cluster.StopNodeAsync(1);
         EmbeddedEngine restored = await StartAsync(cluster, 1, FeatureLevel.Newest, FirstIsAlone);
         await restored.WaitReadyAsync().WaitAsync(EngineCluster.Patience);

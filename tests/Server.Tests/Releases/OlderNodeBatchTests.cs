@@ -4,6 +4,7 @@ using System.Runtime.Loader;
 using System.Text;
 using System.Text.Json;
 using DEngine.Core.StateMachine;
+using DEngine.Protocol.Identity;
 using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Releases;
@@ -61,7 +62,9 @@ public sealed class OlderNodeBatchTests : IAsyncLifetime
     {
         _members = [node];
         Assembly example = LoadExample();
-        _engines.Add(await StartCurrentAsync(node, example));
+
+        // A cluster that is upgraded from 0.6.0 keeps its feature level, whereas a new one would start at the newest.
+        _engines.Add(await StartCurrentAsync(node, example, known: FeatureLevel.Fifth));
         await _engines[0].StateMachine<IStateMachine>("shop").ProposeBatchAsync([Restock, Restock]);
         await _engines[0].StopAsync();
         using (RealNode halted = StartReleased())
@@ -117,11 +120,12 @@ public sealed class OlderNodeBatchTests : IAsyncLifetime
         return false;
     });
 
-    private Task<EmbeddedEngine> StartCurrentAsync(uint node, Assembly example, string settings = "")
+    private Task<EmbeddedEngine> StartCurrentAsync(uint node, Assembly example, string settings = "", FeatureLevel? known = null)
     {
         object scratch = Activator.CreateInstance(example.GetType("ReplicatedSqlite.ScratchFolder")!, PathOf($"scratch-{node}"))!;
         var services = new EngineServices
         {
+            KnownLevel = known ?? FeatureLevel.Newest,
             StateMachines = { ["shop"] = () => (IStateMachine)Activator.CreateInstance(example.GetType("ReplicatedSqlite.Shop")!, scratch)! },
         };
         return EmbeddedEngine.StartAsync(WriteConfiguration(node, settings), services);
