@@ -55,6 +55,9 @@ internal abstract class MachineJob : IDisposable
 
         public override CopiedImage? Written => copy;
 
+        /// <summary>Whether the job was started only to measure the state.</summary>
+        public bool IsSizing { get; init; }
+
         public ulong Hash => _hash.Value();
 
         public long Bytes { get; private set; }
@@ -80,6 +83,8 @@ internal abstract class MachineJob : IDisposable
         private readonly bool _needsNoRestore = image.Header.Files is not null || (image.Header.IsInitial && code.IsOnlyInitialState);
         private IEnumerator<byte[]?>? _pieces;
         private IStateRestore? _restore;
+
+        public NamedStateMachine Code => code;
 
         public MachineImage Image => image;
 

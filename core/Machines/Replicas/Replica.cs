@@ -4,62 +4,89 @@ using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Named;
-using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// This node's copy of one state machine. A fault of the application's code halts it, and nothing else (U5). It always has a way back: its part of the node's
-/// newest snapshot, and a journal of the steps since. Loop thread only.
+/// This node's copy of one state machine. A fault in the application's code halts the replica, and nothing else (U5). Loop thread only.
+/// <para>
+/// The replica either runs or has a <see cref="Recovery"/>, which rebuilds it from its <see cref="ReplicaHistory"/> or from a peer's state. The work that
+/// needs the application's code is in <see cref="StepExecutor"/>, <see cref="ReplicaChecks"/> and <see cref="ReplicaCaptures"/>.
+/// </para>
 /// </summary>
-/// <param name="name">Of the state machine.</param>
-/// <param name="code">Null: this program lacks it.</param>
-/// <param name="set">The set that it belongs to.</param>
-[SuppressMessage("Design", "CA1001", Justification = "The keeper disposes of a job when it comes back.")]
-internal sealed partial class Replica(string name, NamedStateMachine? code, StateMachineSet set)
+[SuppressMessage("Design", "CA1001", Justification = "MachineKeeper disposes of a job when it has finished.")]
+internal sealed class Replica
 {
-    private readonly StepJournal _journal = new();
+    private readonly StateMachineSet _set;
 
-    /// <summary>The journal has every step after this index.</summary>
-    private long _journalAfter;
-    private ulong _replies;
-    private Phase _phase;
-    private bool _isToldHalted;
+    // These three are null if this program lacks the state machine's code.
+    private readonly StepExecutor? _executor;
+    private readonly ReplicaChecks? _checks;
+    private readonly ReplicaCaptures? _captures;
 
-    private enum Phase
+    private Recovery? _recovery;
+    private bool _hasReportedOutage;
+
+    /// <param name="name">The name of the state machine.</param>
+    /// <param name="code">The state machine's code, or null if this program lacks it.</param>
+    /// <param name="set">The set that the replica belongs to.</param>
+    public Replica(string name, NamedStateMachine? code, StateMachineSet set)
     {
-        Running,
-        Halted,
-
-        /// <summary>It has been built anew, and takes the steps of the journal.</summary>
-        CatchingUp,
-
-        /// <summary>Its files contain steps that the node has not reached yet. It matches each step with their receipts as the node applies it (U15).</summary>
-        Replaying,
+        (Name, Code, _set) = (name, code, set);
+        Prefix = MachineName.ToPrefix(name);
+        Record = set.Registry.RecordOf(name);
+        if (code is null) return;
+        _checks = new ReplicaChecks(this, code, set);
+        _executor = new StepExecutor(this, code, _checks, set);
+        _captures = new ReplicaCaptures(this, code, set);
     }
 
-    public string Name => name;
+    public string Name { get; }
 
-    public byte[] Prefix { get; } = MachineName.ToPrefix(name);
+    public byte[] Prefix { get; }
 
-    public NamedStateMachine? Code => code;
+    /// <summary>The state machine's code, or null if this program lacks it.</summary>
+    public NamedStateMachine? Code { get; }
 
-    public MachineRecord Record { get; set; } = set.Registry.RecordOf(name);
+    public MachineRecord Record { get; set; }
 
-    /// <summary>Its state is that of the last entry applied.</summary>
-    public bool IsRunning => _phase == Phase.Running;
+    public ReplicaHistory History { get; private set; } = new(baseIndex: 0);
 
-    /// <inheritdoc cref="Phase.Replaying"/>
-    public bool IsReplaying => _phase == Phase.Replaying;
+    /// <summary>The hash of all replies so far, which replicas compare.</summary>
+    public ulong ReplyHash { get; set; }
 
-    /// <summary>Why it has halted, until it runs again. Null also while it only builds a state that came as an image and steps.</summary>
+    /// <summary>Whether the state is that of the last entry applied.</summary>
+    public bool IsRunning => _recovery is null;
+
+    /// <summary>Whether the files contain steps that the node has not reached. Each step is matched with its receipt as the node applies it (U15).</summary>
+    public bool IsReplaying => _recovery is { IsReplaying: true };
+
+    /// <summary>Whether the replica is building a state, or is about to.</summary>
+    public bool IsRecovering => _recovery is { CanRun: true, WantsPeerState: false };
+
+    /// <summary>Whether the replica is halted, can run the code, and has no state of its own to try.</summary>
+    public bool WantsPeerState => _recovery is { WantsPeerState: true };
+
+    /// <summary>Whether the replica halted for an I/O error that may be transient, so that <see cref="Rebuild"/> is worth another attempt.</summary>
+    public bool MayRetry => _recovery is { MayRetry: true };
+
+    public bool HasStepsToTake => _recovery is { HasStepsToTake: true };
+
+    /// <summary>How many steps of the journal a rebuilt state has executed, or null if the replica is not catching up.</summary>
+    public (int Taken, int Count)? Steps => _recovery?.CatchUp is { } catchUp ? (catchUp.Position, History.Journal.Count) : null;
+
+    /// <summary>The state that the journal of a halted replica follows, or null if it has not been read yet.</summary>
+    public MachineImage? LastGoodState => History.Image;
+
+    /// <summary>Why the replica has halted, until it runs again. It is also null while the replica only builds a state that came in a snapshot.</summary>
     public MachineFault? Fault { get; private set; }
 
-    /// <summary>The first failure of its code in this process that no operator has overruled. It stays when the replica runs again with a peer's state.</summary>
+    /// <summary>The first failure of the code in this process that no operator has overruled. It stays when the replica resumes with a peer's state.</summary>
     public MachineFault? CodeFault { get; private set; }
 
-    /// <summary>The node should write a snapshot, so that no restart takes the old steps again.</summary>
+    /// <summary>Whether the node should write a snapshot, so that no restart executes the old steps again.</summary>
     public bool WantsSnapshot { get; set; }
 
     /// <summary>The log has defaults that no snapshot has. A snapshot shows them to a later program before it replays any command.</summary>
@@ -71,89 +98,129 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
     /// <summary>
     /// No raise, skip or adoption is known to have taken effect after this entry. A snapshot does not say whether one lies within it, so its end counts as one.
     /// </summary>
-    public long RedefinedIndex { get; private set; }
+    public long RedefinedIndex { get; set; }
 
-    /// <summary>While it is halted, they end with the last command that it has executed.</summary>
+    /// <summary>The most recent commands. While the replica is halted, they end with the last one that it has executed.</summary>
     public RecentCommands Recent { get; } = new();
 
+    /// <summary>The job that the snapshot thread is doing for this replica, or null if there is none.</summary>
+    public MachineJob? Job { get; private set; }
+
+    public bool IsBusy => Job is not null;
+
+    /// <summary>The result of the newest check, or null if it is not known or an earlier agreement is still unverified.</summary>
+    public CheckResult? Answer => IsRunning ? _checks?.Result : null;
+
+    /// <summary>Whether the state can be compared, in addition to the replies.</summary>
+    public bool HasShape => Code is { Shape: not 0 };
+
+    /// <summary>Whether every state that a majority has agreed on has been compared with this replica's.</summary>
+    public bool IsVerified => _checks?.IsVerified ?? true;
+
+    /// <summary>Whether the state should be measured now, without waiting for a check or a snapshot.</summary>
+    public bool WantsSize { get; set; }
+
+    /// <summary>Whether the state may have outgrown its known size. A state can grow faster than it is measured.</summary>
+    public bool IsBeingSized => IsRunning && Record.IsUsed && (WantsSize || Job is MachineJob.Read { IsSizing: true });
+
+    /// <summary>A copy of the state for a peer that has halted, or null if none has been requested or it is not ready.</summary>
+    public CopiedImage? Offer { get; private set; }
+
+    public bool IsOfferWanted { get; private set; }
+
+    /// <summary>Whether the state may be sent to a peer. A disputed state may not.</summary>
+    public bool MayOffer => IsRunning && Code is not null && Record is { IsUsed: true, Comparison.DisputedIndex: 0 };
+
+    /// <summary>Whether checkpoints reference the directory. Until the cluster has a durable version, the application may still be rolled back.</summary>
+    public bool IsSavedByReference => Code?.Durable is { IsOpen: true } durable && Record.Code.Version >= durable.FirstVersion;
+
+    /// <summary>Why a backup is certain to fail on this replica's part, or null if no reason is known before that part is written.</summary>
+    public string? BackupProblem => !IsRunning && History.Image?.Header.Files is not null ? $"{HaltedPartCapture.DescribeUncopyable(Name)} {Outage}" : null;
+
     /// <summary>The status of the database's schema, or null if the replica is not a database, is not running, or has had no command.</summary>
-    public SchemaStatus? Schema => IsRunning && Record.IsUsed && code?.Database is { } database
+    public SchemaStatus? Schema => IsRunning && Record.IsUsed && Code?.Database is { } database
         ? new(database.SchemaVersion, Record.Code.Version, database.FindMigrationFailure(Record.Code.Version))
         : null;
 
-    /// <summary>Why it serves no reads; null: it does.</summary>
-    public string? Outage => !IsRunning ? Fault?.Describe(name, set.Node) ?? $"The state machine \"{name}\" is catching up on node {set.Node.Value}."
+    /// <summary>Why the replica serves no reads, or null if it does.</summary>
+    public string? Outage => !IsRunning ? Fault?.Describe(Name, _set.Node) ?? $"The state machine \"{Name}\" is catching up on node {_set.Node.Value}."
         : Record.Comparison.DisputedIndex == 0 ? null
-        : $"The state machine \"{name}\" has halted: its replicas differ at entry {Record.Comparison.DisputedIndex}, and no majority agrees. {MachineFault.WhereToLook} "
-            + $"Start the voters that are down, roll back what was updated, or choose the node whose state is correct: `dengine machine adopt {name} NODE` (AdoptStateAsync).";
+        : $"The state machine \"{Name}\" has halted: its replicas differ at entry {Record.Comparison.DisputedIndex}, and no majority agrees. "
+            + $"{MachineFault.WhereToLook} Start the voters that are down, roll back what was updated, or choose the node whose state is correct: "
+            + $"`dengine machine adopt {Name} NODE` (AdoptStateAsync).";
 
-    /// <summary>Takes the next step, or keeps it for later.</summary>
-    /// <param name="step">Its bytes stay as they are.</param>
-    /// <param name="reply">For the proposer of a command.</param>
+    /// <summary>Adds the next step to the journal, and executes it unless the replica is halted or catching up.</summary>
+    /// <param name="step">The step. Its bytes must not change afterwards.</param>
+    /// <param name="reply">Receives the reply for the proposer of a command.</param>
     public void Take(in MachineStep step, IBufferWriter<byte>? reply = null)
     {
-        long newest = _journal.LastIndex ?? _journalAfter;
-        Invariant.Holds(step.Index >= newest && step.Index > _journalAfter, "a replica's journal is in the order of the log (U8)", step.Index, newest);
-
-        if (step.Kind is StepKind.Version or StepKind.Skip or StepKind.Adopt) RedefinedIndex = step.Index;
-
         // The bytes are part of a frame of many entries, which a long journal must not keep alive.
         bool executes = IsRunning || IsReplaying;
-        _journal.Add(executes ? step : step with { Bytes = step.Bytes.ToArray() });
-        if (IsOrder(step)) CodeFault = null;
+        History.Add(executes ? step : step with { Bytes = step.Bytes.ToArray() });
+        if (step.Kind is StepKind.Version or StepKind.Skip or StepKind.Adopt) RedefinedIndex = step.Index;
+        if (IsOperatorDecision(step)) CodeFault = null;
         if (executes) Execute(step, reply);
-        ResumeIfReplayed(step.Index);
+        _recovery?.ResumeIfReplayed(step.Index);
         if (IsRunning) return;
         if (reply is not null && !IsReplaying) NamedStateMachine.WriteDeferred(reply, step, Outage!);
-        if (step.Kind == StepKind.Skip || IsOwnAdoption(step)) Rebuild();
+        if (step.Kind == StepKind.Skip || (step.Kind == StepKind.Adopt && step.Subject == _set.Node.Value)) Rebuild();
     }
 
-    /// <summary>For a tool that runs the code elsewhere: hands over the steps that it has kept. It can never catch up afterwards.</summary>
+    /// <summary>Executes a step that is already in the journal.</summary>
+    public void Execute(in MachineStep step, IBufferWriter<byte>? reply)
+    {
+        Recent.OnExecuting(step, Code?.Service, Code?.Database);
+        if (!HaltsAsOutdated(step.Context.Version, step.Index)) _executor?.Execute(step, reply, _recovery?.CatchUp);
+    }
+
+    /// <summary>Hands the journal over to a tool that runs the code elsewhere. The replica can never catch up afterwards.</summary>
     public MachineStep[] TakeJournal()
     {
-        MachineStep[] steps = _journal.ToArray();
-        _journal.Clear();
+        MachineStep[] steps = History.Journal.ToArray();
+        History.Journal.Clear();
         return steps;
     }
 
     /// <summary>For a tool that writes a point of an archive as a backup: marks where the steps end that the restored nodes have to confirm.</summary>
     public void EndArchive()
     {
-        if (!IsRunning && _journal.Count > 0) _journal.Add(MachineStep.EndOfArchive(_journal[^1]));
+        StepJournal journal = History.Journal;
+        if (!IsRunning && journal.Count > 0) journal.Add(MachineStep.EndOfArchive(journal[^1]));
     }
 
     public void Publish(long appliedIndex)
     {
-        if (!IsRunning) return;
-        try
-        {
-            code?.Publish(appliedIndex);
-        }
-        catch (Exception failure) when (set.IsIsolating)
-        {
-            Halt(HaltKind.Save, appliedIndex, $"its Publish has failed at entry {appliedIndex} ({MachineFault.Quote(failure)})", failure);
-        }
+        if (IsRunning) _ = TryPublish(appliedIndex);
     }
 
-    /// <summary>Halts without waiting for the next command if hot reload has changed a type, so that no query or snapshot uses the outdated one.</summary>
-    public void HaltIfHotReloaded(long index)
+    /// <summary>Makes the state visible to reads. Returns false if the code has failed, which halts the replica.</summary>
+    public bool TryPublish(long appliedIndex)
     {
-        if (_phase != Phase.Halted && code?.HotReloadProblem is { } problem) Halt(HaltKind.Outdated, index, problem);
+        try
+        {
+            Code?.Publish(appliedIndex);
+            return true;
+        }
+        catch (Exception failure) when (_set.IsIsolating)
+        {
+            Halt(HaltKind.Save, appliedIndex, $"its Publish has failed at entry {appliedIndex} ({MachineFault.Quote(failure)})", failure);
+            return false;
+        }
     }
 
     /// <summary>Halts if the files of a durable state machine have failed, or contain a step that the log can no longer bring.</summary>
     /// <param name="applied">The newest entry that the node has applied.</param>
     public void CheckFiles(LogPosition applied)
     {
-        code?.PublishedSchema = Schema;
-        if (code?.Durable is not { IsOpen: true } durable) return;
-        Invariant.Holds(!IsRunning || durable.Replay?.Next is null, "files that are ahead of the node are not served (U15)", name, applied);
+        Code?.PublishedSchema = Schema;
+        if (Code?.Durable is not { IsOpen: true } durable) return;
+        Invariant.Holds(!IsRunning || durable.Replay?.Next is null, "files that are ahead of the node are not served (U15)", Name, applied);
         if (IsReplaying && durable.Replay?.Next is { } next && (next.Index <= applied.Index || next.Term < applied.Term)) HaltMismatched(next, next.Index);
         try
         {
-            if (IsRunning) code.Bytes = durable.Poll();
+            if (IsRunning) Code.Bytes = durable.Poll();
         }
-        catch (Exception failure) when (set.IsIsolating)
+        catch (Exception failure) when (_set.IsIsolating)
         {
             Halt(HaltKind.Save, applied.Index, $"its CheckHealth or SizeInBytes has failed at entry {applied.Index} ({MachineFault.Quote(failure)})", failure);
         }
@@ -163,189 +230,203 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
     public void TellOutage()
     {
         string? outage = Outage;
-        if (outage is not null || _isToldHalted) code?.OnOutage(outage);
-        _isToldHalted = outage is not null;
+        if (outage is not null || _hasReportedOutage) Code?.OnOutage(outage);
+        _hasReportedOutage = outage is not null;
     }
 
-    private static bool IsOrder(MachineStep step) => step.Kind is StepKind.Skip or StepKind.Adopt;
+    /// <summary>Requests an <see cref="Offer"/> of the newest state.</summary>
+    public void RenewOffer() => (Offer, IsOfferWanted) = (null, true);
 
-    /// <summary>An adoption in an archive names a node of the old cluster, whose id a restored node may have too.</summary>
-    private bool IsOwnAdoption(in MachineStep step) => step.Kind == StepKind.Adopt && step.Subject == set.Node.Value && !_archived.Has(step.Index);
-
-    private void Execute(in MachineStep step, IBufferWriter<byte>? reply)
+    public void DropOffer()
     {
-        Recent.OnExecuting(step, code?.Service, code?.Database);
-        if (HaltsAsOutdated(step.Context.Version, step.Index)) return;
-        _archived.OnExecuting(step, code!.Version);
-        bool hadDirectory = code.Durable is { IsOpen: true };
-        try
-        {
-            switch (step.Kind)
-            {
-                case StepKind.Command or StepKind.Service:
-                    if (TryReplay(step, reply)) break;
-                    if (_skipped.Contains(step.Index)) Skip(step);
-                    else Apply(step, reply);
-                    break;
-                case StepKind.Begin:
-                    code!.Begin(Fields.Read(step.Bytes.Span, reader => reader.ReadList(reader.ReadBlock)), step.Index - 1);
-                    break;
-                case StepKind.Version:
-                    if (TryReplay(step, reply: null)) break;
-                    if (_skipped.Contains(step.Index)) Skip(step);
-                    else RaiseVersion(step);
-                    WantsSnapshot = true;
-                    break;
-                case StepKind.Check:
-                    BeginCheck(step);
-                    break;
-                case StepKind.RepliesAgreed or StepKind.StateAgreed:
-                    if (step.Index > _adoptedAt) OnAgreed(step);
-                    break;
-                case StepKind.Skip or StepKind.Adopt:
-                    OnOverruled(step);
-                    break;
-                default:
-                    Invariant.Broken($"unknown step {step.Kind}");
-                    break;
-            }
-
-            // Until a checkpoint references the first directory, a restart would discard it and run every command again.
-            WantsSnapshot |= !hadDirectory && IsSavedByReference;
-        }
-        catch (Exception failure) when (set.IsIsolating)
-        {
-            int? position = code.TakeFailedBatchPosition();
-            if (position is not null) Recent.OnBatchHalted(step, position.Value);
-            (HaltKind kind, string what) = step.Kind switch
-            {
-                _ when position is not null => (HaltKind.Command, $"the application's code has failed on the command at position {position} of the batch"),
-                _ when step.IsBatch => (HaltKind.Command, "the application's code has failed on the batch"),
-                StepKind.Command or StepKind.Service => (HaltKind.Command, $"the application's code has failed on the command{NameIn(step)}"),
-                StepKind.Version => (HaltKind.Command, "the application's OnVersionRaised has failed"),
-                StepKind.Begin => (HaltKind.Restore, "the application's code cannot read the initial state"),
-                _ => (HaltKind.Save, "the application's code cannot capture the state"),
-            };
-            Halt(kind, step.Index, $"{what} at entry {step.Index} ({MachineFault.Quote(failure)})", failure, step);
-        }
+        (Offer, IsOfferWanted) = (null, false);
+        if (Job is MachineJob.Read { Written: not null }) Job = null;
     }
 
-    /// <summary>Returns the name of a database's command after a space, or an empty string for any other step.</summary>
-    private string NameIn(in MachineStep step) =>
-        code?.Database is not null && step.Kind == StepKind.Command && DatabaseCommand.NameOf(step.Bytes.Span, out _) is { } command ? $" {command}" : "";
+    /// <summary>Returns whether the replica may still read an image.</summary>
+    public bool Uses(MachineImage image) =>
+        image == History.Image || _recovery?.Uses(image) == true || image == Offer || image == (Job as MachineJob.Build)?.Image;
 
-    /// <summary>Takes the outcome of a step from a receipt, if the files of a durable state machine are already past that step.</summary>
-    /// <returns>False if the step has to be executed.</returns>
-    private bool TryReplay(in MachineStep step, IBufferWriter<byte>? reply)
+    /// <summary>Returns the next job for the snapshot thread, or null if there is none or one is under way.</summary>
+    /// <param name="snapshot">The node's newest snapshot, or none if there is none or it must not be read now.</param>
+    public MachineJob? BeginJob(SnapshotId snapshot)
     {
-        if (code!.Durable?.Replay is not { IsAhead: true } replay) return false;
-        if (replay.IsAdopted(step))
+        if (Job is not null) return null;
+        if (_recovery is { IsHalted: true }) return Job = _recovery.NextJob(snapshot);
+        return Job = _checks?.BeginHash() ?? _captures?.BeginOffer() ?? _captures?.BeginSizing();
+    }
+
+    /// <returns>False if the job belongs to another replica, or has been abandoned.</returns>
+    public bool OnJobDone(MachineJob job)
+    {
+        if (job != Job) return false;
+        Job = null;
+        if (job is not MachineJob.Read read)
         {
-            Recent.OnApplied([]);
+            _recovery?.OnJobDone(job);
             return true;
         }
 
-        if (replay.Next is not { } next) return false;
-        bool isSkipped = _skipped.Contains(step.Index);
-        if (replay.TryTake(step) is null)
-        {
-            if (!isSkipped) HaltMismatched(next, step.Index);
-            return !isSkipped;
-        }
-
-        _replies = next.Replies;
-        Recent.OnApplied(next.Reply.GetValueOrDefault().Span);
-        if (isSkipped) Halt(HaltKind.Overruled, step.Index, $"its files contain entry {step.Index}, which an operator has skipped");
-        else if (reply is not null) NamedStateMachine.WriteRecorded(reply, next);
+        if (read.Failure is null && Code is { Durable: not { IsOpen: true } }) Code.Bytes = read.Bytes;
+        if (read.Written is null) _checks?.OnHashed(read);
+        else (Offer, IsOfferWanted) = (read.Failure is null ? read.Written : null, false);
         return true;
     }
 
-    private void Skip(in MachineStep step)
+    /// <summary>Captures the replica's part of a snapshot: the published state if it runs, and otherwise the last good state and the steps since.</summary>
+    public IStateCapture Capture(CapturePurpose purpose)
     {
-        if (step.Kind == StepKind.Service) code!.Service?.Skip(step.Context, step.Bytes);
-        Recent.OnSkipped();
+        if (IsRunning && _captures?.CapturePart(purpose) is { } part) return part;
+        return (History.Image ?? History.InitialImageIfNeverSaved(Record)) is { } image
+            ? HaltedPartCapture.OfImage(this, image, [.. History.StepsAfter(image.Index)], purpose)
+            : HaltedPartCapture.OfSnapshot(this, _set.Images.Files, History.BaseIndex, History.Journal.ToArray(), purpose);
     }
 
-    private void RaiseVersion(in MachineStep step)
+    /// <summary>Handles the end of the node's own save, whether it has succeeded or not.</summary>
+    /// <returns>True if the replica has halted because the save failed. The next snapshot then does not need its code.</returns>
+    public bool OnSaveEnded(bool isSaved) => _captures?.OnSaveEnded(isSaved) ?? false;
+
+    /// <summary>Serializes the state without storing it, and halts if that fails.</summary>
+    public void TrySave() => _captures?.TrySave();
+
+    /// <summary>Drops the steps that the node's new snapshot covers.</summary>
+    public void OnSnapshot(long index)
     {
-        // A migration may need settings that a database can change only between transactions, so it is published on its own.
-        DurableState? durable = code!.Durable;
-        if (durable is not null) code.Publish(step.Index - 1);
-        code.OnVersionRaised(step, isReplay: !IsRunning);
-        durable?.Record(step, _replies, reply: []);
-        if (durable is not null) code.Publish(step.Index);
-        if (code.Database is { } database && database.SchemaVersion < step.Context.Version)
-            Recent.OnFailed("The migration was rolled back"u8, database.FindMigrationFailure(step.Context.Version));
-        else Recent.OnApplied([]);
+        // A lost image can be read again from the newest snapshot.
+        if (History.Image is { IsLost: true } && _recovery is { IsHalted: true } && Job is null) History.Image = null;
+        int removedSteps = History.Trim(index);
+        _recovery?.CatchUp?.OnJournalTrimmed(removedSteps);
     }
 
-    private void Apply(in MachineStep step, IBufferWriter<byte>? reply)
+    /// <summary>Replaces the state with a snapshot's.</summary>
+    /// <param name="part">The replica's part, or null if the snapshot does not contain this state machine.</param>
+    /// <param name="index">The snapshot's last index.</param>
+    public void Restore(PartRestore? part, long index)
     {
-        ReadOnlySpan<byte> answer = code!.Apply(step, isReplay: !IsRunning);
-        if (step.Context.Level >= FeatureLevel.Second)
-        {
-            var chain = default(StateHash);
-            chain.Add(_replies);
-            chain.Add((ulong)step.Index);
-            chain.Add(answer);
-            chain.Add(code.StateDigest);
-            _replies = chain.Value();
-        }
-
-        code.Durable?.Record(step, _replies, answer);
-        if (code.Service is null || step.IsBatch) Recent.OnApplied(answer);
-        else Recent.OnAnswered(step.Kind, answer, code.Failure);
-        if (step.Kind == StepKind.Service && !step.IsBatch) code.WriteServiceReply(reply);
-        else code.WriteReply(reply, withFailure: set.IsIsolating);
+        _checks?.Clear();
+        _captures?.OnRestored();
+        DropOffer();
+        Job = null;
+        History = new ReplicaHistory(index);
+        ReplyHash = part?.Header.Replies ?? 0;
+        RedefinedIndex = Record.IsUsed ? index : 0;
+        Code?.Bytes = part?.Header.Files?.Bytes ?? part?.Bytes ?? 0;
+        if (part?.Header.Files is { } referenced) Code?.Durable?.Directories.Find(referenced.Directory)?.IsReferenced = true;
+        _recovery = new Recovery(this, _set);
+        _recovery.Restore(part, index);
     }
 
-    private bool HaltsAsOutdated(int version, long index)
+    public void OnFetched(MachineImage image) => _recovery?.OnFetched(image);
+
+    /// <summary>Executes one step of the journal, or resumes if none is left. Call it between runs of entries, while <see cref="HasStepsToTake"/>.</summary>
+    public void CatchUp()
     {
-        if (code is null) Halt(HaltKind.Outdated, index, $"this program does not have it, and entry {index} needs it");
-        else if (code.Version < version) Halt(HaltKind.Outdated, index, $"entry {index} needs version {version}, and this program has version {code.Version}");
-        else if (code.HotReloadProblem is { } problem) Halt(HaltKind.Outdated, index, problem);
+        Invariant.Holds(HasStepsToTake, "a replica that catches up runs only when it is verified (U8)", Name, Steps);
+        if (_recovery?.CatchUp is { } catchUp) _recovery.TakeStep(catchUp);
+    }
+
+    /// <summary>Starts again from the last good state, because an operator has changed what the journal means, or to retry after an I/O error.</summary>
+    public void Rebuild() => _recovery?.Rebuild();
+
+    /// <summary>For a tool that has no other copy of the state: rebuilds from the files as they are, as if an operator had adopted them.</summary>
+    public void AdoptFiles() => _recovery?.AdoptFiles();
+
+    /// <summary>For a salvage: rebuilds without the command at the given entry, as if an operator had skipped it.</summary>
+    /// <returns>False if the salvage has skipped that entry already.</returns>
+    public bool TrySkipForSalvage(long index) => _recovery?.TrySkipForSalvage(index) ?? false;
+
+    /// <summary>For a salvage: makes the backup contain the initial state in place of a state that cannot be read.</summary>
+    public void DiscardState() => History = new ReplicaHistory(_set.PublishedIndex) { Image = MachineImage.Initial(_set.PublishedIndex) };
+
+    /// <summary>Ends the recovery, now that the state is that of the given entry.</summary>
+    public void Resume(long index)
+    {
+        _recovery = null;
+        Code?.OnReplaced();
+        if (Fault is not null) _set.Tell(new MachineResumed(Name, index));
+        Fault = null;
+        _captures?.OnResumed();
+        _set.HasNews = true;
+        TellOutage();
+    }
+
+    /// <summary>Halts without waiting for the next command if hot reload has changed a type, so that no query or snapshot uses the outdated one.</summary>
+    public void HaltIfHotReloaded(long index)
+    {
+        if (_recovery is not { IsHalted: true } && Code?.HotReloadProblem is { } problem) Halt(HaltKind.Outdated, index, problem);
+    }
+
+    /// <summary>Halts if this program gives a member another default than the cluster. Call it when the cluster's defaults may have grown.</summary>
+    public bool HaltsForChangedDefault(long index)
+    {
+        // Code that is too old halts for that reason.
+        string? difference = Code?.Version >= Record.Code.Version ? Code.Defaults?.DifferenceFrom(Record.Code.Defaults) : null;
+        if (difference is not null) Halt(HaltKind.ChangedDefault, index, difference);
+        _recovery?.HasChangedDefault = difference is not null;
+        return difference is not null;
+    }
+
+    /// <summary>Halts if this program cannot run the version that an entry needs.</summary>
+    public bool HaltsAsOutdated(int version, long index)
+    {
+        if (Code is null) Halt(HaltKind.Outdated, index, $"this program does not have it, and entry {index} needs it");
+        else if (Code.Version < version) Halt(HaltKind.Outdated, index, $"entry {index} needs version {version}, and this program has version {Code.Version}");
+        else if (Code.HotReloadProblem is { } problem) Halt(HaltKind.Outdated, index, problem);
         else return false;
         return true;
     }
 
-    private void HaltMismatched(in RecordedStep next, long index) => Halt(
+    public void HaltMismatched(in RecordedStep next, long index) => Halt(
         HaltKind.Restore, index, $"{MachineFault.OfFiles}{index}, because they do not match the log: their next entry is {next.Index} of term {next.Term}");
 
-    private void Halt(HaltKind kind, long index, string cause, Exception? failure = null, MachineStep? step = null) =>
+    public void HaltUnsaved(long index, Exception failure) =>
+        Halt(HaltKind.Save, index, $"the application's code cannot save the state as of entry {index} ({MachineFault.Quote(failure)})", failure);
+
+    public void Halt(HaltKind kind, long index, string cause, Exception? failure = null, MachineStep? step = null) =>
         Halt(new MachineFault(kind, index, cause), failure, step);
 
-    private void Halt(MachineFault fault, Exception? failure = null, MachineStep? step = null)
+    public void Halt(MachineFault fault, Exception? failure = null, MachineStep? step = null)
     {
-        _transientFailure = null;
+        IOException? transientFailure = null;
         bool isCodeFault = fault.Kind is HaltKind.Command or HaltKind.Differs or HaltKind.Save;
 
         // A BinaryReader throws EndOfStreamException on a malformed command, which says nothing about the files.
-        if (code?.Durable is { } durable && failure is IOException local and not EndOfStreamException)
+        if (Code?.Durable is { } durable && failure is IOException local and not EndOfStreamException)
         {
             // The failure is probably local to this node. A command can also cause it on every node, so that command must remain skippable.
             isCodeFault = false;
             HaltKind kind = fault.Kind == HaltKind.Command && local is not StorageDamagedException ? HaltKind.Command : HaltKind.Restore;
-            string during = step is { } failed && NameIn(failed) is { Length: > 0 } command ? $", the command{command}" : "";
+            string during = step is { } failed && CommandNameOf(failed) is { Length: > 0 } command ? $", the command{command}" : "";
             fault = new MachineFault(kind, fault.Index, $"{MachineFault.OfFiles}{fault.Index}{during} ({MachineFault.Quote(local)})");
             if (local is StorageDamagedException corruption) durable.Directories.Current?.Corruption = corruption;
-            else _transientFailure = local;
+            else transientFailure = local;
         }
 
         bool isNews = fault != Fault;
         Fault = fault;
 
-        // A state that cannot be read may be another release's, as after a rollback. The code has no such excuse for what it makes itself.
-        if (isCodeFault && !_journal.From(_journal.CountUpTo(fault.Index)).Any(IsOrder)) CodeFault ??= fault;
+        // An unreadable state does not count, because another release may have written it, as after a rollback.
+        if (isCodeFault && !History.StepsAfter(fault.Index).Any(IsOperatorDecision)) CodeFault ??= fault;
         Stop();
-        if (isNews) set.Tell(new MachineHalted(name, Outage!, failure));
+        _recovery.TransientFailure = transientFailure;
+        if (isNews) _set.Tell(new MachineHalted(Name, Outage!, failure));
     }
 
-    private void Stop()
+    /// <summary>Takes the replica out of service, or abandons its catch-up or replay, without recording a fault.</summary>
+    [MemberNotNull(nameof(_recovery))]
+    public void Stop()
     {
-        _phase = Phase.Halted;
-        DropChecks();
+        _recovery ??= new Recovery(this, _set);
+        _recovery.OnHalted();
+        _checks?.Clear();
         DropOffer();
-        set.HasNews = true;
+        _set.HasNews = true;
         TellOutage();
     }
+
+    /// <summary>Returns the name of a database's command after a space, or an empty string for any other step.</summary>
+    public string CommandNameOf(in MachineStep step) =>
+        Code?.Database is not null && step.Kind == StepKind.Command && DatabaseCommand.NameOf(step.Bytes.Span, out _) is { } command ? $" {command}" : "";
+
+    private static bool IsOperatorDecision(MachineStep step) => step.Kind is StepKind.Skip or StepKind.Adopt;
 }

@@ -1,0 +1,59 @@
+using DEngine.Core.StateMachine.Control;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.StateMachine.Replicas;
+
+/// <summary>
+/// One attempt to bring a rebuilt state up to date by executing the journal. It reads the operators' decisions ahead, because a skip or an adoption changes
+/// the meaning of earlier steps. A new decision therefore ends the attempt. Loop thread only.
+/// </summary>
+internal sealed class CatchUp
+{
+    private readonly StepJournal _journal;
+    private readonly HashSet<long> _skipped;
+
+    /// <param name="journal">The replica's journal, which keeps growing during the attempt.</param>
+    /// <param name="imageIndex">The last entry that the rebuilt state contains.</param>
+    /// <param name="node">This node.</param>
+    /// <param name="skippedBySalvage">The entries to skip in addition to those that the journal says to skip.</param>
+    /// <param name="adoptsFiles">Whether the state counts as adopted after every step of the journal.</param>
+    public CatchUp(StepJournal journal, long imageIndex, NodeId node, IEnumerable<long> skippedBySalvage, bool adoptsFiles)
+    {
+        _journal = journal;
+        _skipped = [.. skippedBySalvage];
+        Position = journal.CountUpTo(imageIndex);
+        Archive = new ArchivedCommands(journal.From(Position));
+        foreach (MachineStep step in journal.From(Position))
+        {
+            if (step.Kind == StepKind.Skip && step.Subject > imageIndex) _skipped.Add(step.Subject);
+
+            // An adoption in an archive names a node of the old cluster, whose id a restored node may have too.
+            if (step.Kind == StepKind.Adopt && step.Subject == node.Value && !Archive.Has(step.Index)) Adoption = step;
+        }
+
+        AdoptedIndex = adoptsFiles ? long.MaxValue : Adoption?.Index ?? 0;
+    }
+
+    /// <summary>The position in the journal of the next step to execute.</summary>
+    public int Position { get; private set; }
+
+    public bool HasNext => Position < _journal.Count;
+
+    public ArchivedCommands Archive { get; }
+
+    /// <summary>The newest step in which an operator has adopted this node's state, or null if there is none.</summary>
+    public MachineStep? Adoption { get; }
+
+    /// <summary>What a majority agreed on before this entry does not bind the replica, because its state was adopted. It is 0 without an adoption.</summary>
+    public long AdoptedIndex { get; }
+
+    public bool Skips(long index) => _skipped.Contains(index);
+
+    public MachineStep TakeNext()
+    {
+        Invariant.Holds(Position >= 0, "a replica that catches up has every step (U8)", Position, _journal.Count);
+        return _journal[Position++];
+    }
+
+    public void OnJournalTrimmed(int removedSteps) => Position -= removedSteps;
+}

@@ -1,0 +1,241 @@
+using DEngine.Core.Persistence;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Durable;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.StateMachine.Replicas;
+
+/// <summary>
+/// Brings a replica back into service. It is created when the replica halts or is restored from a snapshot, and dropped when the replica runs again. Loop
+/// thread only.
+/// <para>
+/// A halted replica builds a state from an image, its own or a peer's. It then catches up by executing the steps since that image. A durable state machine
+/// whose files are ahead of the node finally replays: it matches each step with a receipt until the node has reached the files (U15). A failure in any stage
+/// halts the replica again, within the same recovery.
+/// </para>
+/// </summary>
+internal sealed class Recovery(Replica replica, StateMachineSet set)
+{
+    /// <summary>The failing commands that a salvage skips, although the log has no request to skip them.</summary>
+    private readonly HashSet<long> _skippedBySalvage = [];
+
+    /// <summary>A peer's state that has arrived, and has not been built yet.</summary>
+    private MachineImage? _fetched;
+    private bool _wantsRebuild;
+    private bool _hasFailedToRecall;
+
+    /// <summary>Whether an offline tool accepts the files even if they do not match the log.</summary>
+    private bool _adoptsFiles;
+
+    /// <summary>The current attempt to execute the journal, or null if the replica is halted or replaying.</summary>
+    public CatchUp? CatchUp { get; private set; }
+
+    /// <inheritdoc cref="Replica.IsReplaying"/>
+    public bool IsReplaying { get; private set; }
+
+    public bool IsHalted => CatchUp is null && !IsReplaying;
+
+    /// <summary>The I/O error that halted the replica if it may be transient, and otherwise null.</summary>
+    public IOException? TransientFailure { get; set; }
+
+    /// <summary>Whether this program gives a member of the state another default than the cluster does, so that it must not run.</summary>
+    public bool HasChangedDefault { get; set; }
+
+    public bool CanRun => replica.Code is { HotReloadProblem: null } code && code.Version >= replica.Record.Code.Version && !HasChangedDefault;
+
+    /// <inheritdoc cref="Replica.WantsPeerState"/>
+    public bool WantsPeerState => IsIdle && CanRun && (!(_wantsRebuild || TransientFailure is DiskFullException) || IsLastGoodStateLost);
+
+    /// <inheritdoc cref="Replica.MayRetry"/>
+    public bool MayRetry => IsIdle && TransientFailure is not null && !_wantsRebuild;
+
+    public bool HasStepsToTake => CatchUp is not null && (CatchUp.HasNext || replica.IsVerified);
+
+    private ReplicaHistory History => replica.History;
+
+    /// <summary>Whether the replica is halted, is not building a state, and has no peer's state to build.</summary>
+    private bool IsIdle => IsHalted && _fetched is null && replica.Job is not MachineJob.Build;
+
+    /// <summary>Whether the snapshot cannot be read back, so that the replica must not wait for a rebuild from it.</summary>
+    private bool IsLastGoodStateLost => History.Image is null && _hasFailedToRecall;
+
+    public bool Uses(MachineImage image) => image == _fetched;
+
+    /// <summary>Abandons the catch-up or the replay.</summary>
+    public void OnHalted() => (CatchUp, IsReplaying) = (null, false);
+
+    public void OnFetched(MachineImage image)
+    {
+        if (WantsPeerState) _fetched = image;
+    }
+
+    /// <inheritdoc cref="Replica.Rebuild"/>
+    public void Rebuild()
+    {
+        _wantsRebuild = true;
+        if (!IsHalted) replica.Stop();
+    }
+
+    /// <inheritdoc cref="Replica.AdoptFiles"/>
+    public void AdoptFiles()
+    {
+        _adoptsFiles = true;
+        Rebuild();
+    }
+
+    /// <inheritdoc cref="Replica.TrySkipForSalvage"/>
+    public bool TrySkipForSalvage(long index)
+    {
+        if (!_skippedBySalvage.Add(index)) return false;
+        Rebuild();
+        return true;
+    }
+
+    /// <inheritdoc cref="Replica.Restore"/>
+    public void Restore(PartRestore? part, long index)
+    {
+        if (replica.HaltsForChangedDefault(index) || (part is not null && replica.HaltsAsOutdated(replica.Record.Code.Version, index)))
+        {
+            part?.Dispose();
+        }
+        else if (part is { HasSteps: true })
+        {
+            replica.Stop();
+            Rebuild();
+        }
+        else if (part is { Header.Files: { } files } && replica.Code is { } code)
+        {
+            replica.Stop();
+            IsReplaying = true;
+            OpenFiles(code, files, part.Header.Index);
+            ResumeIfReplayed(index);
+        }
+        else if ((part?.Failure ?? TryRestore(part?.State, index)) is { } failure)
+        {
+            HaltUnreadable(index, failure);
+        }
+        else
+        {
+            // Until a checkpoint references the new directory, a restart would build the state again.
+            replica.WantsSnapshot |= replica.IsSavedByReference;
+            replica.Resume(index);
+        }
+    }
+
+    /// <summary>Returns the next job of a halted replica, or null if it has to wait.</summary>
+    /// <param name="snapshot">The node's newest snapshot, or none if there is none or it must not be read now.</param>
+    public MachineJob? NextJob(SnapshotId snapshot)
+    {
+        History.Image ??= History.InitialImageIfNeverSaved(replica.Record);
+        if (_fetched is { } fetched && !HasChangedDefault && fetched.Index <= set.PublishedIndex)
+        {
+            _fetched = null;
+            return BuildFrom(fetched);
+        }
+
+        long baseIndex = History.BaseIndex;
+        if (History.Image is null) return snapshot.Last.Index == baseIndex ? new MachineJob.Recall(set.Images, replica.Prefix, baseIndex) : null;
+        if (!_wantsRebuild || !CanRun) return null;
+        _wantsRebuild = false;
+        return BuildFrom(History.Image);
+    }
+
+    public void OnJobDone(MachineJob job)
+    {
+        if (job is MachineJob.Recall) _hasFailedToRecall = job.Failure is not null;
+        switch (job)
+        {
+            case MachineJob.Recall { Failure: null, Image: { } image } recall when History.Image is null && recall.SnapshotIndex == History.BaseIndex:
+                History.Prepend(image, recall.Steps);
+                break;
+            case MachineJob.Build { Failure: ImageLostException } lost:
+                _wantsRebuild |= lost.Image == History.Image;
+                break;
+            case MachineJob.Build build when build.Image.Index >= History.BaseIndex && !HasChangedDefault:
+                OnBuilt(build);
+                break;
+        }
+    }
+
+    /// <inheritdoc cref="Replica.CatchUp"/>
+    public void TakeStep(CatchUp catchUp)
+    {
+        if (catchUp.HasNext)
+        {
+            replica.Execute(catchUp.TakeNext(), reply: null);
+        }
+        else if (catchUp.AdoptedIndex == 0 && catchUp.Archive.Fault is { } unconfirmed)
+        {
+            replica.Halt(unconfirmed);
+        }
+        else if (AreFilesAhead())
+        {
+            (CatchUp, IsReplaying) = (null, true);
+        }
+        else if (replica.TryPublish(set.PublishedIndex))
+        {
+            replica.WantsSnapshot = true;
+            if (replica.RedefinedIndex > 0) replica.RedefinedIndex = Math.Max(replica.RedefinedIndex, set.PublishedIndex);
+            replica.Resume(set.PublishedIndex);
+        }
+    }
+
+    /// <summary>Ends the recovery if the node has reached the last step that the files contain.</summary>
+    public void ResumeIfReplayed(long index)
+    {
+        if (!IsReplaying || AreFilesAhead()) return;
+        replica.WantsSnapshot |= History.Image is not null;
+        replica.Resume(index);
+    }
+
+    private bool AreFilesAhead() => replica.Code?.Durable?.Replay?.Next is not null;
+
+    private MachineJob.Build? BuildFrom(MachineImage image) => replica.Code is { } code ? new MachineJob.Build(code, image) : null;
+
+    private void OnBuilt(MachineJob.Build build)
+    {
+        MachineImage image = build.Image;
+        Invariant.Holds(IsHalted, "only a halted replica's state is replaced (U8)", replica.Name, IsReplaying);
+        Invariant.Holds(image.Index <= set.PublishedIndex, "a replica is not built ahead of its node (U8)", image.Index, set.PublishedIndex);
+        if (image.Header.Files is null && (build.Failure ?? build.Code.TryRestore(build.Take(), image.Index)) is { } failure)
+        {
+            // If a peer's state is unusable here, the original cause of the halt is still the one to report.
+            if (image == History.Image || replica.Fault is null) HaltUnreadable(image.Index, failure);
+            return;
+        }
+
+        (History.Image, replica.ReplyHash) = (image, image.Header.Replies);
+        (_wantsRebuild, _fetched) = (false, null);
+        CatchUp = new CatchUp(History.Journal, image.Index, set.Node, _skippedBySalvage, _adoptsFiles);
+        if (image.Header.Files is { } files) OpenFiles(build.Code, files, image.Index);
+    }
+
+    /// <summary>Opens the directory that a checkpoint references, and halts if its files cannot be used.</summary>
+    private void OpenFiles(NamedStateMachine code, StateReference files, long checkpointIndex)
+    {
+        MachineStep? adoption = CatchUp?.Adoption;
+        bool isAdopted = adoption is not null || _adoptsFiles;
+        try
+        {
+            long divergedIndex = code.Open(files, isAdopted);
+            if (divergedIndex > (CatchUp?.AdoptedIndex ?? 0)) replica.Halt(ReplicaChecks.StateDiffersAt(divergedIndex, CatchUp?.Archive));
+            else if (isAdopted) replica.ReplyHash = code.Durable?.Adopt(adoption, isForced: _adoptsFiles) ?? replica.ReplyHash;
+        }
+        catch (Exception failure) when (set.IsIsolating)
+        {
+            HaltUnreadable(checkpointIndex, failure);
+        }
+    }
+
+    private Exception? TryRestore(IStateRestore? state, long index)
+    {
+        if (set.IsIsolating) return replica.Code?.TryRestore(state, index);
+        replica.Code?.Restore(state, index);
+        return null;
+    }
+
+    private void HaltUnreadable(long index, Exception failure) =>
+        replica.Halt(HaltKind.Restore, index, $"the application's code cannot read the state as of entry {index} ({MachineFault.Quote(failure)})", failure);
+}

@@ -1,0 +1,177 @@
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Json;
+using DEngine.Core.StateMachine.Named;
+
+namespace DEngine.Core.StateMachine.Replicas;
+
+/// <summary>
+/// Compares a replica's replies and state with what a majority has agreed on, and halts the replica if they differ (U6). It also does so while the log is
+/// replayed. Loop thread only.
+/// </summary>
+internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, StateMachineSet set)
+{
+    /// <summary>
+    /// The checks whose state a majority has agreed on, and which this replica has not begun to hash, oldest first. It has the newest one of each shape, so a
+    /// check that cannot be compared never displaces one that can.
+    /// </summary>
+    private readonly List<OwnCheck> _agreed = [];
+
+    /// <summary>The shapes for which <see cref="MachineUnchecked"/> has been reported.</summary>
+    private readonly HashSet<uint> _uncheckedShapes = [];
+
+    /// <summary>The cached result of <see cref="FindEarlierShape"/>, and the <see cref="StateMachineSet.Changes"/> for which it is valid.</summary>
+    private (int? Changes, EarlierShape? Shape) _earlier;
+    private OwnCheck? _newest;
+    private OwnCheck? _hashing;
+
+    /// <summary>The result of the check that the cluster is waiting for, or null if it is not known or an earlier agreement is still unverified.</summary>
+    public CheckResult? Result => IsVerified && _newest is { Capture: null } check && check != _hashing
+        && check.Index == replica.Record.Comparison.CheckIndex ? check.Result : null;
+
+    /// <inheritdoc cref="Replica.IsVerified"/>
+    public bool IsVerified => _agreed.Count == 0 && _hashing?.AgreedState is null;
+
+    /// <summary>Describes a state that is not the majority's.</summary>
+    /// <param name="index">The entry at which the states were compared.</param>
+    /// <param name="archive">The restored archive that the entry may come from.</param>
+    public static MachineFault StateDiffersAt(long index, ArchivedCommands? archive) =>
+        DiffersAt(index, archive, $"its state at entry {index} is not the one that a majority had");
+
+    /// <summary>Records the hash of the replies, and captures the state if the check asks for it.</summary>
+    /// <param name="step">The check.</param>
+    /// <param name="archive">The archive of the catch-up that executes the step, or null outside a catch-up.</param>
+    public void Begin(in MachineStep step, ArchivedCommands? archive)
+    {
+        if (_newest is not null && !_agreed.Contains(_newest)) _newest.DropCapture();
+        _newest = new OwnCheck(step.Index, archive) { Result = new CheckResult(replica.ReplyHash, 0, 0) };
+        if (step.Subject == 0 || code.Shape == 0 || code.Durable?.Pass(step, replica.ReplyHash) == true) return;
+        code.Publish(step.Index);
+        EarlierShape? earlier = FindEarlierShape();
+        IStateCapture capture = code.Capture();
+        _newest.Search = earlier?.SearchIn(capture);
+        _newest.Capture = _newest.Search ?? capture;
+    }
+
+    public void OnAgreed(in MachineStep step)
+    {
+        if (_newest is not { } check || check.Index != step.Subject) return;
+        if (step.Kind == StepKind.RepliesAgreed)
+        {
+            if (check.Result.Replies == step.Digest) return;
+            replica.Halt(DiffersAt(check.Index, check.Archive, $"its replies up to entry {check.Index} are not those that a majority gave"));
+            return;
+        }
+
+        (check.AgreedState, check.AgreedShape, check.IsArchived) = (step.Digest, step.Shape, check.Archive?.Has(step.Index) == true);
+        if (check.Capture is null)
+        {
+            Compare(check);
+            return;
+        }
+
+        if (_agreed.Find(older => older.AgreedShape == check.AgreedShape) is { } replaced)
+        {
+            replaced.DropCapture();
+            _agreed.Remove(replaced);
+        }
+
+        _agreed.Add(check);
+    }
+
+    /// <summary>Returns a job that hashes the oldest captured state, or null if none is waiting.</summary>
+    public MachineJob.Read? BeginHash()
+    {
+        if ((_agreed.Count > 0 ? _agreed[0] : replica.IsRunning ? _newest : null) is not { Capture: { } capture } check) return null;
+        _agreed.Remove(check);
+        (_hashing, check.Capture) = (check, null);
+        return new MachineJob.Read(capture);
+    }
+
+    public void OnHashed(MachineJob.Read job)
+    {
+        if (_hashing is not { } check) return;
+        _hashing = null;
+        if (job.Failure is null)
+        {
+            check.Result = check.Result with { Shape = code.Shape, State = job.Hash };
+            Compare(check);
+        }
+        else if (code.Version > 0 && code.IsLasting(job.Failure))
+        {
+            // A program without a version keeps running until a snapshot is due, because a later command may repair its state.
+            replica.HaltUnsaved(check.Index, job.Failure);
+        }
+    }
+
+    /// <summary>Abandons all checks, and releases their captures.</summary>
+    public void Clear()
+    {
+        _newest?.DropCapture();
+        foreach (OwnCheck check in _agreed) check.DropCapture();
+        _agreed.Clear();
+        _newest = _hashing = null;
+    }
+
+    private static MachineFault DiffersAt(long index, ArchivedCommands? archive, string cause) =>
+        archive?.Has(index) == true ? archive.FaultAt(index, cause) : new MachineFault(HaltKind.Differs, index, cause);
+
+    /// <summary>A majority's hash comes from the members' programs as announced at this point of the log, so those tell which members are new.</summary>
+    private EarlierShape? FindEarlierShape()
+    {
+        if (_earlier.Changes == set.Changes) return _earlier.Shape;
+        IEnumerable<MachineCode> announced = set.Registry.Programs.Values
+            .Select(program => program.Machines.GetValueOrDefault(replica.Name)).OfType<MachineCode>();
+        _earlier = (set.Changes, code.ShapeBefore([replica.Record.Code, .. announced]));
+        return _earlier.Shape;
+    }
+
+    private void Compare(OwnCheck check)
+    {
+        if (check.Result.Shape == 0 || check.AgreedState is not { } agreed) return;
+        bool isEqual = agreed == check.Result.State;
+        bool mustBeEqual = check.AgreedShape == check.Result.Shape || (!check.IsArchived && check.Search?.IsComparableWith(check.AgreedShape) == true);
+        if (!isEqual && mustBeEqual)
+        {
+            replica.Halt(StateDiffersAt(check.Index, check.Archive));
+            code.Durable?.MarkDiverged(check.Index);
+            return;
+        }
+
+        if (check.IsArchived || check.AgreedShape == check.Result.Shape) check.Archive?.OnCompared(check.Index, isEqual);
+        else if (!isEqual && _uncheckedShapes.Add(check.AgreedShape)) ReportUnchecked(check.Index);
+    }
+
+    private void ReportUnchecked(long index)
+    {
+        replica.IsUnchecked = true;
+        set.Tell(new MachineUnchecked(replica.Name, index));
+    }
+
+    private sealed class OwnCheck(long index, ArchivedCommands? archive)
+    {
+        public long Index => index;
+
+        public ArchivedCommands? Archive => archive;
+
+        public CheckResult Result { get; set; }
+
+        /// <summary>The captured state, until its hashing begins.</summary>
+        public IStateCapture? Capture { get; set; }
+
+        /// <summary>Tells whether the state can be compared with that of an earlier release. It is null if it certainly cannot.</summary>
+        public EarlierShape.Search? Search { get; set; }
+
+        public ulong? AgreedState { get; set; }
+
+        public uint AgreedShape { get; set; }
+
+        /// <summary>The agreement comes from a restored archive, so <see cref="ArchivedCommands"/> evaluates a state of another shape.</summary>
+        public bool IsArchived { get; set; }
+
+        public void DropCapture()
+        {
+            Quietly.Dispose(Capture);
+            Capture = null;
+        }
+    }
+}
