@@ -128,7 +128,7 @@ public sealed class Applier
     internal Refusal? RefusalOf(scoped in SessionEnvelope envelope)
     {
         if (envelope.Closes) return null;
-        if (_machines is not null) return ((IMachineSetHolder)_stateMachine).RefusalOf(envelope.Command);
+        if (_machines is not null) return _machines.RefusalOf(envelope.Command);
         return _stateMachine.CanApply(envelope.Command) ? null : Refusal.Unreadable;
     }
 

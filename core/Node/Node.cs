@@ -214,9 +214,9 @@ public sealed partial class Node
             [
                 values,
                 new SessionCheck(_raft, Access),
-                _diskCheck = new DiskCheck(_raft, _freeSpace, _fullDisks, _ledger, hasStore: _storeKeeper is not null, _machineHolder, Machines),
+                _diskCheck = new DiskCheck(_raft, _freeSpace, _fullDisks, _ledger, hasStore: _storeKeeper is not null, Machines),
                 new LevelCheck(_raft, _storeKeeper),
-                new MachineCheck(Id, _applier, _timer, backlog, _machineHolder, Machines),
+                new MachineCheck(Id, _applier, _timer, backlog, Machines),
                 _quorum = new QuorumCheck(_raft, ports.Network),
                 _memoryCheck = new MemoryCheck(_applier, Memory, _saves, _freeSpace, _storeKeeper),
                 _quotas = new QuotaKeeper(_raft, _applier, Memory, _storeKeeper),

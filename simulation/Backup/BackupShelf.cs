@@ -29,7 +29,7 @@ internal sealed class BackupShelf(SimulatedWorld world, RunPlan plan)
     public string? FindObstacle(SimulatedNode node, bool isOfDirectory)
     {
         if (node.IsWitness || !node.HasOwnDirectory || world.Divergence.WrongCount > 0) return $"{node.Id} need not have the data of this cluster";
-        if (plan.Machine?.CreateOld is not null) return "a restored cluster is judged without releases and halts";
+        if (world.Machine is { MayHalt: true }) return "a restored cluster is judged without releases and halts";
         if (isOfDirectory) return null;
         bool serves = node.Node is { AppliedIndex: > 0 } running && !node.HasLeftLoop && running.Gate.Admits(ReadConsistency.Eventual, node.Now);
         return serves ? null : $"{node.Id} serves no reads, or has applied nothing";

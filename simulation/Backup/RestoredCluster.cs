@@ -65,7 +65,9 @@ internal sealed class RestoredCluster
         _world.Checker.Inherit(backup.Entries);
         _world.Floods.Expect(backup.Entries.Count);
         var store = new OnceOnlyStore(backup.Of, _plan.TreeFill);
-        _reference = new Applier(_world.Machine is { } books ? new WatchedMachine(backup.Of, store, books, isWitness: false) : store, _plan.Node.Sessions);
+        IStateMachine machine = _world.Machine is not { } books ? store
+            : new WatchedMachine(backup.Of, store, books, [.. books.All.Select(each => new WatchedReplica(backup.Of, each, each.Create()))]);
+        _reference = new Applier(machine, _plan.Node.Sessions);
         foreach (Entry entry in backup.Entries) _ = _reference.Apply(entry, out _);
         _reference.Publish();
     }

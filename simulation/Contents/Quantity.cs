@@ -304,7 +304,16 @@ internal enum Quantity : byte
     /// <summary>Batches of commands that have reached a replica, counted on each node.</summary>
     CommandBatches,
 
-    /// <summary>The most entries that a leader had not applied, in a run whose commands suddenly become slow.</summary>
+    /// <summary>Commands that a second custom state machine has applied, counted on each node.</summary>
+    SecondMachineCommands,
+
+    /// <summary>Fenced operations that were applied.</summary>
+    FencedOperations,
+
+    /// <summary>Passes before which a caller canceled an operation that the node had not finished.</summary>
+    CanceledOperations,
+
+    /// <summary>The most commands that a leader had not applied, in a run whose commands suddenly become slow.</summary>
     CommandBacklog,
 
     /// <summary>The most at any time; see <see cref="Invariants.FloodChecker"/>.</summary>

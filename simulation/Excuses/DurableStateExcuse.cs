@@ -12,20 +12,23 @@ internal static class DurableStateExcuse
     /// <param name="world">The cluster at the end of its run. It may be run a little longer.</param>
     /// <param name="plan">The plan of the run.</param>
     /// <param name="failure">The message of the liveness failure.</param>
-    public static bool Applies(SimulatedWorld world, RunPlan plan, string failure)
+    public static bool Applies(SimulatedWorld world, RunPlan plan, string failure) =>
+        world.Machine?.All.Any(books => Applies(world, plan, failure, books.Name)) == true;
+
+    private static bool Applies(SimulatedWorld world, RunPlan plan, string failure, string machine)
     {
         SimulatedNode[] left = [.. world.Nodes.ToArray().Where(node => node is { Durability: not null, Node: not null } && world.TakesPart(node))];
         if (left.Where(node => !node.LacksData).MaxBy(node => node.Node!.Raft.Log.Last) is not { } newest) return false;
         RaftLog log = newest.Node!.Raft.Log;
         SimulatedNode[] current = [.. left.Where(node => node == newest || !NeedsSnapshot(node, log))];
         SimulatedNode[] replicas = [.. current.Where(node => !node.LacksData && world.Members.IsMember(node.Id))];
-        if (replicas.Length == 0 || !Array.TrueForAll(replicas, node => DependsOnFiles(node.OwnReplica!))) return false;
+        if (replicas.Length == 0 || !Array.TrueForAll(replicas, node => DependsOnFiles(ReplicaOn(node)))) return false;
 
         // No node can send a snapshot, so an operator's order cannot be committed if the nodes that need one are part of every quorum.
         if (!world.Members.IsQuorum(voter => Array.Exists(current, node => node.Id == voter)))
         {
             return Is("no progress")
-                && Array.TrueForAll(replicas, node => node.OwnReplica!.IsReplaying ? IsAheadOf(node.OwnReplica, log) : NeedsHelp(node.OwnReplica));
+                && Array.TrueForAll(replicas, node => ReplicaOn(node).IsReplaying ? IsAheadOf(ReplicaOn(node), log) : NeedsHelp(ReplicaOn(node)));
         }
 
         // With a quorum, lost files explain only the outage of their state machine, and that a node waits for a snapshot. The store must keep running.
@@ -34,6 +37,10 @@ internal static class DurableStateExcuse
         // The operator keeps ordering adoptions, so at any one instant an entry may be unapplied, or a replica may be trying its files again.
         return isExplained && world.RunUntil(
             world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 60), () => Array.TrueForAll(replicas, HasLostFiles) && AreLogsApplied(world, current));
+
+        Replica ReplicaOn(SimulatedNode node) => node.Node!.Machines!.Set.Find(machine)!;
+
+        bool HasLostFiles(SimulatedNode node) => node.Node is not null && NeedsHelp(ReplicaOn(node)) && node.Durability!.HasLostFiles(ReplicaOn(node));
 
         bool Is(string kind) => failure.StartsWith($"LIVE {kind}", StringComparison.Ordinal);
     }
@@ -49,8 +56,6 @@ internal static class DurableStateExcuse
 
     /// <summary>Whether a replica has halted, and has nothing left to try without a peer or an operator.</summary>
     private static bool NeedsHelp(Replica replica) => replica is { Fault: not null, IsRecovering: false, MayRetry: false };
-
-    private static bool HasLostFiles(SimulatedNode node) => node.OwnReplica is { } replica && NeedsHelp(replica) && node.Durability!.HasLostFiles(replica);
 
     /// <summary>Whether there is a leader, and the nodes that hear it have applied its whole log and answered every request.</summary>
     private static bool AreLogsApplied(SimulatedWorld world, SimulatedNode[] nodes) => world.LeaderOr(-1) is >= 0 and var leader && Array.TrueForAll(

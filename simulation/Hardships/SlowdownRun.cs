@@ -1,9 +1,10 @@
-using System.Globalization;
-using System.Text;
+using DEngine.Core.Nodes;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.Runs;
@@ -14,134 +15,171 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Hardships;
 
 /// <summary>
-/// The end of a run with <see cref="Hardship.SlowCommands"/>. Embedded callers send fast commands until their nodes' windows are full, and then every command
-/// takes <see cref="ApplicationPlan.SlowCallMax"/>. There must be no election, and every caller must get an exact outcome by its deadline.
+/// The end of a run with <see cref="Hardship.SlowCommands"/>. Embedded callers send fast commands or batches until their nodes' windows are full. Then every
+/// command takes <see cref="ApplicationPlan.SlowCallMax"/> for a while. There must be no election, every caller must get an exact outcome by its deadline, and
+/// the cluster must return to its earlier rate by itself.
 /// </summary>
 internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
 {
-    private const string Counter = "burst";
-
-    /// <summary>The callers of each sending node. They are more than its largest window.</summary>
-    private const int Callers = 1200;
-
-    /// <summary>After the slowdown, so many new commands arrive at each sending node per step, and compete with the retries of earlier ones.</summary>
-    private const int ArrivalsPerStep = 3;
-
     /// <summary>A command is retried after each forward timeout, until its own timeout ends.</summary>
     private const int AttemptsMax = 3;
 
-    /// <summary>The worst backlog while other nodes join a single sender.</summary>
-    private const int BacklogInTransition = 1408;
+    private const byte Command = (byte)'z';
 
-    /// <summary>The log also has a few entries of the nodes themselves.</summary>
-    private const int InternalEntries = 10;
+    /// <summary>The rate is measured over a few round trips, so it varies. A window that stays at one member's share gives less than a third.</summary>
+    private const double RecoveredRateMin = 0.5;
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5), Step = TimeSpan.FromMilliseconds(10);
+    private static readonly byte[] Prefix = NamePrefix.Of(OwnMachine.Name);
 
+    private readonly SlowdownTraffic _traffic = SlowdownTraffic.Of(plan.Seed);
     private readonly int[] _inFlight = new int[plan.NodeCount];
     private readonly int[] _applied = new int[plan.NodeCount];
-    private readonly Senders _senders = SendersOf(plan.Seed);
-    private int _sent;
+    private long _term;
+    private bool _mayBeOverloaded;
     private long _largestBacklog;
+    private long _countedThrough;
 
-    private enum Senders
-    {
-        One,
-        All,
-
-        /// <summary>One node has the largest window, and the others start to send at the moment of the slowdown.</summary>
-        OthersJoin,
-    }
-
-    /// <summary>Returns the worst backlog and the longest time per command that the state machine guide promises for a seed's senders.</summary>
-    public static (int Backlog, TimeSpan CommandTime) PromiseFor(ulong seed) => SendersOf(seed) switch
-    {
-        Senders.One => (896, TimeSpan.FromMilliseconds(5)),
-        Senders.All => (768, TimeSpan.FromMilliseconds(6)),
-        _ => (BacklogInTransition, TimeSpan.FromMilliseconds(3)),
-    };
+    /// <summary>The callers of each sending node. They have more commands than its largest window.</summary>
+    private int Callers => _traffic.BatchSize == 1 ? 1200 : 5000 / _traffic.BatchSize;
 
     public Ending Run()
     {
         foreach (SimulatedClient client in world.Clients) client.SetGoal(0);
+        if (world.Machine is null) return Ending.StuckIf("SLOW the run needs the setting \"own-machine yes\"");
         if (!ComesToRest()) return Ending.StuckIf($"LIVE not at rest before the commands: {Phases.Describe(world)}");
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Hardship, 6);
         SimulatedNode[] all = [.. world.Nodes.ToArray().Where(world.TakesPart)];
-        SimulatedNode[] first = _senders == Senders.All ? all : [all[random.Next(all.Length)]];
-        (long term, long fastCommands) = (world.HighestTerm(), random.Between(2400, 3000));
+        SimulatedNode[] first = _traffic.Senders == Senders.All ? all : [all[random.Next(all.Length)]];
+        _term = world.HighestTerm();
 
         // The leader's commands are applied first, so it counts as a single sender until the followers have been sending for a few round trips.
-        while (first.Any(node => _applied[node.Position] < fastCommands / first.Length) && world.HighestTerm() == term) SendAndWait(first, Callers);
-        JudgeBacklog(BacklogInTransition);
-        (world.AreCommandsSlow, _largestBacklog) = (true, 0);
-        SimulatedNode[] senders = _senders == Senders.One ? first : all;
-        SendAndWait(senders, Callers);
-        TimeSpan slowedAt = world.Queue.Now;
-        while (world.Queue.Now < slowedAt + (plan.Node.ForwardTimeout / 2)) SendAndWait(senders, ArrivalsPerStep);
-
-        // Retries are in the log from here on. They take no time to apply, so they are not part of the backlog.
-        JudgeBacklog(PromiseFor(plan.Seed).Backlog);
-        while (world.Queue.Now < slowedAt + RequestTimeout) SendAndWait(senders, ArrivalsPerStep);
-        bool isAtRest = ComesToRest();
-        if (world.HighestTerm() != term)
-            throw new ViolationException($"SLOW slow commands have caused an election: term {term} has become {world.HighestTerm()}");
-        if (!isAtRest) return Ending.StuckIf($"LIVE not at rest after slow commands: {Phases.Describe(world)}");
-        JudgeCount(all);
+        double rate = MeasureRate(first);
+        CheckBacklog((_traffic with { Senders = Senders.OthersJoin }).Promise.Backlog);
+        SlowDown(_traffic.Senders == Senders.One ? first : all);
+        CheckRecovery(first, rate);
+        if (!ComesToRest()) return Ending.StuckIf($"LIVE not at rest after slow commands: {Phases.Describe(world)}");
+        SendBatchAfterSlowCommands(first[0]);
+        CheckTerm();
         Phases.CompareDigests(world);
+        world.Machine.JudgeContexts();
         return Ending.StuckIf(Phases.JudgeHistory(world));
     }
 
-    private static Senders SendersOf(ulong seed) => (Senders)new Draws(seed).Of(Concern.Hardship, 5).Next(Enum.GetValues<Senders>().Length);
+    private static byte[] Encode(int commands) =>
+        commands == 1 ? [.. Prefix, Command] : CommandBatch.Encode(Prefix, [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(new[] { Command }, commands)]).Span.ToArray();
+
+    /// <summary>Sends at full speed until the windows have grown, and returns the operations per second from then on.</summary>
+    private double MeasureRate(SimulatedNode[] senders)
+    {
+        SendOperations(senders, Callers * 3 / 2);
+        (TimeSpan start, int before) = (world.Queue.Now, _applied.Sum());
+        SendOperations(senders, Callers * 3 / 2);
+        return (_applied.Sum() - before) / (world.Queue.Now - start).TotalSeconds;
+    }
+
+    private void SendOperations(SimulatedNode[] senders, int count)
+    {
+        (int[] before, TimeSpan deadline) = ([.. _applied], world.Queue.Now + RequestTimeout);
+        while (senders.Any(node => _applied[node.Position] - before[node.Position] < count / senders.Length) && world.Queue.Now < deadline)
+            SendAndWait(senders, Callers);
+    }
+
+    /// <summary>New operations keep arriving, and compete with the retries of earlier ones.</summary>
+    private void SlowDown(SimulatedNode[] senders)
+    {
+        (world.CommandTime, _mayBeOverloaded, _largestBacklog, _countedThrough) = (plan.Application.SlowCallMax, true, 0, 0);
+        SendAndWait(senders, Callers);
+        (TimeSpan slowedAt, int arrivals) = (world.Queue.Now, _traffic.BatchSize == 1 ? 3 : 1);
+        while (world.Queue.Now < slowedAt + (plan.Node.ForwardTimeout / 2)) SendAndWait(senders, arrivals);
+
+        // Retries are in the log from here on. They take no time to apply, so they are not part of the backlog.
+        CheckBacklog(_traffic.Promise.Backlog);
+        while (world.Queue.Now < slowedAt + RequestTimeout) SendAndWait(senders, arrivals);
+        world.CommandTime = null;
+    }
+
+    /// <summary>The backlog drains for one second, during which a few operations arrive. After that, nothing may be rejected.</summary>
+    private void CheckRecovery(SimulatedNode[] senders, double earlierRate)
+    {
+        for (int step = 0; step < 100; step++) SendAndWait(senders, step % 5 == 0 ? 1 : 0);
+        _mayBeOverloaded = false;
+        if (MeasureRate(senders) is var rate && rate < earlierRate * RecoveredRateMin)
+            throw new ViolationException($"SLOW the cluster applied {earlierRate:F0} operations per second before the slowdown, and only {rate:F0} after it");
+    }
+
+    /// <summary>The cost of earlier commands says nothing certain about a batch, so it is no reason to reject one.</summary>
+    private void SendBatchAfterSlowCommands(SimulatedNode node)
+    {
+        world.CommandTime = TimeSpan.FromMilliseconds(5);
+        for (int i = 0; i < 20; i++) Send(node, commands: 1);
+        ComesToRest();
+        world.CommandTime = null;
+        Send(node, CommandBatch.CommandsMax);
+        ComesToRest();
+    }
 
     private bool ComesToRest() => world.RunUntil(
         world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 60), () => _inFlight.Sum() == 0 && world.LeaderOr(-1) >= 0 && Phases.AtRest(world));
 
-    private void SendAndWait(SimulatedNode[] senders, int commandsMax)
+    private void SendAndWait(SimulatedNode[] senders, int operationsMax)
     {
         foreach (SimulatedNode node in senders)
         {
-            for (int left = Math.Min(commandsMax, Callers - _inFlight[node.Position]); left > 0; left--) Send(node);
+            for (int left = Math.Min(operationsMax, Callers - _inFlight[node.Position]); left > 0; left--) Send(node, _traffic.BatchSize);
         }
 
         TimeSpan end = world.Queue.Now + Step;
         world.RunUntil(end, () =>
         {
-            if (world.LeaderOr(-1) is >= 0 and var position && world.Nodes[position].Node is { } leader)
-                _largestBacklog = Math.Max(_largestBacklog, leader.Raft.Log.LastIndex - leader.AppliedIndex);
+            if (world.LeaderOr(-1) is >= 0 and var position && world.Nodes[position].Node is { } leader) MeasureBacklog(leader);
             return false;
         });
         world.AdvanceTo(end);
+        CheckTerm();
     }
 
-    private void Send(SimulatedNode node)
+    private void Send(SimulatedNode node, int commands)
     {
-        (int number, TimeSpan sentAt) = (++_sent, world.Queue.Now);
+        (ProposalChecker checker, TimeSpan sentAt) = (world.Machine!.Proposals, world.Queue.Now);
+        Proposal proposal = checker.OnSending(Encode(commands));
         _inFlight[node.Position]++;
         world.Floods.Expect(AttemptsMax);
-        node.SubmitOperation(WorkloadCommand.Add(Encoding.UTF8.GetBytes(Counter), Encoding.UTF8.GetBytes($"{Counter}{number}")), RequestTimeout, outcome =>
+        node.SubmitOperation(new HostOperation(proposal.Command, RequestTimeout, (outcome, reply) =>
         {
             _inFlight[node.Position]--;
-            if (outcome == OperationOutcome.Applied) _applied[node.Position]++;
-            bool isExact = outcome == OperationOutcome.Applied || (outcome == OperationOutcome.Overloaded && world.AreCommandsSlow);
+            proposal.IsRejected = outcome == OperationOutcome.Overloaded && _mayBeOverloaded;
             TimeSpan took = world.Queue.Now - sentAt;
-            if (!isExact || took > RequestTimeout)
-                throw new ViolationException($"SLOW command {number} at {node.Id} has the outcome {outcome} after {took.TotalSeconds:F3} s");
-        });
+            if (!(outcome == OperationOutcome.Applied || proposal.IsRejected) || took > RequestTimeout)
+                throw new ViolationException($"SLOW an operation of {commands} commands at {node.Id} has the outcome {outcome} after {took.TotalSeconds:F3} s");
+            if (proposal.IsRejected) return;
+            _applied[node.Position]++;
+            checker.OnAcknowledged($"a caller at {node.Id}", proposal, reply);
+        }));
     }
 
-    private void JudgeBacklog(int limit)
+    private void MeasureBacklog(Node leader)
+    {
+        if (leader.Raft.Log.LastIndex == _countedThrough) return;
+        _countedThrough = leader.Raft.Log.LastIndex;
+        (long operations, int bytes) = (0, SessionEnvelope.HeaderSize + Encode(_traffic.BatchSize).Length);
+        for (long index = leader.AppliedIndex + 1; index <= _countedThrough; index++)
+        {
+            if (leader.Raft.Log[index].Payload.Length == bytes) operations++;
+        }
+
+        _largestBacklog = Math.Max(_largestBacklog, operations * _traffic.BatchSize);
+    }
+
+    private void CheckBacklog(int limit)
     {
         world.Contents.Reach(Quantity.CommandBacklog, _largestBacklog);
-        if (_largestBacklog > limit + InternalEntries)
-            throw new ViolationException($"SLOW the leader had a backlog of {_largestBacklog} entries, and the limit is {limit}");
+        if (_largestBacklog > limit) throw new ViolationException($"SLOW the leader had a backlog of {_largestBacklog} commands, and the limit is {limit}");
     }
 
-    private void JudgeCount(SimulatedNode[] nodes)
+    private void CheckTerm()
     {
-        foreach (SimulatedNode node in nodes)
-        {
-            if (node.ValueOf(Counter) is var count && count != _applied.Sum().ToString(CultureInfo.InvariantCulture))
-                throw new ViolationException($"SLOW {node.Id} has applied {count} commands, and callers were told of {_applied.Sum()}");
-        }
+        if (world.HighestTerm() != _term)
+            throw new ViolationException($"SLOW slow commands have caused an election: term {_term} has become {world.HighestTerm()}");
     }
 }

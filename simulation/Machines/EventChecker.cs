@@ -9,6 +9,10 @@ internal sealed class EventChecker(NodeId node)
 {
     private readonly List<StateMachineEvent> _expected = [];
     private readonly List<StateMachineEvent> _told = [];
+    private bool _isSuspended;
+
+    /// <summary>Ignores the events up to the next publish, because the model cannot predict those of a state that is known to be wrong.</summary>
+    public void Suspend() => _isSuspended = true;
 
     public void Expect(IEnumerable<StateMachineEvent> events) => _expected.AddRange(events);
 
@@ -19,12 +23,13 @@ internal sealed class EventChecker(NodeId node)
     {
         _expected.Clear();
         _told.Clear();
+        _isSuspended = false;
     }
 
     /// <summary>The node has published all commands that it has applied, so it has told their events.</summary>
     public void OnPublished()
     {
-        for (int i = 0; i < Math.Max(_expected.Count, _told.Count); i++)
+        for (int i = 0; !_isSuspended && i < Math.Max(_expected.Count, _told.Count); i++)
         {
             StateMachineEvent? expected = _expected.ElementAtOrDefault(i), told = _told.ElementAtOrDefault(i);
             if (expected is null || told is null || expected.Index != told.Index || !expected.Data.Span.SequenceEqual(told.Data.Span))

@@ -5,44 +5,38 @@ using DEngine.Core.StateMachine.Named;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>The simulator's simplest state machine: one number that depends on every command and its time. By default, a piece has one byte.</summary>
-internal class Ledger(MachineForms forms) : IStateMachine, IVariedMachine
+internal class Ledger(MachineForms forms) : CustomMachine(forms, new CustomState(forms.HasEmptyState ? 0UL : 1), defaultPieceBytes: 1)
 {
-    private readonly StatePieces _pieces = new(forms, defaultPieceBytes: 1);
-    private ulong _sum = forms.HasEmptyState ? 0UL : 1;
-    private ulong _published = forms.HasEmptyState ? 0UL : 1;
-
     public Ledger()
         : this(default)
     {
     }
 
-    public static OwnMachine Own { get; } = new(() => new Ledger(), dice => [(byte)('a' + dice.Next(26))], () => _ => { });
+    public static OwnMachine Own { get; } = new(() => new Ledger(), dice => [(byte)('a' + dice.Next(26))], () => CheckEvent);
 
-    public ulong StateDigest => forms.OmitsDigest ? 0 : _sum;
+    public override ulong StateDigest => Forms.OmitsDigest ? 0 : Current.Sum;
 
-    public IStateMachine With(MachineForms forms) => forms.HasOptionalMembers ? new WithOptionalMembers(forms) : new Ledger(forms);
+    public override IStateMachine With(MachineForms forms) => forms.HasOptionalMembers ? new WithOptionalMembers(forms) : new Ledger(forms);
 
-    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    public override void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
-        foreach (byte sign in command) _sum = (_sum * 31) + sign + (ulong)context.Time.Ticks;
-        byte[] answer = BitConverter.GetBytes(_sum);
-        if (forms.VariesReplyLength && command is [<= (byte)'m' and var letter]) Array.Resize(ref answer, letter == 'm' ? NamedStateMachine.ReplyBytesMax : 0);
-        if (forms.HasEmptyState && IsReset(command)) _sum = 0;
-        forms.Write(reply, answer);
+        foreach (byte sign in command) Current.Sum = (Current.Sum * 31) + sign + (ulong)context.Time.Ticks;
+        byte[] answer = BitConverter.GetBytes(Current.Sum);
+        if (Forms.VariesReplyLength && command is [<= (byte)'m' and var letter]) Array.Resize(ref answer, letter == 'm' ? NamedStateMachine.ReplyBytesMax : 0);
+        if (Forms.HasEmptyState && IsReset(command)) Current.Sum = 0;
+        Forms.Write(reply, answer);
         context.Emit(command);
     }
 
-    public void Publish(long appliedIndex) => _published = _sum;
-
-    public IStateCapture Capture() => _pieces.Capture(forms.HasEmptyState && _published == 0 ? [] : BitConverter.GetBytes(_published));
-
-    public IStateRestore BeginRestore() => new StatePieces.Reader(forms.OmitsDigest ? null : SumIn);
-
-    public void Restore(IStateRestore restore, long appliedIndex) => _sum = _published = SumIn(_pieces.StateOf(restore));
+    public override IStateRestore BeginRestore() => new StatePieces.Reader(Forms.OmitsDigest ? null : bytes => StateIn(bytes).Sum);
 
     private static bool IsReset(ReadOnlySpan<byte> command) => command is [var letter] && letter % 4 == 0;
 
-    private static ulong SumIn(byte[] state) => state.Length < sizeof(ulong) ? 0 : BitConverter.ToUInt64(state);
+    private static void CheckEvent(Applied<IStateMachine, byte[], byte[]> applied)
+    {
+        if (applied.Events is not [var emitted] || !emitted.Data.Span.SequenceEqual(applied.Command))
+            throw new InvalidOperationException("each command emits itself as its only event");
+    }
 
     private sealed class WithOptionalMembers(MachineForms forms) : Ledger(forms), IVersionedStateMachine
     {
@@ -50,6 +44,6 @@ internal class Ledger(MachineForms forms) : IStateMachine, IVariedMachine
 
         public bool Shrinks(ReadOnlySpan<byte> command) => IsReset(command);
 
-        public ulong ComputeDigest() => _sum;
+        public ulong ComputeDigest() => Current.Sum;
     }
 }

@@ -5,12 +5,15 @@ using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Machines.Outages;
 using DEngine.Simulation.Machines.Services;
+using DEngine.Simulation.Model;
+using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.Machines;
 
@@ -27,6 +30,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     private readonly Dictionary<CommittedStates, ReferenceReplica> _replicas = [];
     private readonly Dictionary<int, MachineClient> _clients = [];
     private readonly HashSet<long> _poisoned = [];
+    private readonly Dictionary<LogPosition, ReadOnlyMemory<byte>> _firstReplies = [];
 
     /// <summary>By the body of a command.</summary>
     private readonly Dictionary<string, DeadlineAim> _aims = [];
@@ -41,6 +45,27 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     public int JsonCommands => own == Warehouse.Own ? _commands : 0;
 
     public OwnMachine Own => own;
+
+    public string Name { get; init; } = OwnMachine.Name;
+
+    /// <summary>The first version that keeps its state in its own files, or 0 if none does.</summary>
+    public int DurableFrom { get; init; }
+
+    /// <summary>The checker of the run's second custom state machine, or null if there is none.</summary>
+    public MachineBooks? Second { get; init; }
+
+    /// <summary>This checker, followed by <see cref="Second"/> if there is one.</summary>
+    public IEnumerable<MachineBooks> All => Second is null ? [this] : [this, Second];
+
+    /// <summary>Whether a replica of this state machine or of the second one can halt in a correct run.</summary>
+    public bool MayHalt => own.CreateOld is not null || DurableFrom > 0 || Second?.MayHalt == true;
+
+    public bool HasVariedForms => forms.PieceBytes is not null;
+
+    /// <summary>Whether two nodes have kept different replies for one entry, because a replica was halted or its state was wrong.</summary>
+    public bool HaveRepliesDiffered { get; private set; }
+
+    public ProposalChecker Proposals { get; } = new(branches);
 
     public bool HasLevelForBatches => branches.Current.LastIndex is > 0 and var last && branches.Current.EntryAt(last).Stamp.Level >= FeatureLevel.Fifth;
 
@@ -71,6 +96,24 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
 
     /// <summary>The highest version under which a command has been written.</summary>
     public int Version { get; private set; }
+
+    /// <summary>Creates the checkers for a run's state machines, or returns null if it has none.</summary>
+    public static MachineBooks? Of(RunPlan plan, CommittedBranches branches)
+    {
+        if (plan.Machine is not { } own) return null;
+        ApplicationPlan application = plan.Application;
+        bool isSecondDurable = application.SecondMachine == SecondMachine.Durable;
+        return new MachineBooks(own, branches, plan.Node.Limits, MachineForms.Of(application, application.DurableFrom > 0))
+        {
+            DurableFrom = application.DurableFrom,
+            Second = application.SecondMachine == SecondMachine.No || own.IsService ? null
+                : new MachineBooks(Ledger.Own, branches, plan.Node.Limits, MachineForms.Of(application, isSecondDurable))
+                {
+                    Name = OwnMachine.PartnerName,
+                    DurableFrom = isSecondDurable ? 1 : 0,
+                },
+        };
+    }
 
     /// <summary>Makes an empty state machine. Only the simulator's own service gets the run's limits, for an application's model does not know them.</summary>
     public IStateMachine Create(bool isOld = false)
@@ -160,9 +203,27 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
             answered.OnReply(step.Command, step.Reply);
     }
 
-    /// <summary>A node has come to a command, an entry for a service or a raise of the version, whether its replica runs or not.</summary>
-    public void OnApplying(in MachineStep step)
+    /// <summary>Returns whether a leader has a reason to reject a command or batch as invalid.</summary>
+    public bool MayReject(ReadOnlySpan<byte> command, Refusal refusal)
     {
+        bool isBatch = ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named);
+        return refusal.Cause switch
+        {
+            RefusalCause.Halted => MayHalt,
+            RefusalCause.VersionNotRaised or RefusalCause.LeaderOutdated => own.CreateOld is not null,
+            RefusalCause.Unreadable => own.CreateOld is not null || !ReplicaOf(branches.Current).Machine.CanApply(NamePrefix.After(named)),
+            RefusalCause.LevelTooLow => isBatch,
+            RefusalCause.MemberOutdated => isBatch || own.CreateOld is not null,
+            RefusalCause.VersionNotDeclared => own.CreateOld is not null,
+            _ => !refusal.IsStated,
+        };
+    }
+
+    /// <summary>A node has come to a command, an entry for a service or a raise of the version, whether its replica runs or not.</summary>
+    public void OnApplying(in MachineStep step, ReadOnlyMemory<byte> kept = default)
+    {
+        if (MayHalt && !_firstReplies.TryAdd(PositionOf(step.Context), kept))
+            HaveRepliesDiffered |= !_firstReplies[PositionOf(step.Context)].Span.SequenceEqual(kept.Span);
         ReferenceReplica replica = ReplicaOf(branches.Of(PositionOf(step.Context)));
         if (_steps.TryAdd(PositionOf(step.Context), step)) Count(step);
         if (replica.LastIndex < step.Index && !replica.Take(step) && own.MayFail) _poisoned.Add(step.Index);
@@ -188,8 +249,8 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     /// <summary>A node has published its state, or restored it. Which branch that is on, its store shows.</summary>
     public void OnPublished(NodeId node, long index, IStateMachine machine)
     {
-        if (machine is Meter { IsTainted: true }) return;
-        if (machine is Meter meter) machine = meter.Copy();
+        if (CustomMachine.In(machine) is { IsTainted: true }) return;
+        machine = CustomMachine.In(machine)?.Copy() ?? machine;
         if (branches.All.All(branch => ReplicaOf(branch).LastUpTo(index) is { } last && last.Digest != ReferenceReplica.DigestOf(machine)))
         {
             throw new ViolationException(
@@ -197,12 +258,16 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         }
     }
 
-    /// <summary>At the end: each command was told the term and time of its entry, and a service its caller.</summary>
+    /// <summary>At the end: each command was applied once, and was told the term and time of its entry, and a service its caller.</summary>
     public void JudgeContexts()
     {
+        Second?.JudgeContexts();
+        Proposals.CheckLog();
         foreach (ApplyContext context in _steps.Values.Select(step => step.Context).OrderBy(PositionOf))
         {
             Entry entry = branches.Of(PositionOf(context)).EntryAt(context.Index);
+            if (branches.Of(PositionOf(context)).At(context.Index).Outcome is { Status: not ModelOutcome.Applied } outcome)
+                throw new ViolationException($"XO {entry} has reached the state machine, although its session must answer {outcome.Status}");
             if ((context.Term, context.Time) != (entry.Term, Clock.TimeOf(entry.Index, entry.Stamp.Time)))
                 throw new ViolationException($"OWN {entry} of {entry.Stamp} was applied with {context}");
             if (_steps[PositionOf(context)] is { Kind: StepKind.Service, IsBatch: false })

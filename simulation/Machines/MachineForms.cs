@@ -50,9 +50,11 @@ internal readonly record struct MachineForms
 
     public WriteStyle Style { get; init; }
 
-    public static MachineForms Of(ApplicationPlan plan)
+    /// <param name="plan">The plan of the run.</param>
+    /// <param name="isDurable">Whether the state machine is durable, which requires a version.</param>
+    public static MachineForms Of(ApplicationPlan plan, bool isDurable = false)
     {
-        if (plan.FormsSeed == 0) return new MachineForms { PaddingBytes = plan.PaddingBytes };
+        if (plan.FormsSeed == 0) return new MachineForms { PaddingBytes = plan.PaddingBytes, HasOptionalMembers = isDurable };
         var random = new DeterministicRandom((ulong)plan.FormsSeed);
         return new MachineForms
         {
@@ -63,7 +65,7 @@ internal readonly record struct MachineForms
             HasEmptyState = random.Chance(0.5),
             VariesReplyLength = random.Chance(0.5),
             OmitsDigest = random.Chance(0.4),
-            HasOptionalMembers = random.Chance(0.4),
+            HasOptionalMembers = random.Chance(0.4) || isDurable,
             Style = (WriteStyle)random.Next(3),
         };
     }

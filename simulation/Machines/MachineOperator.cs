@@ -20,6 +20,11 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, Machin
     private TimeSpan? _raisableSince;
     private int _adoptions;
 
+    public string MachineName => books.Name;
+
+    /// <summary>Whether it has asked for a skip or an adoption.</summary>
+    public bool HasOverruled { get; private set; }
+
     /// <summary>A raise is hardest on work in progress, so it waits a little for a pending call, or in a service without calls for a timer.</summary>
     private bool AwaitsWork => books.Own.IsService && !world.IsSettled && (books.Own.Answerers.IsEmpty ? books.Data.Timers.Count : books.Data.PendingCalls.Count) == 0;
 
@@ -27,30 +32,35 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, Machin
     public MachineControl? Decide(SimulatedNode leader)
     {
         TimeSpan now = world.Queue.Now;
-        if (now < _nextAt || leader.OwnReplica is not { Record: { IsUsed: true } record } || leader.Node!.Machines is not { Set.IsIsolating: true } keeper) return null;
+        if (now < _nextAt || ReplicaOn(leader) is not { Record: { IsUsed: true } record } || leader.Node!.Machines is not { Set.IsIsolating: true } keeper) return null;
         _nextAt = now + _pause;
 
         // A member that is away may still be recorded as halted on an entry that has been skipped since.
         bool NeedsSkip(MachineFault fault) =>
             fault.Kind == HaltKind.Command && books.IsPoison(fault.Index) && !record.Skipped.Contains(fault.Index) && fault.Index > record.Comparison.AgreedIndex;
-        if (record.Halts.Values.FirstOrDefault(halt => NeedsSkip(halt.Fault)) is { } poisoned) return new MachineControl.Skip(OwnMachine.Name, poisoned.Fault.Index);
+        if (record.Halts.Values.FirstOrDefault(halt => NeedsSkip(halt.Fault)) is { } poisoned)
+        {
+            HasOverruled = true;
+            return new MachineControl.Skip(books.Name, poisoned.Fault.Index);
+        }
 
         // A leader whose durable replica has halted sends no snapshot, so a member that needs one can never offer a current state.
         bool IsStranded(SimulatedNode node) => keeper.HasHaltedDurableReplica && node.Node!.Raft.Log.LastIndex < leader.Node.Raft.Log.Base.Index;
 
         SimulatedNode[] members = [.. world.Nodes.ToArray().Where(node =>
-            node.OwnReplica is not null && !node.IsWitness && leader.Node.Raft.Membership.IsMember(node.Id) && !node.IsEstranged && IsLinked(leader, node)
+            ReplicaOn(node) is not null && !node.IsWitness && leader.Node.Raft.Membership.IsMember(node.Id) && !node.IsEstranged && IsLinked(leader, node)
             && node.Aftermath is not (Aftermath.DiskHangs or Aftermath.Frozen) && !IsStranded(node))];
         bool isHelpless = record.Comparison.DisputedIndex > 0
-            || Array.Exists(members, node => node.OwnReplica!.WantsPeerState && !Array.Exists(members, other => other.OwnReplica!.MayOffer && IsLinked(node, other)));
+            || Array.Exists(members, node => ReplicaOn(node)!.WantsPeerState
+                && !Array.Exists(members, other => ReplicaOn(other)!.MayOffer && IsLinked(node, other)));
         _helplessSince = isHelpless ? _helplessSince ?? now : null;
         if (now - _helplessSince > 6 * _pause && members.Length > 0)
         {
-            _helplessSince = null;
-            return new MachineControl.Adopt(OwnMachine.Name, members[_adoptions++ % members.Length].Id);
+            (_helplessSince, HasOverruled) = (null, true);
+            return new MachineControl.Adopt(books.Name, members[_adoptions++ % members.Length].Id);
         }
 
-        int Announced(NodeId member) => keeper.Set.Registry.CodeOf(member, OwnMachine.Name)?.Version ?? 0;
+        int Announced(NodeId member) => keeper.Set.Registry.CodeOf(member, books.Name)?.Version ?? 0;
         bool isDue = leader.Node.Raft.Membership.Members.ToArray().All(member => member.IsWitness || Announced(member.Id) > record.Code.Version);
 
         _raisableSince = isDue ? _raisableSince ?? now : null;
@@ -61,29 +71,38 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, Machin
         }
 
         // While faults last it also asks too early, which must be refused.
-        return isDue || (!world.IsSettled && now.Ticks / _pause.Ticks % 4 == 0) ? new MachineControl.Raise(OwnMachine.Name) : null;
+        return isDue || (!world.IsSettled && now.Ticks / _pause.Ticks % 4 == 0) ? new MachineControl.Raise(books.Name) : null;
     }
 
-    /// <summary>Whether a node's own state machine runs, and the node has nothing more to find out or say about it.</summary>
-    public static bool IsAtRest(SimulatedNode node) => node.OwnReplica is not { } replica || node.LacksData || !node.Node!.Machines!.Set.IsIsolating
-        || (replica is { Outage: null, IsBusy: false } && !replica.Record.Halts.ContainsKey(node.Id.Value) && node.Durability?.HasLeftovers(replica) != true
-            && !(node.IsLeader && replica.Record.Comparison is var comparison
-                && (comparison.AreRepliesUnchecked || (comparison.IsStateUnchecked && replica.HasShape))));
+    /// <summary>Whether a node's state machines run, and the node has nothing more to find out or report about them.</summary>
+    public static bool IsAtRest(SimulatedNode node) => node.CheckedReplicas.All(replica => IsAtRest(node, replica));
 
     /// <summary>Replicas that serve, and have been compared since their last command, have one state, even if it is a wrong one that has won.</summary>
     public static void CompareReplicas(SimulatedWorld world)
     {
-        IEnumerable<SimulatedNode> serving = world.Nodes.ToArray().Where(node => world.TakesPart(node) && !node.LacksData && node.OwnReplica
-            is { Outage: null, IsBusy: false, Code.Machine: Meter, Record.Comparison: { IsSettled: true, IsStateUnchecked: false, IsStateAgreed: true } });
-        foreach (IGrouping<long, SimulatedNode> alike in serving.GroupBy(node => node.Node!.AppliedIndex))
-        {
-            if (alike.Select(node => ((Meter)node.OwnReplica!.Code!.Machine).Published).Distinct().Count() > 1)
-                throw new ViolationException($"OWN the replicas of {string.Join(", ", alike.Select(node => node.Id))} serve different states at entry {alike.Key}");
-        }
+        IEnumerable<IGrouping<(string Name, long Index), (NodeId Id, CustomState State)>> groups =
+            from node in world.Nodes.ToArray()
+            where world.TakesPart(node) && !node.LacksData
+            from replica in node.CheckedReplicas
+            where replica is { Outage: null, IsBusy: false, Record.Comparison: { IsSettled: true, IsStateUnchecked: false, IsStateAgreed: true } }
+            let machine = CustomMachine.In(replica.Code!.Machine)
+            where machine is not null
+            group (node.Id, machine.Published) by (replica.Name, node.Node!.AppliedIndex);
+        if (groups.FirstOrDefault(alike => alike.DistinctBy(each => each.State).Count() > 1) is not { } differing) return;
+        string nodes = string.Join(", ", differing.Select(each => each.Id));
+        throw new ViolationException($"OWN the replicas of {nodes} serve different states at entry {differing.Key.Index}");
     }
 
-    public static string Describe(Replica replica) =>
-        $" own machine: {replica.Outage ?? "runs"}, {(replica.IsBusy ? "busy, " : "")}halted on [{string.Join(' ', replica.Record.Halts.Keys)}]";
+    /// <summary>Describes the node's state machines that are not at rest.</summary>
+    public static string Describe(SimulatedNode node) => string.Concat(node.CheckedReplicas.Where(replica => !IsAtRest(node, replica)).Select(replica =>
+        $" {replica.Name} machine: {replica.Outage ?? "runs"}, {(replica.IsBusy ? "busy, " : "")}halted on [{string.Join(' ', replica.Record.Halts.Keys)}]"));
+
+    private static bool IsAtRest(SimulatedNode node, Replica replica) => node.LacksData || !node.Node!.Machines!.Set.IsIsolating
+        || (replica is { Outage: null, IsBusy: false } && !replica.Record.Halts.ContainsKey(node.Id.Value) && node.Durability?.HasLeftovers(replica) != true
+            && !(node.IsLeader && replica.Record.Comparison is var comparison
+                && (comparison.AreRepliesUnchecked || (comparison.IsStateUnchecked && replica.HasShape))));
+
+    private Replica? ReplicaOn(SimulatedNode node) => node.Node?.Machines?.Set.Find(books.Name);
 
     private bool IsLinked(SimulatedNode one, SimulatedNode other) =>
         one == other || (!world.Network.IsCut(one.Position, other.Position) && !world.Network.IsCut(other.Position, one.Position));

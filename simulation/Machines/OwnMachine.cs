@@ -21,7 +21,7 @@ internal sealed record OwnMachine(Func<IStateMachine> Create, Func<Dice, byte[]>
     /// <summary>Makes an empty one of the release before; null: all nodes run one release.</summary>
     public Func<IStateMachine>? CreateOld { get; init; }
 
-    /// <summary>Its commands are <see cref="Services.CallText"/>, and travel as entries of their own. Those of other state machines travel behind an addition.</summary>
+    /// <summary>Whether it is a service, whose commands are <see cref="Services.CallText"/>.</summary>
     public bool IsService { get; init; }
 
     /// <summary>It may use all that the newest feature level has, so its cluster must be formed at that level.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Named;
 
 namespace DEngine.Simulation.Machines;
 
@@ -13,6 +14,9 @@ internal sealed class Warehouse : JsonStateMachine<Warehouse.Stock, Warehouse.Mo
 
     public static OwnMachine Own { get; } = new(() => new Warehouse(), MakeCommand, () => new WarehouseModel().Judge);
 
+    /// <summary>Returns whether a reply, as a session keeps it, reports that the command has thrown.</summary>
+    public static bool IsFailure(ReadOnlyMemory<byte> kept) => NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> reply) && reply.Span is [(byte)'!', ..];
+
     public IStateMachine With(MachineForms forms) => new Warehouse(forms);
 
     protected override (Stock State, int Reply) Apply(Stock state, Movement command, ApplyContext context)
@@ -24,7 +28,7 @@ internal sealed class Warehouse : JsonStateMachine<Warehouse.Stock, Warehouse.Mo
         return (new Stock(counts, [.. state.Recent.TakeLast(RecentMax - 1), new Booking(context.Index, context.Time, command)]), count);
     }
 
-    /// <summary>One in ten is cut short, and no command any more.</summary>
+    /// <summary>One command in ten is truncated, so the leader must reject it.</summary>
     private static byte[] MakeCommand(Dice dice)
     {
         var movement = new Movement(dice.Next(4), dice.Next(7) - 3, dice.Pick(null, "größer \"als\" gedacht"));

@@ -29,7 +29,7 @@ internal sealed class WarehouseModel
         int count = warehouse.DecodeReply(applied.Reply, out string? failure);
         if ((failure is null ? count.ToString(CultureInfo.InvariantCulture) : $"!{failure}") != expected)
             throw new InvalidOperationException("the reply is decoded as another");
-        if (warehouse.CanApply(applied.Command) != IsWhole(applied.Command)) throw new InvalidOperationException("a leader takes just the whole commands");
+        if (applied.Events.Count != (failure is null ? 1 : 0)) throw new InvalidOperationException("only a command that succeeds emits an event");
         ulong digest = warehouse.ComputeDigest();
         if (_digest is { } before && (digest == before) == (failure is null)) throw new InvalidOperationException("the digest changes with the state");
         _digest = digest;
@@ -44,7 +44,7 @@ internal sealed class WarehouseModel
 
     private string Apply(byte[] command, long index)
     {
-        if (!IsWhole(command)) return "!FormatException";
+        if (!IsWhole(command)) throw new InvalidOperationException("a leader accepts only whole commands");
         using JsonDocument movement = JsonDocument.Parse(command.AsMemory(..^sizeof(uint)));
         int item = movement.RootElement.GetProperty("Item").GetInt32();
         int count = _counts[item] + movement.RootElement.GetProperty("Change").GetInt32();

@@ -7,7 +7,7 @@ namespace DEngine.Simulation.Plans;
 /// <param name="PaddingBytes">How many bytes a hand-written state machine adds to its snapshots.</param>
 internal readonly record struct ApplicationPlan(TimeSpan SlowCallMax, bool HostsFollowTenure, int FormsSeed, int PaddingBytes)
 {
-    /// <summary>The first version of a <see cref="Machines.Meter"/> that keeps its state in its own files. Zero: no version does.</summary>
+    /// <summary>The first version of a <see cref="Machines.CustomMachine"/> that keeps its state in its own files. Zero: no version does.</summary>
     public int DurableFrom { get; init; }
 
     /// <summary>The chance, in percent, that those files are harmed before a start, and the chance that one of the process's writes to them fails.</summary>
@@ -18,4 +18,20 @@ internal readonly record struct ApplicationPlan(TimeSpan SlowCallMax, bool Hosts
     /// longer proposal stands for a batch.
     /// </summary>
     public int BatchPercent { get; init; }
+
+    /// <summary>The chance, in percent, that a command through a node's session is fenced to the node's term, and the chance that it is canceled.</summary>
+    public int HostCallPercent { get; init; }
+
+    /// <summary>Whether a second custom state machine gets a share of the commands. A run with a service has none.</summary>
+    public SecondMachine SecondMachine { get; init; }
+
+    public bool HasDurableMachine => DurableFrom > 0 || SecondMachine == SecondMachine.Durable;
+}
+
+/// <summary>The kind of a run's second custom state machine, which is always a <see cref="Machines.Ledger"/>.</summary>
+internal enum SecondMachine
+{
+    No,
+    Yes,
+    Durable,
 }

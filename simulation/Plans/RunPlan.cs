@@ -123,6 +123,6 @@ public sealed record RunPlan
     /// <summary>Draws the plan of a seed.</summary>
     public static RunPlan Draw(ulong seed) =>
         HardshipDraw.Draw(seed)
-        ?? BatchDraw.Draw(
-            DurabilityDraw.Draw(ApplicationDraw.Draw(ProfileDraw.Aim(ProfileDraw.Press(ArchiveDraw.Draw(Swarm.Draw(seed, Profile.Draw(seed))))))));
+        ?? ApplicationDraw.DrawHost(BatchDraw.Draw(
+            DurabilityDraw.Draw(ApplicationDraw.Draw(ProfileDraw.Aim(ProfileDraw.Press(ArchiveDraw.Draw(Swarm.Draw(seed, Profile.Draw(seed)))))))));
 }

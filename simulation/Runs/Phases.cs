@@ -85,7 +85,8 @@ internal static class Phases
             * (ExcuseBook.DisksMayHang(plan) ? 4 : 1);
 
         // States are compared at a pace that suits the disk, and a replica that has halted asks its peers with growing pauses.
-        if (plan.Machine is { } own) quiet += (plan.Node.DigestInterval * 8) + (plan.Disk.LatencyMax * 1000) + (plan.Node.Raft.ElectionTimeoutMax * (own.CreateOld is null ? 0 : 150));
+        if (world.Machine is { } books)
+            quiet += (plan.Node.DigestInterval * 8) + (plan.Disk.LatencyMax * 1000) + (plan.Node.Raft.ElectionTimeoutMax * (books.MayHalt ? 150 : 0));
         if (EmptyMemberJudge.FindUnreplaced(world, plan, quiet * 3) is { Length: > 0 } empty) return empty;
         if (plan.HasAddresses && OrderJudge.FindUnsettled(world, plan, quiet * 3) is { Length: > 0 } unsettled) return unsettled;
         if (ServiceJudge.FindUndone(world, quiet) is { Length: > 0 } undone) return undone;
@@ -275,13 +276,13 @@ internal static class Phases
     {
         MachineOperator.CompareReplicas(world);
 
-        // A session keeps the answer of its own node, and that of a halted service has no reply. The running digests and the books have compared the rest.
-        if (world.Machine?.Own is { IsService: true, CreateOld: not null }) return;
+        // A session keeps the reply of its own node's replica. If one was halted or wrong at the time, only the stores can be compared.
+        bool maySessionsDiffer = world.Machine?.All.Any(books => books.HaveRepliesDiffered) == true;
         var digests = new Dictionary<LogPosition, (NodeId Node, ulong Digest)>();
         foreach (SimulatedNode node in world.Nodes)
         {
             if (node.Node is not { } running || node.HasGoneWrong || node.IsEstranged || node.LacksData) continue;
-            ulong digest = running.ComputeDigest();
+            ulong digest = maySessionsDiffer ? node.ComputeStoreDigest() + (ulong)running.Sessions : running.ComputeDigest();
             LogPosition applied = node.Branch.PositionAt(running.AppliedIndex);
             if (!digests.TryAdd(applied, (node.Id, digest)) && digests[applied].Digest != digest)
             {
@@ -327,7 +328,7 @@ internal static class Phases
                 : $"{node.Id} down");
             if (node.Node is { Raft: { IsRecovering: true } lossy }) parts[^1] += $" recovering ({lossy.Recovery}{(lossy.Counts ? ", loss accepted" : "")})";
             if (node.Node is { Raft.IsAbandoned: true }) parts[^1] += " abandoned";
-            if (!MachineOperator.IsAtRest(node)) parts[^1] += MachineOperator.Describe(node.OwnReplica!);
+            parts[^1] += MachineOperator.Describe(node);
             if (node.IsWitness) parts[^1] += " witness";
             if (node.Node is { Raft.IsRoomShort: true } full) parts[^1] += $" short of room (log from {full.Raft.Log.FirstIndex}, {DescribeFiles(node)})";
             if (node.Node is { Raft: { IsLeader: true } raft }) parts[^1] += DescribePeers(raft);

@@ -2,6 +2,7 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
 
@@ -58,6 +59,9 @@ internal sealed class ClientOperation(OperationStep step, TimeSpan startedAt)
 
     /// <summary>What is to be applied; empty for one that only asks.</summary>
     public byte[] Command { get; set; } = [];
+
+    /// <summary>The state machine that a command or batch is for, and its record there. Null for the store and for a service.</summary>
+    public (MachineBooks Machine, Proposal Record)? Proposal { get; set; }
 
     /// <summary>The word for what came of it; null: it is under way.</summary>
     public string? Outcome { get; set; }

@@ -22,6 +22,8 @@ namespace DEngine.Simulation.Workload;
 /// <summary>Notes what one client asks and is told, where it is judged; and knows what the client knows.</summary>
 internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int client)
 {
+    private const double SecondMachineShare = 0.4;
+
     private readonly Dictionary<string, string?> _lastRead = [];
     private readonly List<KeyValueRecord> _scanned = [];
     private readonly StoreClient _store = new(world, plan, client);
@@ -45,6 +47,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         byte[] command = operation.Step.Store switch
         {
             StoreAction.None when IsCall(operation) => BeginCall(operation),
+            StoreAction.None when IsForMachine(operation.Step) => BeginProposal(operation),
             StoreAction.None => Note(operation, now),
             StoreAction.Access => AccessDraw.Change(world.States.Access, hasService: plan.Machine is not null, ref random).Encode().Span.ToArray(),
             StoreAction.Quota => QuotaCommand.Encode(QuotaDraw.Change(plan.Workload, world.States.Access.IsEnabled, ref random)).Span.ToArray(),
@@ -56,6 +59,14 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     /// <summary>A command has been applied. Gives the word for what came of it.</summary>
     public string Applied(ClientOperation operation, ReadOnlySpan<byte> reply, TimeSpan now)
     {
+        if (operation.Proposal is var (machine, proposal))
+        {
+            LogPosition position = machine.Proposals.OnAcknowledged(Client, proposal, reply);
+            world.Reads.OnAcknowledged(position);
+            machine.OnAnswered(client, position);
+            return nameof(HistoryEventType.Ok);
+        }
+
         if (IsCall(operation) && KeyValueReply.TryRead(reply, out KeyValueReply refusal) && AccessRefusal.In(refusal) != AccessVerdict.Allowed)
         {
             _ = JudgeReply(operation, reply, refusal.Revision);
@@ -85,7 +96,6 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         CommittedStates branch = JudgeReply(operation, reply, parsed.Revision);
         LogPosition source = branch.PositionAt(parsed.Revision);
         if (parsed.Status != KeyValueStatus.Ok) return Failed(operation, now);
-        if (operation is { Function: ClientFunction.Add, Step.Value.Length: > 0 }) world.Machine?.OnAnswered(client, source);
         if (operation.Judge == Judge.History) world.Histories.BeforeAnswer(client, source);
         if (operation.Judge == Judge.History && (operation.Function == ClientFunction.Delete || !parsed.Succeeded))
         {
@@ -130,7 +140,8 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     public string Refused(ClientOperation operation, TimeSpan now)
     {
         bool isUnique = operation.Function != ClientFunction.Delete && operation.Step.Store is StoreAction.None or StoreAction.Txn;
-        if (!operation.IsRead && isUnique) world.Commands.OnFailed(Client, operation.Command);
+        if (operation.Proposal is { Record: var proposal }) proposal.IsRejected = true;
+        else if (!operation.IsRead && isUnique) world.Commands.OnFailed(Client, operation.Command);
         return Failed(operation, now);
     }
 
@@ -146,7 +157,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     public string Failed(ClientOperation operation, TimeSpan now)
     {
         if (operation.Judge == Judge.History) world.History.Fail(client, now);
-        else if (operation.Function == ClientFunction.Add && !IsCall(operation)) world.Counters.OnFailed(operation.Key);
+        else if (operation.Function == ClientFunction.Add && !IsForMachine(operation.Step)) world.Counters.OnFailed(operation.Key);
         return nameof(HistoryEventType.Fail);
     }
 
@@ -167,10 +178,25 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         return branch;
     }
 
-    /// <summary>A command for a service takes the place of the addition that proposes it.</summary>
     private bool IsCall(ClientOperation operation) => IsForService(operation.Step);
 
-    private bool IsForService(OperationStep step) => plan.Machine is { IsService: true } && step is { Function: ClientFunction.Add, Value.Length: > 0 };
+    private bool IsForService(OperationStep step) => plan.Machine is { IsService: true } && IsForMachine(step);
+
+    /// <summary>A command for a state machine takes the place of the increment that proposes it.</summary>
+    private bool IsForMachine(OperationStep step) => plan.Machine is not null && step is { Function: ClientFunction.Add, Value.Length: > 0 };
+
+    /// <summary>Encodes a command or a batch as a host does. The simulator's own commands have one byte, so a longer proposal stands for a batch.</summary>
+    private byte[] BeginProposal(ClientOperation operation)
+    {
+        bool isForSecond = new Draws(plan.Seed).Of(Concern.Application, 1 + client, operation.Step.Number).Chance(SecondMachineShare);
+        MachineBooks machine = isForSecond ? world.Machine!.Second ?? world.Machine : world.Machine!;
+        (byte[] prefix, byte[] proposed) = (NamePrefix.Of(machine.Name), OwnMachine.Unescape(operation.Step.Value));
+        byte[] command = plan.Application.BatchPercent > 0 && proposed.Length > 1
+            ? CommandBatch.Encode(prefix, [.. proposed.Select(single => new ReadOnlyMemory<byte>([single]))]).Span.ToArray()
+            : [.. prefix, .. proposed];
+        operation.Proposal = (machine, machine.Proposals.OnSending(command));
+        return command;
+    }
 
     private byte[] BeginCall(ClientOperation operation)
     {
@@ -210,10 +236,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
                 history.InvokeAppend(client, operation.Key, HistoryValue.From(operation.Step.Value), now);
                 return WorkloadCommand.Append(key, value);
             case ClientFunction.Add:
-                byte[] name = Encoding.UTF8.GetBytes($"add {client}-{operation.Number}");
-                byte[] proposed = OwnMachine.Unescape(operation.Step.Value);
-                byte separator = plan.Application.BatchPercent > 0 && proposed.Length > 1 ? WatchedMachine.BatchSeparator : WatchedMachine.Separator;
-                return WorkloadCommand.Add(key, value.Length == 0 ? name : [.. name, separator, .. proposed]);
+                return WorkloadCommand.Add(key, Encoding.UTF8.GetBytes($"add {client}-{operation.Number}"));
             default:
                 throw new InvalidOperationException($"unknown function {operation.Function}");
         }

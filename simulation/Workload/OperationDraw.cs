@@ -52,7 +52,7 @@ internal sealed class OperationDraw(RunPlan plan, int client, MachineBooks? book
         bool asks = function is ClientFunction.Read or ClientFunction.Scan;
         ReadConsistency consistency = DrawConsistency(ref random);
         bool fromFollower = random.Chance(Load.FollowerReads);
-        bool throughNode = random.Chance(0.3);
+        bool throughNode = random.Chance(function == ClientFunction.Add && plan.Application.HostCallPercent > 0 ? 0.7 : 0.3);
         return new OperationStep(client, number, function, key)
         {
             Value = DrawValue(function, number, ref random),

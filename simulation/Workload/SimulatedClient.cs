@@ -7,7 +7,6 @@ using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
-using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.Scenarios.Steps;
@@ -341,7 +340,20 @@ internal sealed class SimulatedClient : ISessionPort
 
         TimeSpan limit = PatienceWith(operation.Step);
         var request = new Request(Index, RequestKind.Operation) { Attempt = operation.Number, Payload = operation.Command, Patience = limit };
+        if (_plan.Application.HostCallPercent > 0 && !_world.IsSettled) request = AsHostCall(request, asked);
+        operation.Proposal?.Record.Fence = request.Fence;
         _world.SendRequest(endpoint, request);
+    }
+
+    /// <summary>A leader service fences its commands with the term that it has seen, and any caller may cancel.</summary>
+    private Request AsHostCall(Request request, SimulatedNode node)
+    {
+        double chance = _plan.Application.HostCallPercent / 100.0;
+        return request with
+        {
+            Fence = _routing.Chance(chance) ? node.Node?.Raft.Term ?? 0 : 0,
+            CancelAfter = _routing.Chance(chance) ? _plan.Node.Raft.ElectionTimeoutMax / (1 << (int)_routing.Next(12)) : null,
+        };
     }
 
     /// <summary>As the command line does: a refusal that promises that nothing was done is followed by another try, for as long as there is time.</summary>
@@ -398,8 +410,8 @@ internal sealed class SimulatedClient : ISessionPort
             case OperationOutcome.Overloaded:
             case OperationOutcome.StorageFull:
             case OperationOutcome.Malformed when AccessRefusal.In(reply) == AccessVerdict.Unauthenticated:
-            case OperationOutcome.Malformed when _plan.Machine is { CreateOld: not null } or { IsService: true }:
-            case OperationOutcome.Malformed when WatchedMachine.HasBatch(operation.Command):
+            case OperationOutcome.Malformed when _plan.Machine is { IsService: true } && operation.Function == ClientFunction.Add:
+            case OperationOutcome.Malformed when operation.Proposal?.Machine.MayReject(operation.Command, RefusalCodec.Read(outcome, reply)!) == true:
             case OperationOutcome.Malformed when operation.Step.Store != StoreAction.None || CallerMark.IsIn(operation.Command):
                 MoveOn();
                 Finish(_book.Refused(operation, now), succeeded: false);
@@ -409,7 +421,7 @@ internal sealed class SimulatedClient : ISessionPort
                 break;
             case OperationOutcome.Malformed:
             default:
-                throw new ViolationException($"ANS client {Index} was told {outcome} for a command that is well formed");
+                throw new ViolationException($"ANS client {Index} was told {outcome} ({RefusalCodec.Read(outcome, reply)?.Cause}) for a well-formed command");
         }
     }
 

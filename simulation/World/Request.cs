@@ -3,6 +3,7 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 using DEngine.Simulation.Invariants.Answers;
 
 namespace DEngine.Simulation.World;
@@ -34,6 +35,16 @@ internal sealed record Request(int Client, RequestKind Kind)
 
     public ReadOnlyMemory<byte> Payload { get; init; }
 
+    /// <summary>The prefix of the state machine that a session's attempt is for, or null if it is not for one.</summary>
+    public byte[]? MachinePrefix
+    {
+        get
+        {
+            _ = ServiceCommand.TryFind(new UnwrappedCommand(EntryKind, Payload).Marked, out ReadOnlySpan<byte> named);
+            return NamePrefix.IsIn(named) ? named[..^NamePrefix.After(named).Length].ToArray() : null;
+        }
+    }
+
     public ReadConsistency Consistency { get; init; }
 
     /// <summary>Of a read, or the prefix of a scan.</summary>
@@ -41,6 +52,12 @@ internal sealed record Request(int Client, RequestKind Kind)
 
     /// <summary>How long the node may try.</summary>
     public TimeSpan Patience { get; init; }
+
+    /// <inheritdoc cref="Nodes.HostOperation.Fence"/>
+    public long Fence { get; init; }
+
+    /// <inheritdoc cref="Nodes.HostOperation.CancelAfter"/>
+    public TimeSpan? CancelAfter { get; init; }
 
     /// <summary>The connection that it comes over; 0: none.</summary>
     public long Wire { get; init; }

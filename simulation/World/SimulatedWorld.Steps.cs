@@ -22,8 +22,8 @@ internal sealed partial class SimulatedWorld
     /// <summary>The safety phase is over: nothing goes wrong any more in a quorum.</summary>
     public bool IsSettled { get; private set; }
 
-    /// <summary>Whether the slowdown of a <see cref="Hardships.SlowdownRun"/> has begun.</summary>
-    public bool AreCommandsSlow { get; set; }
+    /// <summary>The time that every command of a state machine takes, while a <see cref="Hardships.SlowdownRun"/> slows them down.</summary>
+    public TimeSpan? CommandTime { get; set; }
 
     /// <summary>The leader of the highest term, or <paramref name="other"/> when there is none; by position.</summary>
     public int LeaderOr(int other)

@@ -64,8 +64,8 @@ internal sealed partial class SimulatedWorld
         Branches = new CommittedBranches(plan, Contents) { Forked = OnForked };
         Histories = new BranchHistories(History, Branches);
         Commands = new CommandBooks(Branches);
-        Machine = plan.Machine is { } own ? new MachineBooks(own, Branches, plan.Node.Limits, MachineForms.Of(plan.Application)) : null;
-        MachineOperator = plan.Machine?.CreateOld is null ? null : new MachineOperator(this, plan, Machine!);
+        Machine = MachineBooks.Of(plan, Branches);
+        MachineOperators = Machine is { MayHalt: true } ? [.. Machine.All.Select(books => new MachineOperator(this, plan, books))] : [];
         (Backups, Restores) = (new BackupShelf(this, plan), new RestoreJudge(this, plan));
         Archive = plan.Archive.IsOn ? new SimulatedArchive(this, plan) : null;
         NodeId[] ids = [.. Enumerable.Range(1, plan.NodeCount).Select(id => new NodeId((uint)id))];
@@ -157,8 +157,8 @@ internal sealed partial class SimulatedWorld
 
     public MachineBooks? Machine { get; }
 
-    /// <summary>Null: the run has no releases.</summary>
-    public MachineOperator? MachineOperator { get; }
+    /// <summary>One operator for each state machine, in a run whose replicas can halt.</summary>
+    public IReadOnlyList<MachineOperator> MachineOperators { get; }
 
     /// <summary>Null: the run has none.</summary>
     public SimulatedArchive? Archive { get; }
@@ -353,6 +353,8 @@ internal sealed partial class SimulatedWorld
         if (Network.Carry(node.Position, _plan.NodeCount + request.Client) is { } delay)
             Queue.After(delay, new SimulationEvent(EventKind.AnswerArrives, Number: number));
     }
+
+    public MachineOperator? OperatorOf(string machine) => MachineOperators.FirstOrDefault(each => each.MachineName == machine);
 
     /// <summary>An answer gets lost on its way.</summary>
     public void LoseAnswer(long number) => _unanswered.Remove(number);

@@ -20,12 +20,6 @@ internal interface IMachineSetHolder : IStoreHolder
 
     IStore? IStoreHolder.Store => ((IStoreHolder)Set).Store;
 
-    /// <summary>What the set gets of a command.</summary>
-    ReadOnlySpan<byte> PartOf(ReadOnlySpan<byte> command) => command;
-
-    /// <summary><see cref="IStateMachine.CanApply"/> with the cause; null: it can.</summary>
-    Refusal? RefusalOf(ReadOnlySpan<byte> command) => Set.RefusalOf(PartOf(command));
-
     /// <summary>What the holder adds to the time of the next entry before the set sees it; null: nothing is due for now. Only the simulator uses it.</summary>
     TimeSpan? SkippedTime => TimeSpan.Zero;
 }

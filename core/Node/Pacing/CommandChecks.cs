@@ -25,7 +25,7 @@ internal sealed class CommandChecks(IMachineSetHolder? machines, Action<CheckJob
     public CommandCheck? Begin(in UnwrappedCommand command, TimeSpan now)
     {
         if (submit is null || machines is not { Set.Replicas.IsEmpty: false } || !command.HasEnvelope) return null;
-        if (!ServiceCommand.TryFind(machines.PartOf(command.Marked), out ReadOnlySpan<byte> named) || !ServiceCommand.IsCall(NamePrefix.After(named))) return null;
+        if (!ServiceCommand.TryFind(command.Marked, out ReadOnlySpan<byte> named) || !ServiceCommand.IsCall(NamePrefix.After(named))) return null;
         if (machines.Set.Find(named)?.Code is not { } service || (_running.TryPeek(out CheckJob? oldest) && !oldest.IsAwaited(now))) return null;
         ReadOnlySpan<byte> body = NamePrefix.After(named);
         ReadOnlyMemory<byte> kept = command.Payload.Span.Overlaps(body, out int offset) ? command.Payload.Slice(offset, body.Length) : body.ToArray();

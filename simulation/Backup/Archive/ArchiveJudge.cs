@@ -248,7 +248,7 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
     private void JudgeRestore(ArchiveCatalog catalog, ArchiveSpan span)
     {
         // As for other backups, a restored cluster is judged without releases and halts.
-        if (plan.Machine?.CreateOld is not null) return;
+        if (world.Machine is { MayHalt: true }) return;
         long index = _random.Between(span.First.Index, span.Last.Index);
         bool lacksCode = world.Machine is not null && _random.Chance(0.5);
         Within($"revision {index}{(lacksCode ? " without the application's code" : "")}", () =>
@@ -264,7 +264,7 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
             replay.WriteBackup(bytes => file.Write(bytes.Span));
             replay.ConfirmRestOfRun();
             Entry[] entries = world.Checker.EntriesThrough(world.Branches.Of(span.Last.Position).PositionAt(index));
-            world.Restores.JudgeState(new Backup(Tool, file.WrittenSpan.ToArray(), entries), lacksReplies: lacksCode && plan.Machine!.IsService);
+            world.Restores.JudgeState(new Backup(Tool, file.WrittenSpan.ToArray(), entries), lacksReplies: lacksCode);
         });
     }
 }

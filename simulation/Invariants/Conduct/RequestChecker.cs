@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Invariants.Conduct;
 internal sealed class RequestChecker(Node node, NodeOptions options, INetwork network, ReadIndexChecker reads)
 {
     private readonly RaftNode _raft = node.Raft;
-    private readonly Dictionary<ulong, (bool IsRead, TimeSpan Since, int Upsets, long Term)> _open = [];
+    private readonly Dictionary<ulong, (bool IsRead, TimeSpan Since, int Upsets, long Term, byte[]? Prefix)> _open = [];
 
     /// <summary>Counts what may fail the requests that wait: another role, term or leader, and refusals of the leader.</summary>
     private int _upsets;
@@ -19,10 +19,10 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
 
     public void OnUpset() => _upsets++;
 
-    /// <summary>A write, or a linearizable or lease read, is about to be submitted.</summary>
-    public void OnAsked(ulong token, bool isRead, TimeSpan now, bool mayUseLease = false)
+    /// <summary>A write, or a linearizable or lease read, is about to be submitted. The prefix names the state machine that a write is for.</summary>
+    public void OnAsked(ulong token, bool isRead, TimeSpan now, bool mayUseLease = false, byte[]? prefix = null)
     {
-        _open[token] = (isRead, now, _upsets, _raft.Term);
+        _open[token] = (isRead, now, _upsets, _raft.Term, prefix);
         if (isRead) reads.OnRead(token, mayUseLease);
     }
 
@@ -32,7 +32,7 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
     /// <param name="now">By the node's clock.</param>
     public void OnAnswered(ulong token, bool isFailed, TimeSpan now)
     {
-        if (!_open.Remove(token, out (bool IsRead, TimeSpan Since, int Upsets, long Term) request)) return;
+        if (!_open.Remove(token, out (bool IsRead, TimeSpan Since, int Upsets, long Term, byte[]? Prefix) request)) return;
 
         // A new term is reported only at the end of its pass, and a write in line may be refused before that.
         bool isUpset = request.Upsets != _upsets || request.Term != _raft.Term;
@@ -45,8 +45,8 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
         bool needsState = options.Memory is not null || _raft.Logins.IsRequired;
         if (!request.IsRead && needsState && node.AppliedIndex < _raft.Log.LastIndex && _raft.Log[node.AppliedIndex + 1].Term < _raft.Term) return;
 
-        // The own state machine may be waiting for an announcement, or for the end of a halt.
-        if (!request.IsRead && node.Machines?.RefusalOf(MachineName.ToPrefix(OwnMachine.Name), now) is { Status: CommandStatus.NoLeader }) return;
+        // A state machine may be waiting for an announcement, or for the end of a halt. That concerns only its own commands.
+        if (request.Prefix is { } prefix && node.Machines?.RefusalOf(prefix, now) is { Status: CommandStatus.NoLeader }) return;
         throw new ViolationException($"WAIT {node.Id} fails a {(request.IsRead ? "read" : "write")}, although it serves and {_raft.Leader} leads");
     }
 

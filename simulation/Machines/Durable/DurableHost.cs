@@ -1,3 +1,4 @@
+using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Replicas;
@@ -13,22 +14,23 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Machines.Durable;
 
-/// <summary>Gives one node's durable state machine its disk, injects faults there, and judges the halts.</summary>
+/// <summary>Gives one node's durable state machines their disk, injects faults there, and judges the halts.</summary>
 internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedNode node)
 {
     private readonly Draws _draws = new(plan.Seed);
+    private readonly List<DurableMachine> _machines = [];
 
     public MachineDisk Disk { get; set; } = new();
 
     /// <summary>Whether a replica has halted because of its files.</summary>
     public static bool IsOfFiles(MachineFault? fault) => fault?.Cause.StartsWith(MachineFault.OfFiles, StringComparison.Ordinal) == true;
 
-    /// <summary>Called when the process starts. Returns the durable form of a meter, with its directories, if that release is durable.</summary>
-    public (Meter Meter, IStateDirectories? Directories) Start(Meter meter)
+    /// <summary>Called when the process starts, before its state machines are created.</summary>
+    public void OnStarting()
     {
+        _machines.Clear();
         DeterministicRandom random = _draws.Of(Concern.MachineFiles, node.Position, node.Life);
-        double faultChance = world.IsSettled ? 0 : plan.Application.FileFaultPercent / 100.0;
-        if (random.Chance(faultChance) && Disk.Directories.Length > 0)
+        if (random.Chance(FaultChance()) && Disk.Directories.Length > 0)
         {
             MachineDisk other = world.Nodes[(node.Position + 1) % world.Nodes.Length].Durability!.Disk;
             Disk.Harm((FileFault)random.Next(Enum.GetValues<FileFault>().Length), other, ref random);
@@ -36,15 +38,26 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
         }
 
         if (random.Chance(0.5)) Disk.KeepCopy();
-        if (meter.Version < plan.Application.DurableFrom) return (meter, null);
-        var durable = new DurableMeter(meter.Version, MachineForms.Of(plan.Application), Disk, plan.Application.DurableFrom)
+    }
+
+    /// <summary>Returns the durable form of a state machine with its directories, or the state machine itself if its release is not durable.</summary>
+    public (IStateMachine Machine, IStateDirectories? Directories) Wrap(MachineBooks books, IStateMachine machine)
+    {
+        if (books.DurableFrom == 0 || machine is not (CustomMachine custom and IVersionedStateMachine code) || code.Version < books.DurableFrom)
+            return (machine, null);
+        var durable = new DurableMachine(custom, Disk, books.DurableFrom)
         {
             Opened = () => world.Contents.Add(Quantity.OpenedMachineFiles),
             MayFail = () => node.Node is { Machines.Set.IsIsolating: true },
         };
-        if (random.Chance(faultChance)) durable.ArmFailure(ref random);
-        return (durable, Disk.Open(new DeterministicRandom(random.NextUInt64())));
+        _machines.Add(durable);
+        DeterministicRandom random = _draws.Of(Concern.MachineFiles, (_machines.Count * 100) + node.Position, node.Life);
+        if (random.Chance(FaultChance())) durable.ArmFailure(ref random);
+        return (durable, Disk.Open(books.Name, new DeterministicRandom(random.NextUInt64())));
     }
+
+    /// <summary>Cancels the write failures that have not happened yet.</summary>
+    public void Disarm() => _machines.ForEach(static machine => machine.Disarm());
 
     public void Crash(Unsynced unsynced)
     {
@@ -60,11 +73,10 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
         string? open = replica.Code!.Durable!.Directories.Current?.Path;
 
         // A missing directory cannot be opened, so only the message names it.
-        bool isHarmed = Disk.Harmed.Any(name => name == open || Says(replica, name));
-        bool hasFailed = open is not null && Disk.Failed.Contains(open) && Says(replica, DurableMeter.Injected);
+        bool isHarmed = Disk.Harmed.Any(name => name == open || Says(replica, name[^16..]));
+        bool hasFailed = open is not null && Disk.Failed.Contains(open) && Says(replica, DurableMachine.Injected);
         bool hadFailedSync = Disk.Failed.Any(name => Says(replica, StateDirectory.EarlierSyncFailure(name).Message));
-        bool mayLackSkipped = plan.Machine!.MayFail && Says(replica, "do not match the log");
-        if (isHarmed || hasFailed || hadFailedSync || mayLackSkipped || node.IsRotten || node.HasChangedDirectory || world.HasAcceptedLoss) return;
+        if (isHarmed || hasFailed || hadFailedSync || IsCheckpointOutdated(replica) || IsMismatchExpected(replica)) return;
         throw new ViolationException($"OWN {node.Id} rejects files to which nothing has happened: {replica.Fault!.Cause} (U15)");
     }
 
@@ -73,12 +85,21 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     /// back to an older checkpoint, whose directory or receipt has been deleted since.
     /// </summary>
     public bool HasLostFiles(Replica replica) => IsOfFiles(replica.Fault) && replica.LastGoodState?.Header.Files is { } files
-        && MachineDisk.NameOf(files.Directory) is var name
-        && (Disk.Harmed.Contains(name) || (node.IsRotten && (!Disk.Files.Exists(name) || Says(replica, "lack receipt"))));
+        && (Disk.Harmed.Contains(MachineDisk.NameOf(replica.Name, files.Directory)) || IsCheckpointOutdated(replica));
 
     /// <summary>Whether there is a directory that is not in use, and that no checkpoint has referenced.</summary>
     public bool HasLeftovers(Replica replica) => replica.Code?.Durable is { } durable
-        && Disk.Directories.Any(name => name != durable.Directories.Current?.Path && !Disk.IsReferenced(name));
+        && Disk.DirectoriesOf(replica.Name).Any(name => name != durable.Directories.Current?.Path && !Disk.IsReferenced(name));
 
     private static bool Says(Replica replica, string text) => replica.Fault!.Cause.Contains(text, StringComparison.Ordinal);
+
+    private double FaultChance() => world.IsSettled ? 0 : plan.Application.FileFaultPercent / 100.0;
+
+    /// <summary>Whether corruption has made the node fall back to an older checkpoint, whose directory or receipt has been deleted since.</summary>
+    private bool IsCheckpointOutdated(Replica replica) => node.IsRotten && replica.LastGoodState?.Header.Files is { } files
+        && (!Disk.Files.Exists(MachineDisk.NameOf(replica.Name, files.Directory)) || Says(replica, "lack receipt"));
+
+    /// <summary>Whether the files continue with an entry that an accepted loss has removed from the log, or leave out one that an operator has skipped.</summary>
+    private bool IsMismatchExpected(Replica replica) => Says(replica, "do not match the log") && replica.Code!.Durable!.Replay?.Next is { } next
+        && (!node.Home.States.Contains(new LogPosition(next.Term, next.Index)) || node.Home.OperatorOf(replica.Name)?.HasOverruled == true);
 }

@@ -21,7 +21,7 @@ internal enum FileFault
 }
 
 /// <summary>
-/// The disk of one node's durable state machine. Each of its directories is one file on a <see cref="SimulatedDisk"/>, so a power loss drops or tears its
+/// The disk of one node's durable state machines. Each of their directories is one file on a <see cref="SimulatedDisk"/>, so a power loss drops or tears its
 /// writes independently of the log's.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "A simulated disk holds only memory.")]
@@ -49,7 +49,7 @@ internal sealed class MachineDisk
     /// <summary>The names of the directories, in ordinal order.</summary>
     public string[] Directories => [.. Files.Shown().Where(static name => !name.EndsWith(MarkSuffix, StringComparison.Ordinal))];
 
-    public static string NameOf(ulong directory) => $"{directory:x16}";
+    public static string NameOf(string machine, ulong directory) => $"{machine}-{directory:x16}";
 
     public MachineDisk Copy()
     {
@@ -59,6 +59,8 @@ internal sealed class MachineDisk
     }
 
     public bool IsReferenced(string directory) => Files.Exists(directory + MarkSuffix);
+
+    public IEnumerable<string> DirectoriesOf(string machine) => Directories.Where(name => name.StartsWith($"{machine}-", StringComparison.Ordinal));
 
     /// <summary>Remembers the files for a later <see cref="FileFault.Stale"/>.</summary>
     public void KeepCopy() => _earlier = Directories.ToDictionary(name => name, Files.Peek);
@@ -79,9 +81,10 @@ internal sealed class MachineDisk
         }
     }
 
-    /// <summary>Returns the directories as a new process finds them.</summary>
+    /// <summary>Returns a state machine's directories as a new process finds them.</summary>
+    /// <param name="machine">The name of the state machine.</param>
     /// <param name="random">Provides the IDs of new directories.</param>
-    public IStateDirectories Open(DeterministicRandom random) => new StateDirectories(this, random);
+    public IStateDirectories Open(string machine, DeterministicRandom random) => new StateDirectories(this, machine, random);
 
     private void Replace(string name, byte[] bytes)
     {
@@ -91,12 +94,12 @@ internal sealed class MachineDisk
         file.Sync();
     }
 
-    private sealed class StateDirectories(MachineDisk disk, DeterministicRandom random) : IStateDirectories
+    private sealed class StateDirectories(MachineDisk disk, string machine, DeterministicRandom random) : IStateDirectories
     {
         private DeterministicRandom _random = random;
         private StateDirectory[] _directories =
         [
-            .. disk.Directories.Select(name => new StateDirectory(ulong.Parse(name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture), name)
+            .. disk.DirectoriesOf(machine).Select(name => new StateDirectory(IdOf(name), name)
             {
                 IsReferenced = disk.IsReferenced(name),
                 Corruption = disk._syncFailed.Contains(name) ? StateDirectory.EarlierSyncFailure(name) : null,
@@ -108,7 +111,7 @@ internal sealed class MachineDisk
         public StateDirectory Create()
         {
             ulong id = _random.NextUInt64();
-            var directory = new StateDirectory(id, NameOf(id)) { IsBeingFilled = true };
+            var directory = new StateDirectory(id, NameOf(machine, id)) { IsBeingFilled = true };
             disk.Files.Create(directory.Path).Dispose();
             _directories = [.. _directories, directory];
             return directory;
@@ -132,5 +135,7 @@ internal sealed class MachineDisk
             disk.Files.Delete(directory.Path);
             _directories = [.. _directories.Where(other => other != directory)];
         }
+
+        private static ulong IdOf(string name) => ulong.Parse(name.AsSpan(^16), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
     }
 }

@@ -5,7 +5,7 @@ namespace DEngine.Simulation.Plans.Drawing;
 /// <summary>Draws the <see cref="ApplicationPlan"/> of a run.</summary>
 internal static class ApplicationDraw
 {
-    private const double SlowCodeShare = 0.5, FormsShare = 0.8;
+    private const double SlowCodeShare = 0.5, FormsShare = 0.8, HostCallShare = 0.7, SecondMachineShare = 0.35;
 
     /// <summary>The share of runs whose hosts follow the tenure. Without a replicated service, that only affects how leadership is transferred.</summary>
     private const double TenureShareWithService = 0.8, TenureShareWithoutService = 0.25;
@@ -23,6 +23,17 @@ internal static class ApplicationDraw
         TimeSpan slowCallMax = random.Chance(SlowCodeShare) ? plan.Node.Raft.ElectionTimeoutMin / (1 << (int)random.Next(5)) : TimeSpan.Zero;
         int formsSeed = random.Chance(FormsShare) ? (int)random.Between(1, 999) : 0;
         return plan with { Application = new ApplicationPlan(slowCallMax, followsTenure, formsSeed, DrawPadding(plan, ref random)) };
+    }
+
+    /// <summary>Draws how a host uses the state machines. Call it after the other draws, which may add a state machine or make it durable.</summary>
+    public static RunPlan DrawHost(RunPlan plan)
+    {
+        if (plan.Machine is not { } own) return plan;
+        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Application, -1);
+        int hostCallPercent = random.Chance(HostCallShare) ? 10 << (int)random.Next(3) : 0;
+        SecondMachine second = own.IsService || !random.Chance(SecondMachineShare) ? SecondMachine.No
+            : plan.Application.DurableFrom > 0 && random.Chance(0.7) ? SecondMachine.Durable : SecondMachine.Yes;
+        return plan with { Application = plan.Application with { HostCallPercent = hostCallPercent, SecondMachine = second } };
     }
 
     /// <summary>

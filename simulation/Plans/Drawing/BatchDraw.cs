@@ -14,7 +14,7 @@ internal static class BatchDraw
         bool isCustom = plan.Machine == Ledger.Own || plan.Machine == Meter.Releases || plan.Machine == Meter.Faults;
         if (!isCustom || plan.Workload.CounterCount == 0 || !random.Chance(ShareOfRuns)) return plan;
 
-        // A batch travels with an addition, so those have to be frequent.
+        // A batch takes the place of an increment, so those have to be frequent.
         return plan with
         {
             Workload = plan.Workload.With(ClientFunction.Add, plan.Workload.TotalWeight),

@@ -12,33 +12,35 @@ internal static class DurabilityDraw
     public static RunPlan Draw(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.MachineFiles, -1);
-        bool canHaveMeter = plan.Machine is null ? CanCount(plan) : plan.Machine == Meter.Faults || plan.Machine == Meter.Releases;
+        bool hasMeter = plan.Machine == Meter.Faults || plan.Machine == Meter.Releases;
+        bool canBeDurable = plan.Machine is null ? CanCount(plan) : hasMeter || plan.Machine == Ledger.Own;
 
         // As in production, it needs a store with pages at every start, and a log that is synced before it is acknowledged.
-        if (!canHaveMeter || plan.Pages.PageBytes == 0 || plan.Disk.Flush is not null || !random.Chance(Share)) return plan;
+        if (!canBeDurable || plan.Pages.PageBytes == 0 || plan.Disk.Flush is not null || !random.Chance(Share)) return plan;
         if (plan is { Machine: null, Workload.CounterCount: 0 })
             plan = plan with { Workload = plan.Workload.With(ClientFunction.Add, plan.Workload.TotalWeight) with { CounterCount = 1 } };
 
         // The files matter only at a start that follows a checkpoint, so both have to be frequent.
         FaultKind restart = random.Chance(0.5) ? FaultKind.Crash : FaultKind.PowerLoss;
         long entries = Math.Min(plan.Node.Snapshots.EntriesMax, random.Between(10, 60));
+        OwnMachine machine = plan.Machine ?? (random.Chance(0.4) ? Ledger.Own : random.Chance(0.5) ? Meter.Faults : Meter.Releases);
         return plan with
         {
-            Machine = plan.Machine ?? (random.Chance(0.5) ? Meter.Faults : Meter.Releases),
+            Machine = machine,
             Pages = plan.Pages with { InMemory = 0 },
             Node = plan.Node with { Snapshots = plan.Node.Snapshots with { EntriesMax = entries } },
             Faults = plan.Faults.SparesProcesses ? plan.Faults : plan.Faults.With(restart, plan.Faults.WeightOf(restart) + 20),
             Application = plan.Application with
             {
-                DurableFrom = random.Chance(0.8) ? 1 : 2,
+                DurableFrom = machine == Ledger.Own || random.Chance(0.8) ? 1 : 2,
                 FileFaultPercent = random.Chance(0.6) ? 5 << (int)random.Next(3) : 0,
             },
         };
     }
 
     /// <summary>
-    /// A state machine gets its commands with the increments of counters. Those cannot be added to a run with a memory budget, because a leader cannot size
-    /// them. The few runs about many keys or long values keep their workload.
+    /// A state machine's commands take the place of the increments of counters. The runs about a memory budget, many keys or long values have no increments,
+    /// and keep their workload.
     /// </summary>
     private static bool CanCount(RunPlan plan) =>
         plan.Workload.CounterCount > 0 || plan is { Node.Memory: null, Workload: { Ebbs: false, ValueLengthMax: < 1 << 20 } };

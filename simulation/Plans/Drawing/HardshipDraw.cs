@@ -3,6 +3,7 @@ using DEngine.Core.Nodes;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Hardships;
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans.Regimes;
 
 namespace DEngine.Simulation.Plans.Drawing;
@@ -17,7 +18,7 @@ internal static class HardshipDraw
     private const ulong FirstSeed = 25, Spacing = 18, Kinds = 7;
 
     /// <summary>Runs with slow commands have thousands of entries, so they are rarer than the other kinds.</summary>
-    private const ulong FirstSlowSeed = 52, SlowSpacing = 4 * Spacing;
+    public const ulong FirstSlowSeed = 52, SlowSpacing = 4 * Spacing;
 
     private const int SegmentBytes = 8 << 10;
 
@@ -95,13 +96,14 @@ internal static class HardshipDraw
     {
         DeterministicRandom random = new Draws(seed).Of(Concern.Hardship);
         (RunPlan plan, var real) = (DrawCluster(seed, ref random), new NodeOptions());
-        TimeSpan commandTimeMax = SlowdownRun.PromiseFor(seed).CommandTime;
+        TimeSpan commandTimeMax = SlowdownTraffic.Of(seed).Promise.CommandTime;
         return plan with
         {
             Hardship = Hardship.SlowCommands,
             NodeCount = 3,
             Aftermath = new Aftermath[3],
             Pages = default,
+            Machine = Ledger.Own,
             Application = plan.Application with { SlowCallMax = random.Chance(0.5) ? commandTimeMax : random.Between(commandTimeMax / 5, commandTimeMax) },
             Disk = plan.Disk with { SegmentBytes = 1 << 20 },
             Node = plan.Node with

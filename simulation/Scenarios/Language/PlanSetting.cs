@@ -51,6 +51,9 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("machine-file-faults", p => p.Application.FileFaultPercent,
             (p, n) => p with { Application = p.Application with { FileFaultPercent = n } }, 0, 100),
         Count("machine-batches", p => p.Application.BatchPercent, (p, n) => p with { Application = p.Application with { BatchPercent = n } }, 0, 100),
+        new("second-machine", p => p.Application.SecondMachine switch { SecondMachine.No => "no", SecondMachine.Yes => "yes", _ => "durable" },
+            (p, w) => p with { Application = p.Application with { SecondMachine = ReadSecondMachine(w) } }),
+        Count("host-calls", p => p.Application.HostCallPercent, (p, n) => p with { Application = p.Application with { HostCallPercent = n } }, 0, 100),
         Time("slow-code", p => p.Application.SlowCallMax, (p, t) => p with { Application = p.Application with { SlowCallMax = t } }),
         new("host-tenures", p => p.Application.HostsFollowTenure ? "yes" : "no",
             (p, w) => p with { Application = p.Application with { HostsFollowTenure = YesNo(w) } }),
@@ -268,6 +271,9 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     private static string WordOf(OwnMachine? own) => own is null ? "no" : own == Warehouse.Own ? "json" : own == Ledger.Own ? "yes"
         : own == Meter.Releases ? "releases" : own == Meter.Faults ? "faults"
         : own == AlarmService.Plain ? "service" : own == AlarmService.Faults ? "service-faults" : own == RelayService.Pair ? "two-services" : "application";
+
+    private static SecondMachine ReadSecondMachine(Words words) =>
+        words.Skip("durable") ? SecondMachine.Durable : YesNo(words) ? SecondMachine.Yes : SecondMachine.No;
 
     private static OwnMachine? ReadMachine(OwnMachine? given, Words words) => words.Skip("json") ? Warehouse.Own : words.Skip("releases") ? Meter.Releases
         : words.Skip("service") ? AlarmService.Plain : words.Skip("service-faults") ? AlarmService.Faults : words.Skip("two-services") ? RelayService.Pair

@@ -2,7 +2,6 @@ using DEngine.Core.Pacing;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
-using DEngine.Simulation.Model;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
 
@@ -51,27 +50,23 @@ internal sealed class ApplicationClock(SimulatedWorld world, RunPlan plan, Simul
         return taken;
     }
 
-    void IMachineCallWatcher.OnCall(in MachineCall call)
+    /// <summary>Makes the current call slow.</summary>
+    public void Spend(TimeSpan time)
     {
-        bool isHardship = world.AreCommandsSlow && call.Member == nameof(IStateMachine.Apply) && !IsRetry(call.Index);
-        if (!isHardship && (world.IsSettled || plan.Hardship == Hardship.SlowCommands || !IsSlow(call.Member)))
-        {
-            _elapsed += _random.Between(TimeSpan.Zero, CheapCallMax);
-            return;
-        }
-
-        TimeSpan took = isHardship ? plan.Application.SlowCallMax : _random.Between(plan.Application.SlowCallMax / 2, plan.Application.SlowCallMax);
-        (_elapsed, _slowTime) = (_elapsed + took, _slowTime + took);
+        (_elapsed, _slowTime) = (_elapsed + time, _slowTime + time);
         HasBeenSlow = true;
         world.Contents.Add(Quantity.SlowMachineCalls);
+    }
+
+    void IMachineCallWatcher.OnCall(in MachineCall call)
+    {
+        if (world.IsSettled || plan.Hardship == Hardship.SlowCommands || !IsSlow(call.Member)) _elapsed += _random.Between(TimeSpan.Zero, CheapCallMax);
+        else Spend(_random.Between(plan.Application.SlowCallMax / 2, plan.Application.SlowCallMax));
     }
 
     void IMachineCallWatcher.OnReturn(TimeSpan took)
     {
     }
-
-    /// <summary>The session responds to the retry of an applied command without calling the state machine.</summary>
-    private bool IsRetry(long index) => index <= world.States.LastIndex && world.States.At(index).Outcome.Status != ModelOutcome.Applied;
 
     private bool IsSlow(string member) => _random.Chance(SlowCallChance) || CurrentSlowdown() switch
     {

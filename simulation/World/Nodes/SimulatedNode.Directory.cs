@@ -61,7 +61,7 @@ internal sealed partial class SimulatedNode
     public long BootId => _machineRuns;
 
     /// <summary>The cluster by whose log the node is judged.</summary>
-    private SimulatedWorld Home => _truth.Home;
+    public SimulatedWorld Home => _truth.Home;
 
     /// <summary>The process ends; when it starts again, it is on an empty disk.</summary>
     public void Wipe()

@@ -30,8 +30,10 @@ internal sealed partial class SimulatedNode
 
     /// <summary>The tokens of what the application has submitted, until the node answers.</summary>
     private readonly HashSet<ulong> _unansweredOfHost = [];
-    private readonly Dictionary<ulong, Action<OperationOutcome>> _operationsOfHost = [];
     private ulong _lastOfHost = OfNobody;
+
+    /// <summary>Null while the process is down.</summary>
+    private HostOperations? _operations;
 
     /// <summary>The node was restarted with <c>handlers.hold</c>. The hold ends with the faults.</summary>
     private bool _beganHeld;
@@ -53,6 +55,9 @@ internal sealed partial class SimulatedNode
 
     /// <summary>Null: the process is down, or the run has no own state machine.</summary>
     public Replica? OwnReplica => Node?.Machines?.Set.Find(OwnMachine.Name);
+
+    /// <summary>The replicas that are compared with a reference: <see cref="OwnReplica"/>, and that of a second custom state machine.</summary>
+    public IEnumerable<Replica> CheckedReplicas => (Home.Machine?.All ?? []).Select(books => Node?.Machines?.Set.Find(books.Name)).OfType<Replica>();
 
     /// <summary>Releases are safe from feature level 0.2 on, so that of an application does not begin earlier.</summary>
     public bool MayRunNewCode =>
@@ -83,11 +88,10 @@ internal sealed partial class SimulatedNode
     }
 
     /// <summary>The embedding application sends a command through the node's own session.</summary>
-    public void SubmitOperation(byte[] command, TimeSpan timeout, Action<OperationOutcome> onOutcome)
+    public void SubmitOperation(HostOperation operation)
     {
         _conduct!.Begin(Now);
-        _operationsOfHost.Add(++_lastOfHost, onOutcome);
-        Running.SubmitOperation(_lastOfHost, CommandBuffer.Copy(command), Now + timeout, Now);
+        _operations!.Submit(operation);
         OnInput();
     }
 
@@ -110,8 +114,6 @@ internal sealed partial class SimulatedNode
         DeterministicRandom random = _draws.Of(Concern.Releases, Position, Life);
         RunsOldCode = books.Own.CreateOld is not null && !(MayRunNewCode && (_world.IsSettled || random.Chance(NewCodeChance)));
         IStateMachine own = books.Create(RunsOldCode);
-        IStateDirectories? directories = null;
-        if (durability is not null && own is Meter meter) (own, directories) = durability.Start(meter);
         _beganHeld = own is AlarmService && Life > 1 && !books.IsRestored
             && _draws.Of(Concern.Outside, -1 - Position, Life).Chance(HoldChance);
         if (books.Own.MayFail && !_world.IsSettled)
@@ -120,13 +122,25 @@ internal sealed partial class SimulatedNode
             (own as AlarmService)?.Arm(ref random);
         }
 
-        var watched = new WatchedMachine(Id, store, books, IsWitness, own, RunsOldCode)
+        durability?.OnStarting();
+        WatchedReplica first = Watch(books, own, RunsOldCode, durability);
+        return new WatchedMachine(Id, store, books, books.Second is { } second ? [first, Watch(second, second.Create(), false, durability)] : [first]);
+    }
+
+    private WatchedReplica Watch(MachineBooks books, IStateMachine machine, bool isOldCode, DurableHost? durability)
+    {
+        (machine, IStateDirectories? directories) = durability?.Wrap(books, machine) ?? (machine, null);
+        var watched = new WatchedReplica(Id, books, machine, isOldCode)
         {
-            Batched = () => _world.Contents.Add(Quantity.CommandBatches),
-            Replayed = () => _world.Contents.Add(Quantity.ReplayedReceipts),
-            Restored = _plan.Application.FormsSeed > 0 ? () => _world.Contents.Add(Quantity.VariedRestores) : null,
+            IsWitness = IsWitness,
+            Count = quantity => _world.Contents.Add(quantity),
+            Applied = step =>
+            {
+                if (books.Name == OwnMachine.PartnerName) _world.Contents.Add(Quantity.SecondMachineCommands);
+                if (_world.CommandTime is { } time) _applicationClock!.Spend(time * step.CommandCount);
+            },
         };
-        if (directories is not null) _ = watched.Set.Find(OwnMachine.Name)!.Code!.WithDirectories(directories);
+        if (directories is not null) _ = watched.Code.WithDirectories(directories);
         return watched;
     }
 
@@ -136,7 +150,15 @@ internal sealed partial class SimulatedNode
         bool mayRunHost = !IsHeld && !IsStopping && Home == _world && !LacksData && !Running.Raft.IsAbandoned;
         _tenure?.Update(mayRunHost, isIdle: _host.Caller?.IsIdle ?? true);
         if (mayRunHost) RunHost();
-        if (!IsLeader || Home != _world || _world.MachineOperator?.Decide(this) is not { } order) return;
+        if (!IsLeader || Home != _world) return;
+        foreach (MachineOperator each in _world.MachineOperators)
+        {
+            if (each.Decide(this) is { } order) SubmitControl(order);
+        }
+    }
+
+    private void SubmitControl(MachineControl order)
+    {
         if (order is MachineControl.Adopt) _world.Contents.Add(Quantity.AdoptedStates);
         if (order is MachineControl.Skip) _world.Contents.Add(Quantity.SkippedCommands);
         _conduct!.Begin(Now);
@@ -196,10 +218,13 @@ internal sealed partial class SimulatedNode
         // A replica catches every exception around the application's code, including those of the engine's own checks.
         if (halted.Failure is InvariantViolationException broken) throw new ViolationException($"INV {Id}: {broken.Message}", broken);
 
-        // Lost files can make the operator adopt a state even though the code never fails. The other replicas then halt, and copy that state.
-        if (Durability is not null && OwnReplica?.Fault?.Kind == HaltKind.Overruled) return;
-        if (Durability is not null && DurableHost.IsOfFiles(OwnReplica?.Fault)) Durability.JudgeHalt(OwnReplica!);
-        else if (!Home.Machine!.Own.MayFail && !(RunsOldCode && OwnReplica?.Fault?.Kind is HaltKind.Outdated or null && halted.Failure is null))
+        // An adoption halts the other replicas until they have copied the adopted state, and a skip halts those whose files contain the command.
+        Replica? replica = Running.Machines!.Set.Find(halted.Name);
+        if (replica?.Fault?.Kind == HaltKind.Overruled && Home.OperatorOf(halted.Name)?.HasOverruled == true) return;
+        bool isOwn = halted.Name == OwnMachine.Name;
+        bool isOutdated = isOwn && RunsOldCode && replica?.Fault?.Kind is HaltKind.Outdated or null && halted.Failure is null;
+        if (Durability is not null && DurableHost.IsOfFiles(replica?.Fault)) Durability.JudgeHalt(replica!);
+        else if (!(isOwn && Home.Machine!.Own.MayFail) && !isOutdated)
             throw new ViolationException($"OWN {halted.Reason.ReplaceLineEndings(" ")}", halted.Failure);
     }
 }

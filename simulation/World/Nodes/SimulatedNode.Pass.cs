@@ -89,6 +89,7 @@ internal sealed partial class SimulatedNode : IPassPort
 
         _slowReaders!.BeforePass();
         OperateMachine();
+        if (_operations!.CancelDue()) _world.Contents.Add(Quantity.CanceledOperations);
         (long applied, long logged) = (Running.AppliedIndex, Running.Raft.Log.LastIndex);
         TimeSpan now = Now;
         TimeSpan began = _world.Queue.Now;
@@ -105,6 +106,7 @@ internal sealed partial class SimulatedNode : IPassPort
         if (Running.Raft.HoldsLeaseAt(now)) _leasedAt = began;
         if (Faults.AreReadsFailing || Pages?.Store.HasFailedReads == true) _conduct.OnReadsFailing();
         _conduct.OnPass();
+        _operations.OnPassEnded();
         Home.Times.Look(this, began);
         _administration.OnPass();
         if (mustCampaign && Running.Raft.Role == Role.Follower)

@@ -123,7 +123,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _conduct!.Begin(Now);
         bool isRead = request.Kind is RequestKind.Read or RequestKind.Scan;
         if (isRead ? request.Consistency != ReadConsistency.Eventual : request.Kind != RequestKind.Operation)
-            _conduct.Requests.OnAsked((ulong)number, isRead, Now, mayUseLease: request.Consistency == ReadConsistency.Lease);
+            _conduct.Requests.OnAsked((ulong)number, isRead, Now, request.Consistency == ReadConsistency.Lease, request.MachinePrefix);
         switch (request.Kind)
         {
             case RequestKind.Command or RequestKind.Repetition:
@@ -134,7 +134,11 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 break;
             case RequestKind.Operation:
                 _conduct.Deadlines.OnOperation((ulong)number, Now + request.Patience);
-                Running.SubmitOperation((ulong)number, CommandBuffer.Copy(request.Payload.Span), Now + request.Patience, Now);
+                _operations!.Submit(new HostOperation(request.Payload, request.Patience, (outcome, reply) => AnswerOperation(number, outcome, reply))
+                {
+                    Fence = request.Fence,
+                    CancelAfter = request.CancelAfter,
+                });
                 break;
             case RequestKind.Read or RequestKind.Scan:
                 _conduct.Deadlines.OnRead((ulong)number, request.Consistency);
@@ -407,11 +411,16 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     void IReplySink.OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
         CountEffect();
-        _conduct!.Deadlines.OnAnswered(token);
-        if (_operationsOfHost.Remove(token, out Action<OperationOutcome>? onOutcome)) onOutcome(outcome);
         if (RefusalCodec.Read(outcome, reply) is { Cause: RefusalCause.SlowMachine }) _world.Contents.Add(Quantity.SlowMachineRefusals);
-        _world.Answer(this, (long)token, new Answer { Outcome = outcome, Reply = reply.ToArray() });
+        _operations!.OnResult(token, outcome, reply);
         if (outcome == OperationOutcome.Applied) _world.OnMoment(this, Moment.Answer);
+    }
+
+    private void AnswerOperation(long number, OperationOutcome outcome, byte[] reply)
+    {
+        _conduct!.Deadlines.OnAnswered((ulong)number);
+        if (outcome == OperationOutcome.Applied && _world.RequestOf(number).Fence != 0) _world.Contents.Add(Quantity.FencedOperations);
+        _world.Answer(this, number, new Answer { Outcome = outcome, Reply = reply });
     }
 
     void IReplySink.OnReadResult(ulong token, ReadStatus status, long appliedIndex)

@@ -28,9 +28,6 @@ internal sealed partial class SimulatedNode
             Memory = options.Memory is { } budget ? budget with { HasPages = Pages is not null, CountsValues = Pages is null } : null,
             Store = _plan.StoreBounds,
             PreferredLeaders = PreferredLeaders,
-
-            // Only a service's commands carry its name. Those of the other state machines travel inside a command of the store.
-            TimesUnnamedCommands = _plan.Machine is not { IsService: true },
             Snapshots = options.Snapshots with { LogReserveBytes = _plan.Disk.MarginBytes },
         };
     }

@@ -88,7 +88,7 @@ internal sealed partial class SimulatedNode
         _truth = new DirectoryTruth { Owner = position, Identity = world.IdentityOf(position, 0), Home = world };
         _worker = new SimulatedDiskWorker(world, plan, this, Faults);
         _snapshots = new SimulatedSnapshotWorker(world, plan, this);
-        Durability = plan.Application.DurableFrom > 0 ? new DurableHost(world, plan, this) : null;
+        Durability = plan.Application.HasDurableMachine ? new DurableHost(world, plan, this) : null;
     }
 
     public int Position { get; }
@@ -176,6 +176,8 @@ internal sealed partial class SimulatedNode
 
     /// <summary>Its state must be the model's.</summary>
     public bool HasJudgedState => !IsWitness && !IsEstranged && !HasGoneWrong;
+
+    public ulong ComputeStoreDigest() => _store!.ComputeDigest();
 
     public KeyValueView View() => _store!.Inner.View();
 
@@ -270,6 +272,7 @@ internal sealed partial class SimulatedNode
             Node, start.Options, this, reads, last => _world.HasForged(Id, MessageKind.SnapshotChunk) || _world.Rotten.WasHit(last), Now);
         _administration = new AdministrationChecker(
             Node, _plan.OptionsOf(Position).Raft, _world.Addresses.RoutesOf(Position), Now, () => _tenure is { HasStopped: false });
+        _operations = new HostOperations(Node, () => Now);
         BeginPasses();
         _hasRun = true;
         _snapshots.Start(new SnapshotWork(files, _plan.Disk.SnapshotsRetained, Node.BeginRestore, _plan.Disk.Scrub, _world.Queue.Now));
@@ -290,6 +293,10 @@ internal sealed partial class SimulatedNode
         if (Node is not null) _worker.Crash(Life);
         _snapshots.Crash();
         Durability?.Crash(unsynced);
+
+        // An embedded node can fail while its application keeps running.
+        if (unsynced == Unsynced.Stays && _plan.Application.HostCallPercent > 0) _operations?.OnLoopEnded();
+        _operations = null;
         if (Node is not null) _world.Wires.OnProcessEnded(this, unsynced == Unsynced.Stays);
         if (Node is not null && unsynced == Unsynced.Stays && _plan.Network.ResetsPeers) ResetPeerConnections();
         Node = null;
@@ -333,7 +340,7 @@ internal sealed partial class SimulatedNode
         _effectsUntilCrash = long.MaxValue;
         _slowness = 1;
         Faults.Disarm();
-        (OwnReplica?.Code?.Machine as DurableMeter)?.Disarm();
+        Durability?.Disarm();
         Pages?.FinishBackups();
         Hang(DiskPart.Whole, TimeSpan.Zero);
         PausedUntil = BusyUntil = TimeSpan.Zero;

@@ -2,7 +2,6 @@ using DEngine.Core.DiskSpace;
 using DEngine.Core.Nodes.Machines;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
-using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -11,8 +10,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Writes;
 
 /// <summary>A disk that is nearly full takes no new data, and keeps its last space for the writes that free it: see <see cref="DiskFloors"/>.</summary>
-internal sealed class DiskCheck(
-    RaftNode raft, FreeSpace space, FullDisks peers, WriteLedger ledger, bool hasStore, IMachineSetHolder? holder, MachineKeeper? machines) : IWriteCheck
+internal sealed class DiskCheck(RaftNode raft, FreeSpace space, FullDisks peers, WriteLedger ledger, bool hasStore, MachineKeeper? machines) : IWriteCheck
 {
     /// <summary>The command is parsed only when the disk is nearly full, which keeps the usual put cheap.</summary>
     public Verdict Judge(in Write write, TimeSpan now)
@@ -37,5 +35,5 @@ internal sealed class DiskCheck(
     }
 
     private bool AddsData(in UnwrappedCommand command) =>
-        DiskGrowth.IsCausedBy(command) && !(command.HasEnvelope && machines is not null && machines.MakesRoom(holder!.PartOf(command.Marked)));
+        DiskGrowth.IsCausedBy(command) && !(command.HasEnvelope && machines is not null && machines.MakesRoom(command.Marked));
 }

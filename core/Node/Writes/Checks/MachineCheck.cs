@@ -1,7 +1,6 @@
 using DEngine.Core.Nodes.Machines;
 using DEngine.Core.Pacing;
 using DEngine.Core.StateMachine;
-using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -9,19 +8,18 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Writes;
 
 /// <summary>A committed command must be applied. So its state machine has to have room for it, has to get to it in time, and has to be able to read it.</summary>
-internal sealed class MachineCheck(
-    NodeId id, Applier applier, MachineTimer timer, LeaderBacklog backlog, IMachineSetHolder? holder, MachineKeeper? machines) : IWriteCheck
+internal sealed class MachineCheck(NodeId id, Applier applier, MachineTimer timer, LeaderBacklog backlog, MachineKeeper? machines) : IWriteCheck
 {
     public Verdict Judge(in Write write, TimeSpan now)
     {
         if (!write.Command.HasEnvelope) return default;
         if ((RefusalByGate(write.Command, now) ?? backlog.RefusalOf(write) ?? RefusalByCode(write)) is not { } refusal)
             return new Verdict(Cost: new WriteCost(Machine: write.Machine, Commands: write.Commands));
-        return machines is null ? refusal : NewerCode.Explain(refusal, holder!.PartOf(write.Command.Marked), machines.Set.Registry, id);
+        return machines is null ? refusal : NewerCode.Explain(refusal, write.Command.Marked, machines.Set.Registry, id);
     }
 
     private Refusal? RefusalByGate(in UnwrappedCommand command, TimeSpan now) =>
-        machines?.RefusalOf(holder!.PartOf(command.Marked), now, machines.Feeds.SenderOf(command.Payload), applier.Access.UserOf(command.Marked));
+        machines?.RefusalOf(command.Marked, now, machines.Feeds.SenderOf(command.Payload), applier.Access.UserOf(command.Marked));
 
     private Refusal? RefusalByCode(in Write write) => write.JsonCheck is { HasPassed: true } ? null : timer.RefusalOf(applier, write.Command, write.Machine);
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
@@ -7,22 +8,32 @@ using DEngine.Storage.Disk;
 namespace DEngine.Simulation.Machines.Durable;
 
 /// <summary>
-/// A <see cref="Meter"/> that keeps its state on a <see cref="MachineDisk"/>. Each batch appends one record with the state and the receipt. The checksum of a
-/// record continues that of the previous one, so the file ends at the first write that a power loss has dropped or torn.
+/// Keeps the state of a <see cref="CustomMachine"/> on a <see cref="MachineDisk"/>. Each publish appends one record with the state and the receipt. The checksum
+/// of a record continues that of the previous one, so the file ends at the first write that a power loss has dropped or torn.
 /// </summary>
-internal sealed class DurableMeter(int version, MachineForms forms, MachineDisk disk, int firstDurableVersion) : Meter(version, forms), IDurableStateMachine
+/// <param name="inner">An empty state machine that declares a version.</param>
+/// <param name="disk">The node's disk for durable state machines.</param>
+/// <param name="firstDurableVersion">See <see cref="IDurableStateMachine.FirstDurableVersion"/>.</param>
+internal sealed class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDurableVersion) : IDurableStateMachine
 {
     /// <summary>Begins the message of every injected failure.</summary>
     public const string Injected = "Injected failure:";
 
     private const int HeaderBytes = sizeof(int) + sizeof(uint);
 
+    private readonly IVersionedStateMachine _code = (IVersionedStateMachine)inner;
     private readonly Dictionary<long, byte[]> _receipts = [];
     private string? _directory;
     private uint _checksum;
     private long _deletedBefore = 1;
     private int _writesToFailure;
     private Func<IOException>? _failure;
+
+    public CustomMachine Inner => inner;
+
+    public int Version => _code.Version;
+
+    public ulong StateDigest => _code.StateDigest;
 
     public int FirstDurableVersion => firstDurableVersion;
 
@@ -51,19 +62,33 @@ internal sealed class DurableMeter(int version, MachineForms forms, MachineDisk 
 
     public void Disarm() => _failure = null;
 
+    public bool CanApply(ReadOnlySpan<byte> command) => _code.CanApply(command);
+
+    public int VersionOf(ReadOnlySpan<byte> command) => _code.VersionOf(command);
+
+    public bool Shrinks(ReadOnlySpan<byte> command) => _code.Shrinks(command);
+
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => _code.Apply(context, command, reply);
+
+    public ulong ComputeDigest() => _code.ComputeDigest();
+
+    public IStateCapture Capture() => _code.Capture();
+
+    public IStateRestore BeginRestore() => _code.BeginRestore();
+
     public IStateRestore BeginRestore(string directory) => new DirectoryReader(directory, BeginRestore());
 
-    void IStateMachine.Restore(IStateRestore restore, long appliedIndex)
+    public void Restore(IStateRestore restore, long appliedIndex)
     {
         var reader = (DirectoryReader)restore;
         Use(reader.Directory);
-        Restore(reader.State, appliedIndex);
+        inner.Restore(reader.State, appliedIndex);
     }
 
-    void IStateMachine.Publish(long appliedIndex)
+    public void Publish(long appliedIndex)
     {
-        if (_directory is not null && HasUnpublishedChanges) throw new InvalidOperationException("A batch was published without a receipt.");
-        Publish(appliedIndex);
+        if (_directory is not null && inner.HasUnpublishedChanges) throw new InvalidOperationException("Changes were published without a receipt.");
+        inner.Publish(appliedIndex);
     }
 
     public long Open(string directory)
@@ -83,7 +108,7 @@ internal sealed class DurableMeter(int version, MachineForms forms, MachineDisk 
         }
 
         using (IDiskFile file = disk.Files.Open(directory)) file.SetLength(Length);
-        if (disk.Unmatched.Contains(directory)) Reset((Published.Sum, IsTainted: true));
+        if (disk.Unmatched.Contains(directory)) inner.Reset(inner.Published with { IsTainted = true });
         Opened?.Invoke();
         return newest;
     }
@@ -93,12 +118,12 @@ internal sealed class DurableMeter(int version, MachineForms forms, MachineDisk 
     public void Publish(long appliedIndex, in StateReceipt receipt)
     {
         FailIfDue(_directory!);
-        Publish(appliedIndex);
+        inner.Publish(appliedIndex);
         StateReceipt stored = receipt;
         byte[] record = Fields.Write([], writer =>
         {
-            writer.Write(Published.Sum);
-            writer.Write(Published.IsTainted);
+            writer.Write(inner.Published.Sum);
+            writer.Write(inner.Published.IsTainted);
             writer.Write(stored.Number);
             writer.Write(stored.DeleteBefore);
             writer.WriteBlock(stored.Bytes.Span);
@@ -138,7 +163,7 @@ internal sealed class DurableMeter(int version, MachineForms forms, MachineDisk 
     /// <returns>The number of the record's receipt.</returns>
     private long Load(BinaryReader record)
     {
-        Reset((record.ReadUInt64(), record.ReadBoolean()));
+        inner.Reset(new CustomState(record.ReadUInt64(), record.ReadBoolean()));
         (long number, long deleteBefore) = (record.ReadInt64(), record.ReadInt64());
         _receipts[number] = record.ReadBlock();
         while (_deletedBefore < deleteBefore) _receipts.Remove(_deletedBefore++);
@@ -150,6 +175,8 @@ internal sealed class DurableMeter(int version, MachineForms forms, MachineDisk 
         public string Directory => directory;
 
         public IStateRestore State => state;
+
+        public ulong StateDigest => state.StateDigest;
 
         public void Read(ReadOnlySpan<byte> piece) => state.Read(piece);
 

@@ -1,0 +1,147 @@
+using System.Buffers;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Machines.Durable;
+
+namespace DEngine.Simulation.Machines;
+
+/// <summary>Compares the replies, events and states of one state machine on one node with those of the run's reference replica.</summary>
+internal sealed class WatchedReplica : IStateMachineObserver
+{
+    private readonly NodeId _node;
+    private readonly MachineBooks _books;
+    private readonly IStateMachine _machine;
+
+    /// <summary>Null if the node runs the previous release, which may emit different events.</summary>
+    private readonly EventChecker? _events;
+    private long _published;
+
+    /// <summary>The newest entry that has been applied. A durable state machine may start running at it, before it is published.</summary>
+    private long _applied;
+    private long _lastEvent;
+    private bool _hasChanged;
+    private (long Index, Exception? Exception) _failure;
+    private int _restores;
+
+    public WatchedReplica(NodeId node, MachineBooks books, IStateMachine machine, bool isOldCode = false)
+    {
+        (_node, _books, _machine, _events) = (node, books, machine, isOldCode ? null : new EventChecker(node));
+        Code = new NamedStateMachine(books.Name, machine, this);
+    }
+
+    public NamedStateMachine Code { get; }
+
+    /// <summary>The set that contains <see cref="Code"/>. The <see cref="WatchedMachine"/> assigns it.</summary>
+    public StateMachineSet Set { private get => field ?? throw new InvalidOperationException("The replica is not part of a set."); set; }
+
+    public bool IsWitness { get; init; }
+
+    /// <summary>Counts the code paths that the replica takes.</summary>
+    public Action<Quantity>? Count { get; init; }
+
+    /// <summary>Called with each command or batch that the state machine has applied.</summary>
+    public Action<MachineStep>? Applied { get; init; }
+
+    private Replica Replica => Set.Find(Code.Prefix)!;
+
+    private int Version => Replica.Record.Code.Version;
+
+    public void OnEntry(long index) => _applied = index;
+
+    /// <summary>Applies a command, a batch or an entry for a service, and checks the reply.</summary>
+    public void Apply(StepKind kind, in ApplyContext context, ReadOnlySpan<byte> command, byte[] body, IBufferWriter<byte> reply)
+    {
+        if (kind == StepKind.Service) _books.Aim(context, body);
+        ApplyContext shifted = _books.Clock.Shift(context);
+        bool wasReplaying = Replica.IsReplaying;
+        var kept = new ArrayBufferWriter<byte>();
+        Set.Apply(shifted, command, kept);
+        reply.Write(kept.WrittenSpan);
+
+        var step = new MachineStep(kind, shifted with { Version = Version }, body);
+        bool isFromReceipt = wasReplaying && Replica is { IsReplaying: true } or { IsRunning: true };
+        if (isFromReceipt) Count?.Invoke(Quantity.ReplayedReceipts);
+        if (step.IsBatch) Count?.Invoke(Quantity.CommandBatches);
+        if (kind == StepKind.Command || step.IsBatch) _books.Proposals.OnApplied(new LogPosition(context.Term, context.Index), command, kept.WrittenSpan);
+        Check(step, kept.WrittenMemory, isFromReceipt);
+        if (!Replica.IsRunning || isFromReceipt) return;
+        Applied?.Invoke(step);
+        if (_machine is Warehouse && (_failure.Index == context.Index) != Warehouse.IsFailure(kept.WrittenMemory))
+            throw new ViolationException($"OWN {_node} answers entry {context.Index} otherwise than it tells its observer");
+    }
+
+    /// <summary>Applies an admin request to raise the version.</summary>
+    public void Raise(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    {
+        (int before, ApplyContext shifted) = (Version, _books.Clock.Shift(context));
+        Set.Apply(shifted, command, reply);
+        if (Version > before) Check(new MachineStep(StepKind.Version, shifted with { Version = Version }, Subject: before + 1), default, isFromReceipt: false);
+    }
+
+    /// <summary>If an operator adopts files that do not match the log, the model cannot know their state.</summary>
+    public void OnAdopting(NodeId adopted)
+    {
+        if (adopted != _node || _machine is not DurableMachine { Directory: { } directory } durable) return;
+        if (Replica.IsReplaying || Replica.Fault?.Kind == HaltKind.Overruled || DurableHost.IsOfFiles(Replica.Fault)) durable.Disk.Unmatched.Add(directory);
+    }
+
+    public void OnPublishing(long appliedIndex) => _published = appliedIndex;
+
+    public void OnPublished()
+    {
+        if (_hasChanged && Replica.IsRunning) _books.OnPublished(_node, _published, _machine);
+        if (Replica.IsRunning) _events?.OnPublished();
+        _hasChanged = false;
+    }
+
+    public void OnRestoring(long appliedIndex) => (_applied, _published, _restores) = (appliedIndex, appliedIndex, 0);
+
+    public void OnSnapshotRestored()
+    {
+        if (Replica.IsRunning && _restores != 1) throw new ViolationException($"OWN {_node} does not tell its observer once that its state is replaced");
+    }
+
+    public void OnEvent(StateMachineEvent emitted)
+    {
+        if (emitted.Index > _published || emitted.Index < _lastEvent)
+            throw new ViolationException($"OWN {_node} tells an event of entry {emitted.Index} after one of {_lastEvent}, and has published {_published}");
+        _lastEvent = emitted.Index;
+        _events?.OnTold(emitted);
+        if (!_hasChanged) return;
+
+        // A watcher must be able to read the effect of an event.
+        _books.OnPublished(_node, _published, _machine);
+        _hasChanged = false;
+    }
+
+    /// <summary>Called when a snapshot has replaced the state, or at the end of a halt.</summary>
+    public void OnRestored()
+    {
+        _restores++;
+        if (_books.HasVariedForms) Count?.Invoke(Quantity.VariedRestores);
+        _events?.Clear();
+        if (!IsWitness) _books.OnPublished(_node, Math.Max(_published, _applied), _machine);
+    }
+
+    public void OnFailed(long index, Exception failure) => _failure = (index, failure);
+
+    private void Check(in MachineStep step, ReadOnlyMemory<byte> kept, bool isFromReceipt)
+    {
+        _books.OnApplying(step, kept);
+        if (!Replica.IsRunning && !isFromReceipt) return;
+        _hasChanged = true;
+        if (CustomMachine.In(_machine) is { IsTainted: true })
+        {
+            _events?.Suspend();
+            return;
+        }
+
+        IReadOnlyList<StateMachineEvent> events = _books.OnApplied(_node, step, kept, _failure.Index == step.Index ? _failure.Exception : null);
+        if (!isFromReceipt) _events?.Expect(events);
+    }
+}
