@@ -134,7 +134,7 @@ public sealed partial class Node
     /// <summary>Applies as many of the committed entries as the pass has time for, and publishes the state behind them.</summary>
     private void ApplyCommitted(bool isStarting)
     {
-        _timer.Renew(_now);
+        _timer.Renew();
         if (!HasEntriesToApply) return;
         (long first, long last) = (AppliedIndex + 1, Math.Min(_raft.CommitIndex, AppliedIndex + _options.ApplyEntriesMax));
         StoreEngine? store = Store;

@@ -13,16 +13,10 @@ internal sealed class MachineCost(string name, byte[] prefix, NodeOptions option
     /// <summary>With fewer, the median may be the call that compiled the code.</summary>
     private const int SamplesMin = 3;
 
-    private static readonly TimeSpan LifetimeMin = TimeSpan.FromSeconds(10), LifetimeMax = TimeSpan.FromMinutes(10);
-
     private readonly long[] _ticks = new long[SamplesMax];
     private long _count;
     private long _sum;
     private TimeSpan? _median;
-    private TimeSpan _measuredAt;
-
-    /// <summary>How long the samples stay valid without a new one. It doubles whenever a batch that is accepted after that time takes too long again.</summary>
-    private TimeSpan _lifetime = LifetimeMin;
 
     public string Name => name;
 
@@ -34,9 +28,6 @@ internal sealed class MachineCost(string name, byte[] prefix, NodeOptions option
     /// </summary>
     public RecentUse Use { get; } = new(period: options.ForwardTimeout / 5);
 
-    /// <summary>The longest time that a batch should take, because the leader sends no heartbeat while it applies one.</summary>
-    public TimeSpan BatchTimeMax { get; } = options.Raft.ElectionTimeoutMin / 2;
-
     public bool IsKnown => _count >= SamplesMin;
 
     /// <summary>Rises with a single slow command, so it decides what has to wait.</summary>
@@ -47,26 +38,14 @@ internal sealed class MachineCost(string name, byte[] prefix, NodeOptions option
 
     private int Samples => (int)Math.Min(_count, SamplesMax);
 
-    /// <summary>A rejected batch is never measured. So the samples expire, or a temporary slowdown would get batches rejected forever.</summary>
-    public bool HasExpired(TimeSpan now) => now - _measuredAt > _lifetime;
-
     /// <summary>Records the time that an entry with the given number of commands has taken.</summary>
-    public void Add(TimeSpan took, int commands, TimeSpan now)
+    public void Add(TimeSpan took, int commands)
     {
         long ticksEach = took.Ticks / commands;
-        if (commands > 1 && HasExpired(now)) Renew(ticksEach, wasTooLong: took > BatchTimeMax);
         ref long oldest = ref _ticks[_count++ % SamplesMax];
         _sum += ticksEach - oldest;
         oldest = ticksEach;
-        (_measuredAt, _median) = (now, null);
-    }
-
-    /// <summary>The first batch after the samples have expired replaces those that are slower.</summary>
-    private void Renew(long ticksEach, bool wasTooLong)
-    {
-        foreach (ref long sample in _ticks.AsSpan()) sample = Math.Min(sample, ticksEach);
-        _sum = _ticks.Sum();
-        _lifetime = wasTooLong ? new TimeSpan(Math.Min(2 * _lifetime.Ticks, LifetimeMax.Ticks)) : LifetimeMin;
+        _median = null;
     }
 
     private TimeSpan ComputeMedian()

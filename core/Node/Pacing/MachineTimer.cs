@@ -25,7 +25,6 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     private readonly MachineCost? _unnamed = options.TimesUnnamedCommands ? new MachineCost("", [], options) : null;
     private TimeSpan _applying;
     private TimeSpan _checking;
-    private TimeSpan _passBeganAt;
 
     /// <summary>The latest reading of the clock.</summary>
     private TimeSpan _readAt;
@@ -67,7 +66,7 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     }
 
     /// <summary>Both slices begin anew.</summary>
-    public void Renew(TimeSpan now) => (_applying, _checking, _passBeganAt, _followsCommand) = (TimeSpan.Zero, TimeSpan.Zero, now, false);
+    public void Renew() => (_applying, _checking, _followsCommand) = (TimeSpan.Zero, TimeSpan.Zero, false);
 
     /// <summary><see cref="Applier.Apply"/>, timed.</summary>
     public ApplyStatus Apply(Applier applier, in Entry entry, out ReadOnlySpan<byte> reply)
@@ -85,8 +84,9 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
         TimeSpan took = End();
         (_applying, _followsCommand) = (_applying + took, true);
         if (status != ApplyStatus.Applied) return status;
-        cost.Add(took, commands, _passBeganAt);
-        if (SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope sent) && sent.SessionId != 0) cost.Use.OnApplied(sent.SessionId == OwnSessionId);
+        cost.Add(took, commands);
+        if (SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope sent) && sent.SessionId != 0)
+            cost.Use.OnApplied(commands, isOwn: sent.SessionId == OwnSessionId);
         return status;
     }
 

@@ -30,6 +30,12 @@ internal sealed class OperationBacklog(
     /// <summary>The windows of all members together, if all of them send. 768 commands that suddenly take 5 ms each are applied in 3.8 s.</summary>
     private const int SharedWindow = 768;
 
+    /// <summary>
+    /// The most commands that batches can have in the largest window. A smaller window holds proportionally fewer. Batches get more than single commands
+    /// because they exist to send more per round trip. 2,048 commands that suddenly take 2 ms each are applied in 4.1 s.
+    /// </summary>
+    private const int BatchedCommandsMax = 2048;
+
     /// <summary>At the measured cost, the windows of all members together take at most a timeout divided by this number to apply.</summary>
     private const int TimeoutDivisor = 4;
 
@@ -171,18 +177,20 @@ internal sealed class OperationBacklog(
 
     /// <summary>
     /// Whether a state machine's window has room for another operation. The window is at least 1. With the defaults and three members, it is
-    /// 2 s / 4 / 3 / 5 ms = 33 for commands of 5 ms, and can reach its maximum for commands of 0.18 ms or less. A batch takes one place in the
-    /// session, and the time of all its commands.
+    /// 2 s / 4 / 3 / 5 ms = 33 for commands of 5 ms, and can reach its maximum for commands of 0.18 ms or less. A batch counts with all its
+    /// commands: see <see cref="BatchedCommandsMax"/>.
     /// </summary>
     private bool HasRoom(Lane lane, in Operation next)
     {
         int inFlight = lane.InFlight.Count;
         if (inFlight == 0) return true;
-        if (inFlight >= Math.Min(_windowMax, Math.Max(Share, lane.Cost.Use.Count))) return false;
-        if (!lane.Cost.IsKnown && lane.InFlight.Commands + next.Commands > InitialWindow) return false;
+        int window = Math.Min(_windowMax, Math.Max(Share, lane.Cost.Use.Count));
+        int commands = lane.InFlight.Commands + next.Commands;
+        if (inFlight >= window || commands > Math.Max(window, window * BatchedCommandsMax / _windowMax)) return false;
+        if (!lane.Cost.IsKnown && commands > InitialWindow) return false;
         if (inFlight >= InitialWindow && TotalInFlight() >= _totalMax) return false;
         long timeout = Math.Min(options.ForwardTimeout.Ticks, (next.Deadline - next.SubmittedAt).Ticks);
-        return (lane.InFlight.Commands + next.Commands) * lane.Cost.Mean.Ticks * Members * TimeoutDivisor <= timeout;
+        return commands * lane.Cost.Mean.Ticks * Members * TimeoutDivisor <= timeout;
     }
 
     /// <summary>

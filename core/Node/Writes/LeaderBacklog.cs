@@ -1,4 +1,3 @@
-using System.Globalization;
 using DEngine.Core.Nodes;
 using DEngine.Core.Pacing;
 using DEngine.Core.Raft;
@@ -23,30 +22,12 @@ internal sealed class LeaderBacklog(RaftNode raft, Applier applier, WriteLedger 
     private long _indexedThrough;
 
     /// <summary>
-    /// Rejects a command that would be applied too late, or a batch that would block the event loop for too long. The retry of a write that is in the log is
-    /// never rejected: it costs the state machine nothing, and is the only way for its caller to learn the outcome.
+    /// Rejects a command that would be applied too late. Only the commands before it count, so an empty backlog always accepts one and the estimate
+    /// cannot become stuck. The retry of a write that is in the log is never rejected: it costs the state machine nothing, and is the only way for its caller
+    /// to learn the outcome.
     /// </summary>
-    public Refusal? RefusalOf(in Write write)
-    {
-        if (write.Machine is not { } machine) return null;
-        bool isTooLong = write.Commands > 1 && IsTooLong(machine, write);
-        if (!(isTooLong || IsLate(machine, write.Delay)) || IsRetry(write.Command.Envelope)) return null;
-        return isTooLong ? RefusalOfBatch(machine, write.Commands) : Refusal.SlowMachine(machine.Name);
-    }
-
-    private static Refusal RefusalOfBatch(MachineCost machine, int commands)
-    {
-        string reason = string.Create(
-            CultureInfo.InvariantCulture,
-            $"The batch is too large: recent commands of the state machine \"{machine.Name}\" took {machine.Median.TotalMilliseconds:0.###} ms each, so its "
-            + $"{commands} commands would block the event loop for more than {machine.BatchTimeMax.TotalMilliseconds:0} ms, which could cause an election. "
-            + $"Nothing was written. Split it into batches of at most {Math.Max(1, machine.BatchTimeMax.Ticks / machine.Median.Ticks)} commands.");
-        return Refusal.BeyondLimits(reason) with { Machine = machine.Name };
-    }
-
-    /// <summary>Once the measured cost has expired, one batch is accepted so that it is measured again.</summary>
-    private bool IsTooLong(MachineCost machine, in Write batch) =>
-        batch.Commands * machine.Median.Ticks > machine.BatchTimeMax.Ticks && (!machine.HasExpired(batch.ArrivedAt) || ledger.CountFor(machine) > 0);
+    public Refusal? RefusalOf(in Write write) =>
+        write.Machine is { } machine && IsLate(machine, write.Delay) && !IsRetry(write.Command.Envelope) ? Refusal.SlowMachine(machine.Name) : null;
 
     private bool IsLate(MachineCost machine, TimeSpan delay) => delay.Ticks + (ledger.CountFor(machine) * machine.Median.Ticks) > _backlogMax.Ticks;
 

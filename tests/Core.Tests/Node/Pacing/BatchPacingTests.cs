@@ -40,55 +40,27 @@ public sealed class BatchPacingTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_batch_that_would_block_the_event_loop_is_rejected_with_a_size_that_is_accepted(bool isAtLeader)
+    public void Slow_single_commands_never_get_a_fast_batch_rejected(bool isAtLeader)
     {
         Host host = isAtLeader ? _cluster.Leader : _cluster.Follower;
-        _cluster.RunUntilAnswered(host.Burst(20, applyMs: 20));
-        long term = _cluster.Term;
-        Call[] batches = [host.Batch(commands: 120, applyMs: 20), host.Batch(commands: 25, applyMs: 20)];
-        _cluster.RunUntilAnswered(batches);
+        _cluster.RunUntilAnswered(host.Burst(20, applyMs: 6));
 
-        Assert.Equal([OperationOutcome.Malformed, OperationOutcome.Applied], batches.Select(batch => batch.Outcome));
-        Assert.Contains("Split it into batches of at most 25 commands", batches[0].Refusal!.Subject, StringComparison.Ordinal);
-        Assert.Equal((term, 20 + 25), (_cluster.Term, host.Applied.Count));
+        Assert.Equal(OperationOutcome.Applied, OutcomeOf(host.Batch(commands: 128, applyMs: 0)));
     }
 
     [Theory]
-    [InlineData(0, OperationOutcome.Applied)]
-    [InlineData(6, OperationOutcome.Malformed)]
-    public void After_a_slowdown_one_batch_is_tried_again_and_decides_about_the_next_ones(byte applyMs, OperationOutcome ofNext)
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Fast_batches_that_suddenly_take_2_ms_per_command_get_exact_outcomes(bool isAtLeader)
     {
-        Host leader = _cluster.Leader;
-        _cluster.RunUntilAnswered(leader.Burst(20, applyMs: 6));
-        Assert.Equal(OperationOutcome.Malformed, OutcomeOf(leader.Batch(commands: 128, applyMs)));
+        Host host = isAtLeader ? _cluster.Leader : _cluster.Follower;
+        _cluster.RunUntilAnswered([.. Enumerable.Range(0, 64).Select(_ => host.Batch(commands: 128, applyMs: 0))]);
+        long term = _cluster.Term;
+        Call[] batches = [.. Enumerable.Range(0, 64).Select(_ => host.Batch(commands: 128, applyMs: 2))];
+        _cluster.RunUntilAnswered(batches);
 
-        _cluster.Run(seconds: 11);
-        Assert.Equal(OperationOutcome.Applied, OutcomeOf(leader.Batch(commands: 128, applyMs)));
-        Assert.Equal(ofNext, OutcomeOf(leader.Batch(commands: 128, applyMs)));
-    }
-
-    [Fact]
-    public void A_batch_that_is_always_too_slow_is_tried_less_and_less_often()
-    {
-        Host leader = _cluster.Leader;
-        _cluster.RunUntilAnswered(leader.Burst(20, applyMs: 6));
-        int accepted = 0;
-        for (int i = 0; i < 7; i++)
-        {
-            _cluster.Run(seconds: 11);
-            if (OutcomeOf(leader.Batch(commands: 128, applyMs: 6)) == OperationOutcome.Applied) accepted++;
-        }
-
-        Assert.InRange(accepted, 2, 3);
-    }
-
-    [Fact]
-    public void One_fast_command_among_slow_ones_does_not_let_a_slow_batch_through()
-    {
-        Host leader = _cluster.Leader;
-        _cluster.RunUntilAnswered([.. leader.Burst(20, applyMs: 20), .. leader.Burst(1, applyMs: 0)]);
-
-        Assert.Equal(OperationOutcome.Malformed, OutcomeOf(leader.Batch(commands: 128, applyMs: 20)));
+        Assert.Equal([OperationOutcome.Applied, OperationOutcome.Overloaded], batches.Select(batch => batch.Outcome).Distinct());
+        Assert.Equal(term, _cluster.Term);
     }
 
     [Fact]
@@ -105,7 +77,7 @@ public sealed class BatchPacingTests
     public void Batches_of_fast_commands_are_not_held_back()
     {
         Host leader = _cluster.Leader;
-        _cluster.RunUntilAnswered(leader.Burst(20, applyMs: 0));
+        _cluster.RunUntilAnswered([.. Enumerable.Range(0, 125).Select(_ => leader.Batch(commands: 16, applyMs: 0))]);
         Call[] batches = [.. Enumerable.Range(0, 125).Select(_ => leader.Batch(commands: 16, applyMs: 0))];
         _cluster.RunUntilAnswered(batches);
 

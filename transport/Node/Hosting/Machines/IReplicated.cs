@@ -39,8 +39,15 @@ public interface IReplicated<out TMachine>
     /// <param name="cancellationToken">A token that cancels the wait. After a cancellation, the outcome of the batch is unknown.</param>
     /// <returns>The state machine's reply to each command, in order. The caller owns the memory.</returns>
     /// <remarks>
+    /// <para>
     /// The commands share their <see cref="ApplyContext.Index"/> and time, and get different IDs and random numbers. If one of them halts the state machine,
     /// skipping that entry skips the whole batch. See docs/guides/own-state-machine.md.
+    /// </para>
+    /// <para>
+    /// A node has at most 2,048 commands of a state machine in flight, and queues further batches. If fast commands suddenly become slow, all later writes
+    /// wait for that backlog. With the default timeout of 5 seconds, outcomes stay exact up to 2 ms per command. While other nodes start to send, the backlog
+    /// can reach 3,218 commands, which allows 1 ms. A single batch that takes longer than the election timeout can cause an election.
+    /// </para>
     /// </remarks>
     /// <exception cref="InvalidRequestException">
     /// The batch is empty or too large, the state machine is a <c>ReplicatedService</c> or a <c>JsonStateMachine</c>, or some member would be unable to apply
