@@ -125,11 +125,11 @@ public sealed class Applier
         && (envelope.Sequence < replies.AcknowledgedBelow || (replies.Fits(envelope.Sequence) && replies.TryGet(envelope.Sequence, out _, out _)));
 
     /// <summary>Why this node could not apply a command, if it were committed; null: it could.</summary>
-    internal Refusal? RefusalOf(scoped in SessionEnvelope envelope)
+    internal Refusal? RefusalOf(in UnwrappedCommand command)
     {
-        if (envelope.Closes) return null;
-        if (_machines is not null) return _machines.RefusalOf(envelope.Command);
-        return _stateMachine.CanApply(envelope.Command) ? null : Refusal.Unreadable;
+        if (command.Envelope.Closes) return null;
+        if (_machines is not null) return _machines.RefusalOf(command.Classified);
+        return _stateMachine.CanApply(command.Marked) ? null : Refusal.Unreadable;
     }
 
     /// <summary>

@@ -28,6 +28,7 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
@@ -445,7 +446,8 @@ public sealed partial class Node
     /// <param name="payload">The command behind its session's header, which is zero if it has no session yet.</param>
     /// <param name="user">Who sends it.</param>
     internal bool IsRepeat(ReadOnlySpan<byte> payload, string user) =>
-        SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) && (_applier.HasApplied(envelope) || Machines?.Remembers(envelope.Command, user) == true);
+        SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)
+        && (_applier.HasApplied(envelope) || Machines?.Remembers(ClassifiedCommand.Of(envelope.Command), user) == true);
 
     /// <summary>What state machines would be told of an entry that is proposed at an instant.</summary>
     internal ServiceTime ServiceTimeAt(TimeSpan now) => TimesAt(now) is var (time, date) ? new(time, date?.DateMsAt(time) ?? 0) : default;
@@ -527,8 +529,11 @@ public sealed partial class Node
         _ownSession.Stop(_now = now);
     }
 
-    private Write Unwrap(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, long term, TimeSpan now) =>
-        new(target, new UnwrappedCommand(kind, payload), _timer.CostOf(payload.Span, out int commands), term, now) { Commands = commands };
+    private Write Unwrap(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, long term, TimeSpan now)
+    {
+        var command = new UnwrappedCommand(kind, payload);
+        return new Write(target, command, _timer.CostOf(command.Classified), term, now);
+    }
 
     private void Submit(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now) => Route(Unwrap(target, kind, payload, _raft.Term, now), now);
 

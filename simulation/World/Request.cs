@@ -36,14 +36,7 @@ internal sealed record Request(int Client, RequestKind Kind)
     public ReadOnlyMemory<byte> Payload { get; init; }
 
     /// <summary>The prefix of the state machine that a session's attempt is for, or null if it is not for one.</summary>
-    public byte[]? MachinePrefix
-    {
-        get
-        {
-            _ = ServiceCommand.TryFind(new UnwrappedCommand(EntryKind, Payload).Marked, out ReadOnlySpan<byte> named);
-            return NamePrefix.IsIn(named) ? named[..^NamePrefix.After(named).Length].ToArray() : null;
-        }
-    }
+    public byte[]? MachinePrefix => new UnwrappedCommand(EntryKind, Payload).Classified.Name is [_, ..] name ? NamePrefix.Of(name) : null;
 
     public ReadConsistency Consistency { get; init; }
 

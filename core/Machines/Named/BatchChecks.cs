@@ -37,11 +37,11 @@ internal static class BatchChecks
         return highest;
     }
 
-    public static bool Shrinks(NamedStateMachine code, ReadOnlySpan<byte> body)
+    public static bool Shrinks(IStateMachine machine, ReadOnlySpan<byte> body)
     {
         foreach (ReadOnlySpan<byte> command in CommandBatch.CommandsIn(body))
         {
-            if (!code.Shrinks(command, isOfService: false)) return false;
+            if (!machine.Shrinks(command)) return false;
         }
 
         return true;

@@ -258,13 +258,16 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
 
     /// <summary>Whether the application declares that a command makes the state no larger.</summary>
     [SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
-    internal bool Shrinks(ReadOnlySpan<byte> command, bool isOfService)
+    internal bool Shrinks(ClassifiedCommand command)
     {
-        if (isOfService && CommandBatch.IsIn(command)) return BatchChecks.Shrinks(this, command);
         try
         {
-            return !isOfService ? machine.Shrinks(command)
-                : ServiceCommand.TryRead(command.ToArray()) is ServiceCommand.Call call && Service?.Messages.Find(call.Message)?.IsShrinking == true;
+            return command.Kind switch
+            {
+                CommandKind.Batch => BatchChecks.Shrinks(machine, command.Body),
+                CommandKind.Service => command.ReadServiceCommand() is ServiceCommand.Call call && Service?.Messages.Find(call.Message)?.IsShrinking == true,
+                _ => machine.Shrinks(command.Body),
+            };
         }
         catch (Exception)
         {

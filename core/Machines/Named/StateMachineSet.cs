@@ -97,24 +97,25 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     internal ReadOnlyMemory<byte> Payload { get; set; }
 
     /// <inheritdoc/>
-    public bool CanApply(ReadOnlySpan<byte> command) => RefusalOf(command) is null;
+    public bool CanApply(ReadOnlySpan<byte> command) => RefusalOf(ClassifiedCommand.Of(command)) is null;
 
     /// <summary>Why this program could never apply a command; null: it can.</summary>
-    internal Refusal? RefusalOf(ReadOnlySpan<byte> command)
+    internal Refusal? RefusalOf(ClassifiedCommand command)
     {
-        if (ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named))
+        if (command.Kind == CommandKind.Store) return _store is null ? new(CommandStatus.Malformed, RefusalCause.NoStore) : null;
+        if (command.Kind == CommandKind.Control) return IsIsolating && MachineControl.TryRead(command.Named) is not null ? null : Refusal.Unreadable;
+        if (Find(command.Named)?.Code is not { } code)
         {
-            ReadOnlySpan<byte> body = NamePrefix.After(named);
-            if (Find(named)?.Code is { } target) return CommandBatch.IsIn(body) ? BatchChecks.RefusalOf(target, body) : target.RefusalOfService(body.ToArray());
-            return ServiceCommand.IsOfNode(command) ? RefusalOfMissing(named) : Refusal.UnknownService(NamePrefix.NameIn(named));
+            bool mayBeRemote = command is { Kind: CommandKind.Service, Body: [] or [(byte)ServiceCommandKind.RemoteCall, ..] };
+            return mayBeRemote ? Refusal.UnknownService(command.Name) : new(CommandStatus.Malformed, RefusalCause.MachineMissing) { Machine = command.Name };
         }
 
-        if (!NamePrefix.IsIn(command)) return _store is null ? new(CommandStatus.Malformed, RefusalCause.NoStore) : null;
-        if (MachineControl.IsIn(command)) return IsIsolating && MachineControl.TryRead(command) is not null ? null : Refusal.Unreadable;
-        if (Find(command)?.Code is not { } code) return RefusalOfMissing(command);
-        return code.CanApply(command[code.Prefix.Length..], out _) ? null : Refusal.Unreadable with { Machine = code.Name };
-
-        static Refusal RefusalOfMissing(ReadOnlySpan<byte> named) => new(CommandStatus.Malformed, RefusalCause.MachineMissing) { Machine = NamePrefix.NameIn(named) };
+        return command.Kind switch
+        {
+            CommandKind.Batch => BatchChecks.RefusalOf(code, command.Body),
+            CommandKind.Service => code.RefusalOfService(command.Body.ToArray()),
+            _ => code.CanApply(command.Body, out _) ? null : Refusal.Unreadable with { Machine = code.Name },
+        };
     }
 
     /// <inheritdoc/>

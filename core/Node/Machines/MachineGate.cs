@@ -30,30 +30,28 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
 
     private string Name => replica.Name;
 
-    /// <param name="command">Without its prefix.</param>
-    /// <param name="isOfService">It is the body of a <see cref="ServiceCommand"/> or of a <see cref="CommandBatch"/>.</param>
+    /// <param name="command">A command for this state machine.</param>
     /// <param name="isOfHandler">A handler on this node sends it, of whichever state machine.</param>
     /// <param name="now">The instant of the attempt.</param>
     /// <param name="user">Who has sent it; null: no user.</param>
-    public Refusal? RefusalOf(ReadOnlySpan<byte> command, bool isOfService, bool isOfHandler, TimeSpan now, string? user)
+    public Refusal? RefusalOf(ClassifiedCommand command, bool isOfHandler, TimeSpan now, string? user)
     {
         if (replica.Code is not { } code) return Refuse(RefusalCause.MachineMissing, mayPass: replica.Record.IsUsed);
         if ((OfHalt(now) ?? OfMembers(now)) is { } refusal) return refusal;
 
         // A handler's progress is what makes room, and it needs the handler's commands. So only callers' commands are held back (U14).
-        bool isBatch = isOfService && CommandBatch.IsIn(command);
-        bool isOfNode = isOfService && !isBatch && !ServiceCommand.IsCall(command);
+        bool isOfNode = command.IsServiceBookkeeping;
         if (!isOfNode && raft.IsLeader && raft.Membership.Level >= FeatureLevel.Fourth && code.Service is { } service && !service.Applied.Events.Has(service.Setup))
             return Refuse(RefusalCause.HandlersUnregistered, mayPass: true);
-        bool isOfCaller = !isOfNode && !isOfHandler && !(isOfService && ServiceCommand.IsCallOfHandler(command));
-        if (isOfCaller && _room.RefusalOfGrowth(now) is { } ofGrowth && !code.Shrinks(command, isOfService)) return ofGrowth;
-        if (isOfCaller && isOfService && OfKeys(code.Service, command, user, now) is { } ofKeys) return ofKeys;
+        bool isOfCaller = !isOfNode && !isOfHandler && !(command.Kind == CommandKind.Service && ServiceCommand.IsCallOfHandler(command.Body));
+        if (isOfCaller && _room.RefusalOfGrowth(now) is { } ofGrowth && !code.Shrinks(command)) return ofGrowth;
+        if (isOfCaller && command.Kind == CommandKind.Service && OfKeys(code.Service, command, user, now) is { } ofKeys) return ofKeys;
         if (_changes != set.Changes) Refresh(code);
         if (raft.IsLeader && !replica.Record.IsUsed && FindOlderMemberInLog() is { } older) return Refuse(RefusalCause.MachinesUnannounced, mayPass: true).At(older);
-        if (isBatch) return RefusalOfBatch(code, command);
-        if (_unknown.Count > 0 && UnknownWordIn(code.Commands!, command, isOfService) is { } word) return _unknown[word];
-        if (code.Commands is null && !isOfService && code.Version > _version && code.CanApply(command, out int needed) && needed > _version)
-            return Refuse(RefusalCause.VersionNotRaised) with { Amount = needed, Limit = _version };
+        if (command.Kind == CommandKind.Batch) return RefusalOfBatch(code, command.Body);
+        if (_unknown.Count > 0 && UnknownWordIn(code.Commands!, command) is { } word) return _unknown[word];
+        if (code.Commands is null && command.Kind == CommandKind.Custom && code.Version > _version && code.CanApply(command.Body, out int needed))
+            return RefusalOfVersion(needed);
         return null;
     }
 
@@ -77,10 +75,10 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     private Refusal Halted(string reason, bool mayPass) => Refuse(RefusalCause.Halted, mayPass) with { Subject = reason };
 
     /// <summary>An answer comes from the leader's handler, whose code may be newer than a member's, so its words are judged as a caller's are.</summary>
-    private string? UnknownWordIn(Vocabulary words, ReadOnlySpan<byte> command, bool isOfService)
+    private string? UnknownWordIn(Vocabulary words, ClassifiedCommand command)
     {
-        if (!isOfService) return words.FindIn(command, _unknown.ContainsKey);
-        return ServiceCommand.TryRead(command.ToArray()) switch
+        if (command.Kind == CommandKind.Custom) return words.FindIn(command.Body, _unknown.ContainsKey);
+        return command.ReadServiceCommand() switch
         {
             ServiceCommand.Call call => words.FindIn(call, _unknown.ContainsKey),
             ServiceCommand.EndCall { Outcome: CallOutcome.Answered } end => words.FindIn(end.Body.Span, CallType.AnswerNameOf(end.Message), _unknown.ContainsKey),
@@ -106,13 +104,15 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
                 return Refuse(RefusalCause.MemberOutdated) with { Subject = BatchFeature, Node = member.Id };
         }
 
-        int needed = code.Version > _version ? BatchChecks.VersionOf(code, body) : 0;
-        return needed > _version ? Refuse(RefusalCause.VersionNotRaised) with { Amount = needed, Limit = _version } : null;
+        return code.Version > _version ? RefusalOfVersion(BatchChecks.VersionOf(code, body)) : null;
     }
 
-    private Refusal? OfKeys(ServiceCore? service, ReadOnlySpan<byte> command, string? user, TimeSpan now) =>
+    private Refusal? RefusalOfVersion(int needed) =>
+        needed > _version ? Refuse(RefusalCause.VersionNotRaised) with { Amount = needed, Limit = _version } : null;
+
+    private Refusal? OfKeys(ServiceCore? service, ClassifiedCommand command, string? user, TimeSpan now) =>
         service?.Applied.Keys.IsFullAt(raft.ClusterTimeAt(now) + set.TimeAhead, service.KeyBounds, user, raft.Membership.Level) == true
-        && ServiceCommand.TryRead(command.ToArray()) is ServiceCommand.Call { IdempotencyKey: not "" } call && !service.Remembers(call, user, raft.Membership.Level)
+        && command.ReadServiceCommand() is ServiceCommand.Call { IdempotencyKey: not "" } call && !service.Remembers(call, user, raft.Membership.Level)
             ? new(CommandStatus.Overloaded, RefusalCause.IdempotencyKeys) { Machine = Name, Subject = user ?? "", Limit = service.KeyBounds.BytesMax } : null;
 
     private Refusal? OfHalt(TimeSpan now)

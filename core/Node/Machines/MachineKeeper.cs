@@ -257,40 +257,30 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     }
 
     /// <summary>Why the leader would not take a command; null: it would, as far as this node knows.</summary>
-    /// <param name="command">Without its session.</param>
+    /// <param name="command">A command of any kind.</param>
     /// <param name="now">The instant of the attempt.</param>
     /// <param name="sender">See <see cref="ServiceFeeds.SenderOf"/>.</param>
     /// <param name="user">Who has sent it; null: no user.</param>
-    public Refusal? RefusalOf(ReadOnlySpan<byte> command, TimeSpan now, string? sender = null, string? user = null)
+    public Refusal? RefusalOf(ClassifiedCommand command, TimeSpan now, string? sender = null, string? user = null)
     {
-        bool isOfService = ServiceCommand.TryFind(command, out command);
-        if (isOfService && raft.Membership.Level < FeatureLevel.Fourth)
-            return CommandBatch.IsIn(NamePrefix.After(command)) ? Refusal.BatchesNeedUpgrade : Refusal.ServicesNeedUpgrade;
-        if (set.Find(command) is not { } replica) return null;
+        if (command.HasServiceEncoding && raft.Membership.Level < FeatureLevel.Fourth)
+            return command.Kind == CommandKind.Batch ? Refusal.BatchesNeedUpgrade : Refusal.ServicesNeedUpgrade;
+        if (set.Find(command.Named) is not { } replica) return null;
         if (raft.IsLeader && (_appliedTerm != raft.Term || !set.IsIsolating) && raft.Membership.Level >= FeatureLevel.Second)
             return Refusal.LeaderCatchingUp;
-        command = command[replica.Prefix.Length..];
         if (sender is not null && set.Find(sender) is { } source) Feeds.Add(source, replica, set.Replicas);
-        if (!set.IsIsolating || GateOf(replica).RefusalOf(command, isOfService, isOfHandler: sender is not null, now, user) is not { } refusal) return null;
+        if (!set.IsIsolating || GateOf(replica).RefusalOf(command, isOfHandler: sender is not null, now, user) is not { } refusal) return null;
 
         // A caller learns nothing about a service through a command that it cannot send.
-        return isOfService && replica.Code is { } code && ServiceCommand.TryRead(command.ToArray()) is ServiceCommand.Call call
-            ? code.RefusalOfName(call) ?? refusal : refusal;
+        return replica.Code is { } code && command.ReadServiceCommand() is ServiceCommand.Call call ? code.RefusalOfName(call) ?? refusal : refusal;
     }
 
     /// <summary>Whether a command makes room in its state machine, so that a full disk still takes it (D7).</summary>
-    public bool MakesRoom(ReadOnlySpan<byte> command)
-    {
-        bool isOfService = ServiceCommand.TryFind(command, out command);
-        if (set.Find(command) is not { Code: { } code } replica) return false;
-        command = command[replica.Prefix.Length..];
-        return (isOfService && !ServiceCommand.IsCall(command) && !CommandBatch.IsIn(command)) || code.Shrinks(command, isOfService);
-    }
+    public bool MakesRoom(ClassifiedCommand command) => set.Find(command.Named) is { Code: { } code } && (command.IsServiceBookkeeping || code.Shrinks(command));
 
     /// <inheritdoc cref="StateMachine.Services.ServiceCore.Remembers"/>
-    public bool Remembers(ReadOnlySpan<byte> command, string user) =>
-        ServiceCommand.TryFind(command, out command) && set.Find(command) is { IsRunning: true, Code.Service: { } service } replica
-        && ServiceCommand.TryRead(command[replica.Prefix.Length..].ToArray()) is ServiceCommand.Call call && service.Remembers(call, user, raft.Membership.Level);
+    public bool Remembers(ClassifiedCommand command, string user) => set.Find(command.Named) is { IsRunning: true, Code.Service: { } service }
+        && command.ReadServiceCommand() is ServiceCommand.Call call && service.Remembers(call, user, raft.Membership.Level);
 
     public MachineGate GateOf(Replica replica) => CareOf(replica).Gate;
 

@@ -13,15 +13,14 @@ namespace DEngine.Core.Nodes.Machines;
 internal static class NewerCode
 {
     /// <param name="refusal">By the leader's own code. It stays unless newer code explains it.</param>
-    /// <param name="command">Without its session.</param>
+    /// <param name="command">The rejected command.</param>
     /// <param name="registry">The announcements.</param>
     /// <param name="leader">This node.</param>
-    public static Refusal Explain(Refusal refusal, ReadOnlySpan<byte> command, MachineRegistry registry, NodeId leader)
+    public static Refusal Explain(Refusal refusal, ClassifiedCommand command, MachineRegistry registry, NodeId leader)
     {
         if (refusal.Cause is not (RefusalCause.UnknownService or RefusalCause.UnknownMessage or RefusalCause.UnfitJson or RefusalCause.Unreadable)) return refusal;
-        bool isOfService = ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named);
-        if (!NamePrefix.IsIn(named) || !registry.Programs.ContainsKey(leader.Value)) return refusal;
-        string name = NamePrefix.NameIn(named);
+        if (command.Kind == CommandKind.Store || !registry.Programs.ContainsKey(leader.Value)) return refusal;
+        string name = command.Name;
         MachineCode? own = registry.CodeOf(leader, name);
         foreach ((uint member, Announcement program) in registry.Programs)
         {
@@ -32,7 +31,7 @@ internal static class NewerCode
                 bool readsMore = other.Words.Count == 0 ? other.Version > own.Version : !other.Words.TrueForAll(own.Knows);
                 if (readsMore) return refusal with { Cause = RefusalCause.LeaderOutdated, Machine = name, Node = new NodeId(member) };
             }
-            else if (isOfService && ServiceCommand.TryRead(NamePrefix.After(named).ToArray()) is ServiceCommand.Call call
+            else if (command.ReadServiceCommand() is ServiceCommand.Call call
                 && Vocabulary.WordOf(call) is var word && other.Knows(Vocabulary.HashOf(word)) && !own.Knows(Vocabulary.HashOf(word)))
             {
                 RefusalCause cause = other.Version > own.Version ? RefusalCause.VersionNotRaised : RefusalCause.VersionNotDeclared;

@@ -71,7 +71,8 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
         }
 
         ReadOnlyMemory<byte> fire = PayloadOf(replica, new ServiceCommand.Fire());
-        foreach (ServiceCommand entry in due.Take(limits.Of(StepLimit.FiredTimers, RoundEntriesOf(timer.CostOf(fire.Span)))))
+        MachineCost? cost = timer.CostOf(ClassifiedCommand.Of(replica.Prefix));
+        foreach (ServiceCommand entry in due.Take(limits.Of(StepLimit.FiredTimers, RoundEntriesOf(cost))))
             Propose(entry is ServiceCommand.Fire ? fire : PayloadOf(replica, entry), now);
     }
 

@@ -24,12 +24,10 @@ internal sealed class CommandChecks(IMachineSetHolder? machines, Action<CheckJob
     /// <returns>Null if the loop checks this command itself.</returns>
     public CommandCheck? Begin(in UnwrappedCommand command, TimeSpan now)
     {
-        if (submit is null || machines is not { Set.Replicas.IsEmpty: false } || !command.HasEnvelope) return null;
-        if (!ServiceCommand.TryFind(command.Marked, out ReadOnlySpan<byte> named) || !ServiceCommand.IsCall(NamePrefix.After(named))) return null;
-        if (machines.Set.Find(named)?.Code is not { } service || (_running.TryPeek(out CheckJob? oldest) && !oldest.IsAwaited(now))) return null;
-        ReadOnlySpan<byte> body = NamePrefix.After(named);
-        ReadOnlyMemory<byte> kept = command.Payload.Span.Overlaps(body, out int offset) ? command.Payload.Slice(offset, body.Length) : body.ToArray();
-        return (_gathering ??= new CheckJob(now + patience)).Add(service, kept);
+        if (submit is null || machines is not { Set.Replicas.IsEmpty: false }) return null;
+        if (command.Classified is not { Kind: CommandKind.Service, IsServiceBookkeeping: false } call) return null;
+        if (machines.Set.Find(call.Named)?.Code is not { } service || (_running.TryPeek(out CheckJob? oldest) && !oldest.IsAwaited(now))) return null;
+        return (_gathering ??= new CheckJob(now + patience)).Add(service, command.Payload[^call.Body.Length..]);
     }
 
     /// <summary>Submits the commands of a pass together.</summary>

@@ -1,7 +1,6 @@
 using DEngine.Core.Nodes;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
-using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
@@ -18,8 +17,6 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
 {
     /// <summary>A peer can forward commands under any name. Further names are not timed.</summary>
     private const int MachinesMax = 256;
-
-    private static readonly int NameHeaderBytes = MachineName.ToPrefix("a").Length - 1;
 
     private readonly List<MachineCost> _named = [];
     private readonly MachineCost? _unnamed = options.TimesUnnamedCommands ? new MachineCost("", [], options) : null;
@@ -41,27 +38,18 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
 
     public bool MayCheck => _checking <= Slice;
 
-    /// <summary>The cost of the state machine that a log entry's payload is for; null: it is not timed.</summary>
-    public MachineCost? CostOf(ReadOnlySpan<byte> payload) => CostOf(payload, out _);
-
-    /// <summary>Returns the cost per command of the state machine that a log entry's payload is for, or null if it is not timed.</summary>
-    /// <param name="payload">The payload, including its session envelope.</param>
-    /// <param name="commands">The number of commands in the entry, which is 1 unless it is a batch.</param>
-    public MachineCost? CostOf(ReadOnlySpan<byte> payload, out int commands)
+    /// <summary>Returns the cost per command of the state machine that a command is for, or null if it is not timed.</summary>
+    public MachineCost? CostOf(ClassifiedCommand command)
     {
-        commands = 1;
-        if (clock is null || payload.Length <= SessionEnvelope.HeaderSize) return null;
-        bool hasBody = ServiceCommand.TryFind(payload[SessionEnvelope.HeaderSize..], out ReadOnlySpan<byte> command);
-        if (!NamePrefix.IsIn(command)) return _unnamed;
-        if (hasBody) commands = CommandCountOf(NamePrefix.After(command));
+        if (clock is null || command.Named.IsEmpty) return null;
+        if (command.Kind == CommandKind.Store) return _unnamed;
         foreach (MachineCost known in _named)
         {
-            if (command.StartsWith(known.Prefix)) return known;
+            if (command.Named.StartsWith(known.Prefix)) return known;
         }
 
         if (_named.Count == MachinesMax) return null;
-        string name = MachineName.Of(command)!;
-        _named.Add(new MachineCost(name, command[..(NameHeaderBytes + name.Length)].ToArray(), options));
+        _named.Add(new MachineCost(command.Name, command.Named[..^command.Body.Length].ToArray(), options));
         return _named[^1];
     }
 
@@ -71,31 +59,33 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     /// <summary><see cref="Applier.Apply"/>, timed.</summary>
     public ApplyStatus Apply(Applier applier, in Entry entry, out ReadOnlySpan<byte> reply)
     {
-        if (entry.Kind != EntryKind.Command || CostOf(entry.Payload.Span, out int commands) is not { } cost)
+        var command = new UnwrappedCommand(entry);
+        if (CostOf(command.Classified) is not { } cost)
         {
             _followsCommand = false;
             return applier.Apply(entry, out reply);
         }
 
-        MachineControl.OfMachine? control = ControlIn(entry.Payload.Span);
+        // A control command, such as a raise, has the name of its state machine inside.
+        var control = MachineControl.TryRead(command.Marked) as MachineControl.OfMachine;
         string member = control is MachineControl.Raise ? nameof(IVersionedStateMachine.OnVersionRaised) : nameof(IStateMachine.Apply);
         Begin(member, entry.Index, control?.Name ?? NameOf(cost), readsClock: !_followsCommand);
         ApplyStatus status = applier.Apply(entry, out reply);
         TimeSpan took = End();
         (_applying, _followsCommand) = (_applying + took, true);
         if (status != ApplyStatus.Applied) return status;
+        (int commands, ulong session) = (command.Classified.Count, command.Envelope.SessionId);
         cost.Add(took, commands);
-        if (SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope sent) && sent.SessionId != 0)
-            cost.Use.OnApplied(commands, isOwn: sent.SessionId == OwnSessionId);
+        if (session != 0) cost.Use.OnApplied(commands, isOwn: session == OwnSessionId);
         return status;
     }
 
     /// <summary><see cref="Applier.RefusalOf"/>, timed.</summary>
     public Refusal? RefusalOf(Applier applier, in UnwrappedCommand command, MachineCost? cost)
     {
-        if (cost is null) return applier.RefusalOf(command.Envelope);
+        if (cost is null) return applier.RefusalOf(command);
         Begin(nameof(IStateMachine.CanApply), index: 0, NameOf(cost));
-        Refusal? refusal = applier.RefusalOf(command.Envelope);
+        Refusal? refusal = applier.RefusalOf(command);
         _checking += End();
         return refusal;
     }
@@ -118,13 +108,6 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
         Begin(member, index, machine: null);
         return new Scope(this);
     }
-
-    /// <summary>A command about a state machine, such as a raise, has the empty name in its prefix, and that of its state machine inside.</summary>
-    private static MachineControl.OfMachine? ControlIn(ReadOnlySpan<byte> payload) =>
-        MachineControl.TryRead(payload[SessionEnvelope.HeaderSize..]) as MachineControl.OfMachine;
-
-    /// <summary>A malformed batch counts as one command until the leader rejects it.</summary>
-    private static int CommandCountOf(ReadOnlySpan<byte> body) => CommandBatch.IsIn(body) ? Math.Max(1, CommandBatch.CountIn(body)) : 1;
 
     private static string? NameOf(MachineCost cost) => cost.Name.Length > 0 ? cost.Name : null;
 

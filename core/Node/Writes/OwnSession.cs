@@ -6,6 +6,7 @@ using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Writes;
 
@@ -45,8 +46,9 @@ internal sealed class OwnSession : ISessionPort
     public void Submit(ulong token, CommandBuffer command, TimeSpan deadline, long fence, TimeSpan now)
     {
         _now = now;
+        var classified = ClassifiedCommand.Of(command.Span);
         if (!_condition.ServesAsMember || (fence != 0 && !_raft.LeadsIn(fence))) _replies.OnOperationResult(token, OperationOutcome.NoLeader, default);
-        else if (_timer.CostOf(command.Payload.Span, out int commands) is { } cost) _backlog.Submit(token, command, commands, deadline, fence, cost, now);
+        else if (_timer.CostOf(classified) is { } cost) _backlog.Submit(token, command, classified.Count, deadline, fence, cost, now);
         else _session.SubmitFenced(token, command, deadline, fence, now);
     }
 

@@ -1,6 +1,6 @@
 using DEngine.Core.Pacing;
-using DEngine.Core.StateMachine.Control;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Writes;
 
@@ -18,9 +18,6 @@ internal readonly record struct Write(ReplyTarget Target, UnwrappedCommand Comma
     /// <summary>How long slow state machines have kept it in line.</summary>
     public TimeSpan Delay { get; init; }
 
-    /// <summary>The number of commands that <see cref="Machine"/> applies for this write. A batch has several.</summary>
-    public int Commands { get; init; }
-
     public int Bytes => Command.Payload.Length;
 
     /// <summary>Such a command changes no key, so the limits of the key-value store do not apply to it.</summary>
@@ -29,5 +26,5 @@ internal readonly record struct Write(ReplyTarget Target, UnwrappedCommand Comma
     public bool IsForwarded => Target.Route == ReplyRoute.Peer;
 
     /// <summary>Whether a node has sent this command for itself, such as an announcement or a digest result. No client is waiting for it.</summary>
-    public bool IsInternal => Command.HasEnvelope && Command.Envelope.SessionId == 0 && MachineControl.IsIn(Command.Marked);
+    public bool IsInternal => Command.HasEnvelope && Command.Envelope.SessionId == 0 && Command.Classified.Kind == CommandKind.Control;
 }

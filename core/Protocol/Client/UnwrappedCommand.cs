@@ -1,5 +1,6 @@
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Protocol.Client;
 
@@ -10,7 +11,8 @@ namespace DEngine.Protocol.Client;
 internal readonly struct UnwrappedCommand
 {
     private readonly ulong _sessionId, _sequence, _acknowledgedBelow;
-    private readonly int _markStart, _bodyStart;
+    private readonly int _markStart, _bodyStart, _namedLength;
+    private readonly CommandKind _commandKind;
 
     public UnwrappedCommand(EntryKind kind, ReadOnlyMemory<byte> payload)
     {
@@ -22,6 +24,8 @@ internal readonly struct UnwrappedCommand
         rest = envelope.Command;
         Caller = CallerMark.Take(ref rest);
         (_markStart, _bodyStart) = (SessionEnvelope.HeaderSize, payload.Length - rest.Length);
+        var classified = ClassifiedCommand.Of(envelope.Command);
+        (_commandKind, _namedLength) = (classified.Kind, classified.Named.Length);
     }
 
     public UnwrappedCommand(in Entry entry)
@@ -45,4 +49,7 @@ internal readonly struct UnwrappedCommand
     public ReadOnlySpan<byte> Marked => Payload.Span[_markStart..];
 
     public ReadOnlySpan<byte> Body => Payload.Span[_bodyStart..];
+
+    /// <summary>What the command is for. Bytes that are not a command count as an empty one for the store.</summary>
+    public ClassifiedCommand Classified => ClassifiedCommand.Restore(_commandKind, Payload.Span[^_namedLength..]);
 }

@@ -34,6 +34,9 @@ internal static class NamePrefix
 
     public static bool IsIn(ReadOnlySpan<byte> bytes) => bytes.Length > Mark.Length && bytes.StartsWith(Mark) && bytes.Length > Mark.Length + bytes[Mark.Length];
 
+    /// <summary>Returns whether the name is empty, in bytes that begin with a prefix.</summary>
+    public static bool IsEmptyIn(ReadOnlySpan<byte> bytes) => bytes[Mark.Length] == 0;
+
     /// <summary>The name of bytes that begin with a prefix.</summary>
     public static string NameIn(ReadOnlySpan<byte> bytes) => Encoding.ASCII.GetString(bytes.Slice(Mark.Length + 1, bytes[Mark.Length]));
 

@@ -1,8 +1,7 @@
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
-using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Messages;
-using DEngine.Simulation.Machines;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
@@ -46,7 +45,7 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
         if (!request.IsRead && needsState && node.AppliedIndex < _raft.Log.LastIndex && _raft.Log[node.AppliedIndex + 1].Term < _raft.Term) return;
 
         // A state machine may be waiting for an announcement, or for the end of a halt. That concerns only its own commands.
-        if (request.Prefix is { } prefix && node.Machines?.RefusalOf(prefix, now) is { Status: CommandStatus.NoLeader }) return;
+        if (request.Prefix is { } prefix && node.Machines?.RefusalOf(ClassifiedCommand.Of(prefix), now) is { Status: CommandStatus.NoLeader }) return;
         throw new ViolationException($"WAIT {node.Id} fails a {(request.IsRead ? "read" : "write")}, although it serves and {_raft.Leader} leads");
     }
 

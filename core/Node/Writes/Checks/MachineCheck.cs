@@ -14,12 +14,12 @@ internal sealed class MachineCheck(NodeId id, Applier applier, MachineTimer time
     {
         if (!write.Command.HasEnvelope) return default;
         if ((RefusalByGate(write.Command, now) ?? backlog.RefusalOf(write) ?? RefusalByCode(write)) is not { } refusal)
-            return new Verdict(Cost: new WriteCost(Machine: write.Machine, Commands: write.Commands));
-        return machines is null ? refusal : NewerCode.Explain(refusal, write.Command.Marked, machines.Set.Registry, id);
+            return new Verdict(Cost: new WriteCost(Machine: write.Machine, Commands: write.Command.Classified.Count));
+        return machines is null ? refusal : NewerCode.Explain(refusal, write.Command.Classified, machines.Set.Registry, id);
     }
 
     private Refusal? RefusalByGate(in UnwrappedCommand command, TimeSpan now) =>
-        machines?.RefusalOf(command.Marked, now, machines.Feeds.SenderOf(command.Payload), applier.Access.UserOf(command.Marked));
+        machines?.RefusalOf(command.Classified, now, machines.Feeds.SenderOf(command.Payload), applier.Access.UserOf(command.Marked));
 
     private Refusal? RefusalByCode(in Write write) => write.JsonCheck is { HasPassed: true } ? null : timer.RefusalOf(applier, write.Command, write.Machine);
 }

@@ -60,7 +60,7 @@ public sealed class BatchTests : IStateMachineObserver, IDisposable
     [InlineData(-1, 2, false)]
     [InlineData(1, -2, false)]
     public void A_batch_shrinks_only_if_all_its_commands_do(int first, int second, bool shrinks) =>
-        Assert.Equal(shrinks, _code.Shrinks(Batch(first, second).Span[(Prefix.Length + 1)..], isOfService: true));
+        Assert.Equal(shrinks, _code.Shrinks(ClassifiedCommand.Of(Batch(first, second).Span)));
 
     [Fact]
     public void A_batch_that_is_cut_is_rejected()

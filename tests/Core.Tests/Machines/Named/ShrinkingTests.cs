@@ -14,8 +14,7 @@ public sealed class ShrinkingTests
     {
         var named = new NamedStateMachine("list", new Service());
         var call = new ServiceCommand.Call(message, "", "{}"u8.ToArray(), IsRemote: false);
-        Assert.True(ServiceCommand.TryFind(call.Encode(named.Prefix).Span, out ReadOnlySpan<byte> command));
-        Assert.Equal(shrinks, named.Shrinks(command[named.Prefix.Length..], isOfService: true));
+        Assert.Equal(shrinks, named.Shrinks(ClassifiedCommand.Of(call.Encode(named.Prefix).Span)));
     }
 
     [Theory]
@@ -25,7 +24,7 @@ public sealed class ShrinkingTests
     public void A_command_of_a_JSON_state_machine_shrinks_if_its_method_says_so_without_throwing(int change, bool shrinks)
     {
         var sum = new Sum();
-        Assert.Equal(shrinks, new NamedStateMachine("sum", sum).Shrinks(sum.Encode(change), isOfService: false));
+        Assert.Equal(shrinks, new NamedStateMachine("sum", sum).Shrinks(ClassifiedCommand.Of([.. NamePrefix.Of("sum"), .. sum.Encode(change)])));
     }
 
     private sealed record Add : ICommand<int>;

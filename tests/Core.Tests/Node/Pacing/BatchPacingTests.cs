@@ -69,8 +69,7 @@ public sealed class BatchPacingTests
         Call[] batches = [.. Enumerable.Range(0, 8).Select(_ => _cluster.Leader.Batch(commands: 128, applyMs: 6))];
         _cluster.RunUntilAnswered(batches);
 
-        Assert.DoesNotContain(batches, batch => batch.Outcome == OperationOutcome.Unknown);
-        Assert.InRange(_cluster.Leader.Applied.Count, 128, 3 * 128);
+        Assert.Equal([OperationOutcome.Applied, OperationOutcome.Overloaded], batches.Select(batch => batch.Outcome).Distinct());
     }
 
     [Fact]

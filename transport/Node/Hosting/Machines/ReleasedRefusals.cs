@@ -3,6 +3,7 @@ using DEngine.Engine;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Services;
 using DEngine.Runtime.EventLoop;
 
 namespace DEngine.StateMachines;
@@ -21,7 +22,8 @@ internal sealed class ReleasedRefusals(StoreService service, LoopCalls loop)
         {
             // The leader may have applied more than this node.
             if (outcome is OperationOutcome.Malformed or OperationOutcome.StorageFull) _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-            obstacle = await loop.AskAsync((node, now) => node.Machines!.RefusalOf(command, now)?.At(node.Id), cancellationToken).ConfigureAwait(false);
+            obstacle = await loop.AskAsync((node, now) => node.Machines!.RefusalOf(ClassifiedCommand.Of(command), now)?.At(node.Id), cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (DEngineException)
         {

@@ -86,9 +86,12 @@ internal sealed class StoreMethods
             [] => Session,
             _ when StoreCommand.IsIn(command) => StoreCommand.IsTransaction(command) ? _txn : StoreCommand.IsCompaction(command) ? _compact : _lease,
             _ when AccessCommand.IsIn(command) => _users,
-            _ when ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named) =>
-                CommandBatch.IsIn(NamePrefix.After(named)) ? MachineCommand : _serviceCommand,
-            _ => NamePrefix.IsIn(command) ? MachineCommand : Other,
+            _ => ClassifiedCommand.Of(command).Kind switch
+            {
+                CommandKind.Store => Other,
+                CommandKind.Service => _serviceCommand,
+                _ => MachineCommand,
+            },
         };
     }
 

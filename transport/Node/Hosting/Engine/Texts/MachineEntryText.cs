@@ -14,16 +14,17 @@ internal readonly record struct MachineEntryText(string Summary, ReadOnlyMemory<
     /// <param name="command">Without its session.</param>
     public static MachineEntryText? Of(ReadOnlySpan<byte> command)
     {
-        bool isOfService = ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named);
-        if (!NamePrefix.IsIn(named)) return null;
-        string name = NamePrefix.NameIn(named);
-        ReadOnlySpan<byte> body = NamePrefix.After(named);
+        var classified = ClassifiedCommand.Of(command);
+        if (classified.Kind == CommandKind.Store) return null;
+        string name = classified.Name;
+        ReadOnlySpan<byte> body = classified.Body;
         var unknown = new MachineEntryText($"a command of {command.Length} bytes for {name}");
-        if (!isOfService && DatabaseCommand.NameOf(body, out ReadOnlySpan<byte> json) is { } message)
+        if (!classified.HasServiceEncoding && DatabaseCommand.NameOf(body, out ReadOnlySpan<byte> json) is { } message)
             return new($"the command {message} for {name}", json.ToArray());
-        if (!isOfService) return IsOfJsonMachine(body) ? new($"a command for {name}", body[..^sizeof(uint)].ToArray()) : unknown;
-        if (CommandBatch.IsIn(body)) return new($"a batch of {CommandBatch.CountIn(body)} commands for {name}, {command.Length} bytes in total");
-        return ServiceCommand.TryRead(body.ToArray()) switch
+        if (!classified.HasServiceEncoding) return IsOfJsonMachine(body) ? new($"a command for {name}", body[..^sizeof(uint)].ToArray()) : unknown;
+        if (classified.Kind == CommandKind.Batch)
+            return new($"a batch of {CommandBatch.CountIn(body)} commands for {name}, {command.Length} bytes in total");
+        return classified.ReadServiceCommand() switch
         {
             ServiceCommand.Call call => new($"a {(call.IsRemote ? "remote" : "local")} call of {call.Message} for {name}", call.Json),
             ServiceCommand.Fire => new($"fires the next timer of {name}"),
