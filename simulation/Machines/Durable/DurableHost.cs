@@ -95,9 +95,17 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
 
     private double FaultChance() => world.IsSettled ? 0 : plan.Application.FileFaultPercent / 100.0;
 
-    /// <summary>Whether corruption has made the node fall back to an older checkpoint, whose directory or receipt has been deleted since.</summary>
-    private bool IsCheckpointOutdated(Replica replica) => node.IsRotten && replica.LastGoodState?.Header.Files is { } files
-        && (!Disk.Files.Exists(MachineDisk.NameOf(replica.Name, files.Directory)) || Says(replica, "lack receipt"));
+    /// <summary>
+    /// Whether corruption has made the node fall back to a checkpoint that is no longer usable. Its directory was replaced and deleted, or two later saves
+    /// have released its receipt. The receipt of the checkpoint before the newest one must still exist.
+    /// </summary>
+    private bool IsCheckpointOutdated(Replica replica)
+    {
+        if (!node.IsRotten || replica.LastGoodState?.Header.Files is not { } files) return false;
+        string directory = MachineDisk.NameOf(replica.Name, files.Directory);
+        return !Disk.Files.Exists(directory)
+            || (Says(replica, "lack receipt") && Disk.Saves.Count(save => save.Directory == directory && save.Receipt > files.Receipt) >= 2);
+    }
 
     /// <summary>Whether the files continue with an entry that an accepted loss has removed from the log, or leave out one that an operator has skipped.</summary>
     private bool IsMismatchExpected(Replica replica) => Says(replica, "do not match the log") && replica.Code!.Durable!.Replay?.Next is { } next

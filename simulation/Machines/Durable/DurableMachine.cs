@@ -26,6 +26,7 @@ internal sealed class DurableMachine(CustomMachine inner, MachineDisk disk, int 
     private string? _directory;
     private uint _checksum;
     private long _deletedBefore = 1;
+    private long _newestReceipt;
     private int _writesToFailure;
     private Func<IOException>? _failure;
 
@@ -72,7 +73,11 @@ internal sealed class DurableMachine(CustomMachine inner, MachineDisk disk, int 
 
     public ulong ComputeDigest() => _code.ComputeDigest();
 
-    public IStateCapture Capture() => _code.Capture();
+    public IStateCapture Capture()
+    {
+        if (_directory is not null) disk.Saves.Add((_directory, _newestReceipt));
+        return _code.Capture();
+    }
 
     public IStateRestore BeginRestore() => _code.BeginRestore();
 
@@ -137,6 +142,7 @@ internal sealed class DurableMachine(CustomMachine inner, MachineDisk disk, int 
     public Action BeginSync()
     {
         string directory = _directory!;
+        disk.Saves.Add((directory, _newestReceipt));
         return () =>
         {
             FailIfDue(directory);
@@ -167,7 +173,7 @@ internal sealed class DurableMachine(CustomMachine inner, MachineDisk disk, int 
         (long number, long deleteBefore) = (record.ReadInt64(), record.ReadInt64());
         _receipts[number] = record.ReadBlock();
         while (_deletedBefore < deleteBefore) _receipts.Remove(_deletedBefore++);
-        return number;
+        return _newestReceipt = number;
     }
 
     private sealed class DirectoryReader(string directory, IStateRestore state) : IStateRestore

@@ -46,6 +46,9 @@ internal sealed class MachineDisk
     /// <summary>The directories that an operator has adopted although they did not match the log. The model does not know their state.</summary>
     public HashSet<string> Unmatched { get; private init; } = [];
 
+    /// <summary>The directory and the newest receipt at each sync or capture, any of which may have been for a checkpoint.</summary>
+    public List<(string Directory, long Receipt)> Saves { get; private init; } = [];
+
     /// <summary>The names of the directories, in ordinal order.</summary>
     public string[] Directories => [.. Files.Shown().Where(static name => !name.EndsWith(MarkSuffix, StringComparison.Ordinal))];
 
@@ -55,7 +58,15 @@ internal sealed class MachineDisk
     {
         SimulatedDisk files = Files.Copy();
         files.ProcessCrash();
-        return new MachineDisk { Files = files, Harmed = [.. Harmed], Failed = [.. Failed], Unmatched = [.. Unmatched], _syncFailed = [.. _syncFailed] };
+        return new MachineDisk
+        {
+            Files = files,
+            Harmed = [.. Harmed],
+            Failed = [.. Failed],
+            Unmatched = [.. Unmatched],
+            Saves = [.. Saves],
+            _syncFailed = [.. _syncFailed],
+        };
     }
 
     public bool IsReferenced(string directory) => Files.Exists(directory + MarkSuffix);

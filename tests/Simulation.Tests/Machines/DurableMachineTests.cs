@@ -32,7 +32,7 @@ public sealed class DurableMachineTests
     {
         var stage = new Stage($"{Command}; {Command}; snapshot n1; wait 200ms; {Command}", Settings);
         Assert.False(stage.Node(1).Machines!.Set.IsIsolating);
-        var meter = (DurableMeter)stage[1].OwnReplica!.Code!.Machine;
+        var meter = (DurableMachine)stage[1].OwnReplica!.Code!.Machine;
         Assert.Null(meter.ReadReceipt(2));
         Assert.NotNull(meter.ReadReceipt(4));
     }
@@ -110,7 +110,7 @@ public sealed class DurableMachineTests
         MachineDisk disk = Assert.IsType<DurableHost>(stage[1].Durability).Disk;
 
         // Neither a harmed earlier directory nor a write that once failed is a reason.
-        disk.Harmed.Add(MachineDisk.NameOf(1));
+        disk.Harmed.Add(MachineDisk.NameOf("own", 1));
         disk.Failed.Add(DirectoryOf(stage).Path);
         DirectoryOf(stage).Corruption = new StorageDamagedException("No fault has caused this.");
         Stage.Red("OWN", "rejects files to which nothing has happened", () => stage.World.RunUntil(stage.World.Queue.Now + Stage.Ms(1000)));
@@ -136,7 +136,7 @@ public sealed class DurableMachineTests
     {
         var stage = new Stage(Checkpointed, $"nodes 1; {Settings}");
         stage[1].Durability!.Disk.Failed.Add(DirectoryOf(stage).Path);
-        DirectoryOf(stage).Corruption = new StorageDamagedException(DurableMeter.Injected);
+        DirectoryOf(stage).Corruption = new StorageDamagedException(DurableMachine.Injected);
         stage.Then("wait 1s");
         Assert.NotNull(stage[1].OwnReplica!.Fault);
         Assert.Equal("", ExcuseFor(stage, NotAtRest));

@@ -2,9 +2,9 @@ using System.Buffers;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Services;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Tests.Invariants;
-using DEngine.Simulation.Workload;
 using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Machines;
@@ -60,16 +60,16 @@ public sealed class OwnMachineTests
     }
 
     [Fact]
-    public void An_event_is_told_once_and_after_its_entry_is_published()
+    public void An_event_is_told_in_order_and_after_its_entry_is_published()
     {
-        WatchedMachine machine = Watch();
+        (WatchedMachine machine, WatchedReplica replica) = Watch(_books);
         var emitted = new StateMachineEvent(1, Command);
-        Apply(machine);
-        Red("OWN", "tells an event of entry 1 after one of 0, and has published 0", () => machine.OnEvent(emitted));
+        Apply(machine, Command);
+        Red("OWN", "tells an event of entry 1 after one of 0, and has published 0", () => replica.OnEvent(emitted));
         machine.Publish(1);
-        Red("OWN", "tells an event of entry 0 after one of 1", () => machine.OnEvent(emitted with { Index = 0 }));
-        machine.OnEvent(emitted);
-        Red("OWN", "has published, and owes -1 events", () => machine.Publish(2));
+        Red("OWN", "tells an event of entry 0 after one of 1", () => replica.OnEvent(emitted with { Index = 0 }));
+        replica.OnEvent(emitted);
+        Red("OWN", "emitted no event", () => machine.Publish(2));
     }
 
     [Fact]
@@ -85,9 +85,10 @@ public sealed class OwnMachineTests
     [Fact]
     public void The_observer_hears_of_no_failure_that_the_reply_does_not_have()
     {
-        WatchedMachine machine = Watch();
-        machine.OnFailed(1, new InvalidOperationException());
-        Red("OWN", "answers entry 1 otherwise than it tells its observer", () => Apply(machine));
+        (WatchedMachine machine, WatchedReplica replica) = Watch(new MachineBooks(Warehouse.Own, _stage.World.Branches));
+        byte[] command = ((Warehouse)Warehouse.Own.Create()).Encode(new Warehouse.Movement(Item: 1, Change: 2));
+        replica.OnFailed(1, new InvalidOperationException());
+        Red("OWN", "answers entry 1 otherwise than it tells its observer", () => Apply(machine, command));
     }
 
     [Fact]
@@ -114,8 +115,12 @@ public sealed class OwnMachineTests
 
     private static MachineStep StepOf(ApplyContext context) => new(StepKind.Command, context, Command);
 
-    private WatchedMachine Watch() => new(N1, new KeyValueStore(), _books, isWitness: false);
+    private static (WatchedMachine, WatchedReplica) Watch(MachineBooks books)
+    {
+        var replica = new WatchedReplica(N1, books, books.Create());
+        return (new WatchedMachine(N1, new KeyValueStore(), books, replica), replica);
+    }
 
-    private void Apply(WatchedMachine machine) =>
-        machine.Apply(_context, WorkloadCommand.Add("count"u8, [(byte)'x', WatchedMachine.Separator, .. Command]), new ArrayBufferWriter<byte>());
+    private void Apply(WatchedMachine machine, byte[] command) =>
+        machine.Apply(_context, [.. NamePrefix.Of(OwnMachine.Name), .. command], new ArrayBufferWriter<byte>());
 }

@@ -12,15 +12,18 @@ namespace DEngine.Simulation.Tests.Runs;
 [Trait("Size", "Medium")]
 public sealed class SlowdownTests
 {
-    private const ulong AllSend = 52, OneSends = 124, OthersJoin = 268;
+    private const ulong OneSendsBatches = 52, OneSends = 124, AllSendBatches = 196, OthersJoin = 268, OthersJoinWithBatches = 340, AllSend = 412;
 
     [Theory]
     [InlineData(AllSend, 700)]
     [InlineData(OneSends, 896)]
     [InlineData(OthersJoin, 896)]
+    [InlineData(AllSendBatches, 1500)]
+    [InlineData(OneSendsBatches, 2048)]
+    [InlineData(OthersJoinWithBatches, 1900)]
     public void Callers_get_exact_outcomes_when_a_full_window_becomes_as_slow_as_the_guide_allows(ulong seed, int backlogMin)
     {
-        RunResult result = Run(seed, SlowdownRun.PromiseFor(seed).CommandTime);
+        RunResult result = Run(seed, SlowdownTraffic.Of(seed).Promise.CommandTime);
 
         Assert.Equal("passed", result.Describe());
         Assert.InRange(result.Contents[Quantity.CommandBacklog], backlogMin, long.MaxValue);
@@ -40,7 +43,7 @@ public sealed class SlowdownTests
     [Fact]
     public void A_drawn_slowdown_can_be_written_as_a_scenario_and_replayed()
     {
-        (RunPlan plan, var recording) = (RunPlan.Draw(OneSends), new RunScript());
+        (RunPlan plan, var recording) = (RunPlan.Draw(OneSendsBatches), new RunScript());
         RunResult run = Simulator.Run(plan, new RunOptions { Recording = recording });
         Assert.Equal(run.Summary, ScenarioRunner.Run("replay", ScenarioWriter.Write(plan, [], recording, [])).Run.Summary);
     }
