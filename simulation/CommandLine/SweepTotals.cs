@@ -69,7 +69,7 @@ internal sealed class SweepTotals
         if ((OnlyJoining && !RunPlan.Draw(seed).HasAddresses) || (OnlyWitnesses && RunPlan.Draw(seed).Witnesses == 0)
             || (OnlyHardships && RunPlan.Draw(seed).Hardship == Hardship.None) || (OnlyServices && RunPlan.Draw(seed).Machine is not { IsService: true })
             || (OnlyArchives && !RunPlan.Draw(seed).Archive.IsOn) || (OnlyLostVolumes && !RunPlan.Draw(seed).ReplacesEmpty)
-            || (OnlyDurableMachines && RunPlan.Draw(seed).Application.DurableFrom == 0))
+            || (OnlyDurableMachines && !RunPlan.Draw(seed).Application.HasDurableMachine))
         {
             Interlocked.Increment(ref _skipped);
             return;

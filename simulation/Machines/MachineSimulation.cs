@@ -305,7 +305,7 @@ public sealed class MachineSimulation
             Action<Applied<TMachine, byte[], byte[]>>? judge = model?.Invoke();
             return applied => judge?.Invoke(applied.As(applied.Command, applied.Reply, (TMachine)applied.State));
         });
-        return new(own, applied => new(applied.Command, applied.Reply, Failure: null) { ReachedHandler = applied.State.CanApply(applied.Command) });
+        return new(own, applied => new(applied.Command, applied.Reply, Failure: null));
     }
 
     /// <summary>

@@ -29,7 +29,6 @@ internal sealed class WarehouseModel
         int count = warehouse.DecodeReply(applied.Reply, out string? failure);
         if ((failure is null ? count.ToString(CultureInfo.InvariantCulture) : $"!{failure}") != expected)
             throw new InvalidOperationException("the reply is decoded as another");
-        if (applied.Events.Count != (failure is null ? 1 : 0)) throw new InvalidOperationException("only a command that succeeds emits an event");
         ulong digest = warehouse.ComputeDigest();
         if (_digest is { } before && (digest == before) == (failure is null)) throw new InvalidOperationException("the digest changes with the state");
         _digest = digest;
@@ -37,6 +36,7 @@ internal sealed class WarehouseModel
         bool isSame = _counts.Index().All(item => stock.Counts.GetValueOrDefault(item.Index) == item.Item);
         if (!isSame || (stock.Recent.LastOrDefault()?.Index ?? 0) != _lastBooked)
             throw new InvalidOperationException($"the model has the counts {string.Join(' ', _counts)}, last changed by entry {_lastBooked}");
+        if (applied.Events.Count != (failure is null ? 1 : 0)) throw new InvalidOperationException("only a command that succeeds emits an event");
     }
 
     private static bool IsWhole(byte[] command) =>

@@ -30,7 +30,7 @@ public sealed class SlowdownTests
     }
 
     [Fact]
-    public void An_unknown_outcome_is_found() => Red("SLOW", "has the outcome Unknown", Run(OneSends, Ms(10)).Reason);
+    public void An_unknown_outcome_is_found() => Red("SLOW", "has the outcome Unknown", Run(OneSendsBatches, Ms(4)).Reason);
 
     [Fact]
     public void A_backlog_beyond_the_limit_is_found()
