@@ -146,10 +146,8 @@ internal sealed class Leadership
         {
             Standing.OnContradiction(follower, match);
         }
-        else if (follower.IsCurrent(response))
+        else if (follower.Believes(response))
         {
-            // The normal case. An acknowledgment without a recovery id also shows that the follower has recovered.
-            if (response.Recovery == 0) follower.EndRecovery();
             follower.OnAccepted(match.Index, Snapshots.FirstIndexFor(follower));
             follower.Appends.Lag.OnAcknowledged(match.Index, _state.Now);
             AdvanceCommit();

@@ -317,17 +317,6 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
         Invariant.Holds(isInTransit == Transfer is not null, "a snapshot is in transit exactly while it is received or installed", Stage, Transfer);
     }
 
-    /// <summary>
-    /// Whether an acknowledgment comes from the follower's current incarnation. One without a recovery id must reach the recovery's target. Otherwise it could
-    /// be from before the loss, and would hide the lost entries.
-    /// </summary>
-    internal bool IsCurrent(in AppendAccepted response)
-    {
-        if (Math.Abs(response.Round) <= ForkedInRound) return false;
-        if (Recovery is not { } recovery) return response.Recovery == 0;
-        return response.Recovery == 0 ? response.Match.Index >= recovery.Target.Index : response.Recovery == recovery.Id;
-    }
-
     /// <summary>Updates <see cref="Stall"/>. Called in every pass, before the leader sends to the follower.</summary>
     internal void TrackProgress(bool isResponding, long stateBytes, TimeSpan now)
     {
@@ -388,6 +377,17 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     {
         bool hasAll = Stage == PeerStage.CatchingUp && Next > commitIndex;
         if (Stage.IsCatchingUp() && (hasAll || IsWitness || Stall.HasExpired)) Enter(Stage.IsProbing() ? PeerStage.Probing : PeerStage.Replicating);
+    }
+
+    /// <summary>
+    /// Whether an acknowledgment comes from the follower's current incarnation. One without a recovery id must reach the recovery's target. Otherwise it could
+    /// be from before the loss, and would hide the lost entries.
+    /// </summary>
+    private bool IsCurrent(in AppendAccepted response)
+    {
+        if (Math.Abs(response.Round) <= ForkedInRound) return false;
+        if (Recovery is not { } recovery) return response.Recovery == 0;
+        return response.Recovery == 0 ? response.Match.Index >= recovery.Target.Index : response.Recovery == recovery.Id;
     }
 
     private void Probe() => Enter(Stage.IsCatchingUp() ? PeerStage.ProbingToCatchUp : PeerStage.Probing);
