@@ -2,6 +2,7 @@ using System.ComponentModel;
 using DEngine.Core.Archive;
 using DEngine.Core.DiskSpace;
 using DEngine.Core.Divergence;
+using DEngine.Core.Leaders;
 using DEngine.Core.Members;
 using DEngine.Core.Memory;
 using DEngine.Core.Nodes.Machines;
@@ -162,8 +163,9 @@ public sealed partial class Node
         _raft.Log.Slabs.IsPinned = _decoder.Slabs.IsPinned = !_applier.HasStore || Machines is { Set.Program.Count: > 0 };
         Memory = new MemoryKeeper(_raft, () => Store, _ledger, _options, _sender);
         _fullDisks = new FullDisks(_raft, ports.Network, _sender, _options.Raft.ElectionTimeoutMin);
+        _raft.HealthOfPeer = peer => new PeerHealth(!_ports.Network.IsConnected(peer), _fullDisks.IsFull(peer), Machines?.CountUnavailableOn(peer) ?? 0);
 
-        Preference = new LeaderPreference(_raft, LeaderServices, _options) { Digests = _digests, Disks = _fullDisks, Machines = Machines };
+        Preference = new LeaderPreference(_raft, LeaderServices, _options) { Digests = _digests };
         _orderServer = new OrderServer(_raft, _addresses, LeaderServices, _sender, firstOrderId) { OnDone = Preference.OnOrderDone };
         _orderRights = new OrderRights(_raft, _applier, _orderServer);
         _orderClient = new OrderClient(_raft, _options.Raft, _addresses, _orderRights.Serve, _sender, firstOrderId) { JoinsByItself = _options.JoinsByItself };

@@ -14,6 +14,9 @@ internal interface ILeaderHost
     /// <summary>Whether the node's own log counts toward a quorum.</summary>
     bool Counts { get; }
 
+    /// <summary>Returns what the node knows about a peer's connection, disk and state machines.</summary>
+    PeerHealth HealthOf(NodeId peer);
+
     /// <summary>Called after the leader has appended an entry. A configuration takes effect during this call.</summary>
     void OnAppended(in Entry entry);
 

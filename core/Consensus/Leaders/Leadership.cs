@@ -51,6 +51,7 @@ internal sealed class Leadership
         Reads = new LeaderReads(state, _log, followers, _replicator, _transfer);
         Members = new MembershipChanger(state, host, _log, followers, Reads, _transfer, time);
         Standing = new FollowerStanding(state, host, followers);
+        Successors = new SuccessorPolicy(state, host, followers, Members);
         state.Commitment.BeginTerm(firstIndex: state.Log.LastIndex + 1);
 
         // A disk read from an earlier term gets a new timeout. Otherwise this leader could step down before it has sent its first entry, and with the longest
@@ -65,6 +66,8 @@ internal sealed class Leadership
     public MembershipChanger Members { get; }
 
     public FollowerStanding Standing { get; }
+
+    public SuccessorPolicy Successors { get; }
 
     /// <inheritdoc cref="LeaderLog.HasCommittedInTerm"/>
     public bool HasCommittedInTerm => _log.HasCommittedInTerm;
@@ -236,7 +239,12 @@ internal sealed class Leadership
             TryHandOver(hung.Trouble);
         }
 
-        if (_state.Now >= _transfer.Deadline) _transfer.End();
+        if (_state.Now >= _transfer.Deadline)
+        {
+            Successors.OnTransferTimedOut(_transfer.Target);
+            _transfer.End();
+        }
+
         if (_state.Now < _heartbeat.Deadline) return true;
 
         // A stalled leader steps down without a transfer, because the TimeoutNow message would queue behind the entries that are not getting through.
@@ -266,8 +274,8 @@ internal sealed class Leadership
     public bool TransferLeadership(NodeId target)
     {
         if (_transfer.IsUnderWay) return false;
-        PeerProgress? follower = _followers.Find(target.IsNone ? FindSuccessor() : target);
-        if (follower is null || !MayTakeOver(follower)) return false;
+        PeerProgress? follower = _followers.Find(target.IsNone ? Successors.Choose() : target);
+        if (follower is null || !Successors.IsEligible(follower)) return false;
         _transfer.Begin(follower.Id, _state.Now + _state.Options.ElectionTimeoutMax);
         SendTimeoutNowIfCaughtUp(follower);
         return true;
@@ -279,22 +287,6 @@ internal sealed class Leadership
         if (!TransferLeadership(NodeId.None)) return false;
         _state.Report(new LeaderGivesWay(trouble, TransferTarget));
         return true;
-    }
-
-    /// <summary>Returns the eligible voter with the highest match index, or none.</summary>
-    /// <param name="isReachable">Selects the followers to consider. Null selects all.</param>
-    public NodeId FindSuccessor(Func<NodeId, bool>? isReachable = null)
-    {
-        PeerProgress? best = null;
-        foreach (PeerProgress follower in _followers.Peers)
-        {
-            if (!MayTakeOver(follower) || isReachable?.Invoke(follower.Id) == false) continue;
-
-            // With equal logs, the follower that responded last wins, because the other one may be down.
-            if (best is null || follower.Match > best.Match || (follower.Match == best.Match && follower.LastContact > best.LastContact)) best = follower;
-        }
-
-        return best?.Id ?? NodeId.None;
     }
 
     /// <summary>Releases what would otherwise wait forever: writes that were held for batching, and reads that wait for a confirmation.</summary>
@@ -357,9 +349,6 @@ internal sealed class Leadership
         _state.Report(new LeaderGivesWay(trouble, NodeId.None));
         return false;
     }
-
-    /// <summary>In a joint configuration, a successor must be a voter of the new half, because the change may complete before it has caught up.</summary>
-    private bool MayTakeOver(PeerProgress follower) => follower.Counts && _state.Membership.Find(follower.Id) is { IsVoter: true, IsWitness: false };
 
     private void SendTimeoutNowIfCaughtUp(PeerProgress follower)
     {

@@ -37,6 +37,9 @@ public sealed partial class RaftNode : ILeaderHost
     /// <summary>The latest round of this leader that a quorum has confirmed.</summary>
     public long ConfirmedRound => _peers.ConfirmedByQuorum(Membership, own: Round);
 
+    /// <summary>Supplies what only the surrounding node knows about a peer. If it is null, all peers count as healthy.</summary>
+    internal Func<NodeId, PeerHealth>? HealthOfPeer { get; set; }
+
     /// <inheritdoc cref="Commitment.TermStartIndex"/>
     internal long TermStartIndex => _state.Commitment.TermStartIndex;
 
@@ -84,7 +87,7 @@ public sealed partial class RaftNode : ILeaderHost
     /// Starts a leadership transfer (thesis §3.10). The leader first brings the target up to date. If the transfer has not succeeded after
     /// <see cref="RaftOptions.ElectionTimeoutMax"/>, it keeps leading (BUGS T1).
     /// </summary>
-    /// <param name="target">Another voter, or <see cref="NodeId.None"/> for the one with the highest match index.</param>
+    /// <param name="target">Another voter, or <see cref="NodeId.None"/> for the healthiest one that is up to date.</param>
     /// <param name="now">The time of the request.</param>
     /// <returns>False if this node does not lead, a transfer is in progress, or the target is not a voter that can lead.</returns>
     public bool TransferLeadership(NodeId target, TimeSpan now) => LeadershipAt(now)?.TransferLeadership(target) ?? false;
@@ -123,6 +126,8 @@ public sealed partial class RaftNode : ILeaderHost
 
     /// <summary>The time until which no other node can have a <see cref="Tenure"/>, or null if this node has none now.</summary>
     public TimeSpan? TenureUntil(TimeSpan now) => _leadership?.Reads.RenewTenure(now);
+
+    PeerHealth ILeaderHost.HealthOf(NodeId peer) => HealthOfPeer?.Invoke(peer) ?? default;
 
     void ILeaderHost.OnAppended(in Entry entry) => OnAppended(entry);
 
@@ -181,8 +186,14 @@ public sealed partial class RaftNode : ILeaderHost
     /// <inheritdoc cref="Leadership.TryHandOver"/>
     internal bool TryHandOver(LeaderTrouble trouble, TimeSpan now) => LeadershipAt(now)?.TryHandOver(trouble) ?? false;
 
-    /// <inheritdoc cref="Leadership.FindSuccessor"/>
-    internal NodeId FindSuccessor(Func<NodeId, bool>? isReachable = null) => _leadership?.FindSuccessor(isReachable) ?? NodeId.None;
+    /// <inheritdoc cref="SuccessorPolicy.Choose"/>
+    internal NodeId FindSuccessor(Func<NodeId, bool>? isCandidate = null) => _leadership?.Successors.Choose(isCandidate) ?? NodeId.None;
+
+    /// <inheritdoc cref="SuccessorPolicy.HasFitterThan"/>
+    internal bool HasFitterSuccessor(NodeId follower, Func<NodeId, bool> isCandidate) => _leadership?.Successors.HasFitterThan(follower, isCandidate) ?? false;
+
+    /// <summary>Returns how suitable a follower is as the next leader.</summary>
+    internal SuccessorFitness FitnessOf(PeerProgress follower) => _leadership?.Successors.FitnessOf(follower) ?? SuccessorFitness.Unreachable;
 
     /// <inheritdoc cref="MembershipChanger.Readiness"/>
     internal MembershipStatus MayChangeMembership() => _leadership?.Members.Readiness ?? MembershipStatus.NotLeader;

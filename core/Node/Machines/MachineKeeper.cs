@@ -218,16 +218,17 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
 
     private TimeSpan Patience => options.Raft.ElectionTimeoutMax;
 
-    /// <summary>Whether the log shows that a member has every state machine that is in use, and has reported no halt.</summary>
-    public bool AllRunOn(NodeId member)
+    /// <summary>Counts the state machines that the log shows as halted on a member, or as in use but missing from its program.</summary>
+    public int CountUnavailableOn(NodeId member)
     {
+        int count = 0;
         foreach ((string name, MachineRecord record) in set.Registry.Records)
         {
             bool isMissing = record.IsUsed && set.Find(name)?.Code is not null && set.Registry.CodeOf(member, name) is null;
-            if (isMissing || record.Halts.ContainsKey(member.Value)) return false;
+            if (isMissing || record.Halts.ContainsKey(member.Value)) count++;
         }
 
-        return true;
+        return count;
     }
 
     /// <summary>Called before the node applies its log at startup, so that durable state machines have reached their files when it begins to serve.</summary>

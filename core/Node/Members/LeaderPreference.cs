@@ -1,8 +1,7 @@
-using DEngine.Core.DiskSpace;
 using DEngine.Core.Divergence;
+using DEngine.Core.Leaders;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
-using DEngine.Core.Nodes.Machines;
 using DEngine.Core.Raft;
 using DEngine.Core.Replication;
 using DEngine.Protocol.Identity;
@@ -40,11 +39,6 @@ internal sealed class LeaderPreference(RaftNode raft, LeaderServices services, N
 
     public required DigestComparison Digests { private get; init; }
 
-    public required FullDisks Disks { private get; init; }
-
-    /// <summary>Null if the node has no state machines of the application.</summary>
-    public required MachineKeeper? Machines { private get; init; }
-
     private IReadOnlyList<NodeId> Preferred => options.PreferredLeaders;
 
     private TimeSpan HealthyTime => options.Raft.ElectionTimeoutMax * HealthyTimeouts;
@@ -57,7 +51,7 @@ internal sealed class LeaderPreference(RaftNode raft, LeaderServices services, N
         if (!Preferred.Contains(member)) return (PreferenceStatus.NotPreferred, null);
         if (!WantsToTransfer) return (PreferenceStatus.Preferred, null);
         TimeSpan? suspension = _term == raft.Term && now < _suspendedUntil ? _suspendedUntil - now : null;
-        if (FindObstacle(member, now) is { } obstacle) return (obstacle, suspension);
+        if (FindObstacle(member) is { } obstacle) return (obstacle, suspension);
         if (suspension is not null) return (PreferenceStatus.Suspended, suspension);
         TimeSpan dueAt = DueAt(_term == raft.Term ? _healthySince.GetValueOrDefault(member, now) : now);
         return (PreferenceStatus.Waiting, dueAt > now ? dueAt - now : TimeSpan.Zero);
@@ -131,20 +125,22 @@ internal sealed class LeaderPreference(RaftNode raft, LeaderServices services, N
         _trackedAt = now;
         for (int i = 0; i < Preferred.Count; i++)
         {
-            if (FindObstacle(Preferred[i], now) is null) _healthySince.TryAdd(Preferred[i], now);
+            if (FindObstacle(Preferred[i]) is null) _healthySince.TryAdd(Preferred[i], now);
             else _healthySince.Remove(Preferred[i]);
         }
     }
 
-    private PreferenceStatus? FindObstacle(NodeId node, TimeSpan now)
+    /// <summary>This transfer is optional, so its target must be a healthy successor, and must also have applied the log with the same result.</summary>
+    private PreferenceStatus? FindObstacle(NodeId node)
     {
         // Below this level a follower does not report a full disk.
         if (raft.Membership.Level < FeatureLevel.Third) return PreferenceStatus.FeatureLevelTooLow;
         if (raft.Membership.Find(node) is not { IsVoter: true, IsWitness: false } || raft.ProgressOf(node) is not { } peer) return PreferenceStatus.NotVoter;
-        if (!(now - peer.HeardAt < options.Raft.ElectionTimeoutMin)) return PreferenceStatus.Unreachable;
-        if (Disks.IsFull(node)) return PreferenceStatus.DiskFull;
+        SuccessorFitness fitness = raft.FitnessOf(peer);
+        if (fitness == SuccessorFitness.Unreachable) return PreferenceStatus.Unreachable;
+        if (raft.HealthOfPeer!(node).IsDiskFull) return PreferenceStatus.DiskFull;
         if (peer is not { Counts: true, Stage: PeerStage.Replicating } || !raft.IsKeepingUp(peer) || !Digests.IsUpToDate(node)) return PreferenceStatus.Behind;
-        return Machines?.AllRunOn(node) == false ? PreferenceStatus.StateMachineUnavailable : null;
+        return fitness == SuccessorFitness.StateMachineUnavailable ? PreferenceStatus.StateMachineUnavailable : null;
     }
 
     /// <summary>The backoff starts here, because an attempt that only stops the leader services has a cost too.</summary>

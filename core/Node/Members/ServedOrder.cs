@@ -130,11 +130,13 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, LeaderSe
     private OrderAnswer StepDown(TimeSpan now) =>
         new(IsOnlyServer ? OrderStatus.LastVoter : HandOver(static _ => true, now) ?? OrderStatus.Busy);
 
-    /// <returns>Begun; Busy while the leader's services end; null: no voter can take over.</returns>
+    /// <returns>Begun, or Busy while the transfer has to wait, or null if no voter can take over.</returns>
     private OrderStatus? HandOver(Func<NodeId, bool> mayLead, TimeSpan now)
     {
         if (raft.FindSuccessor(voter => mayLead(voter) && IsHeard(voter)) is not { IsNone: false } successor) return null;
-        if (!services.EndAll(now)) return OrderStatus.Busy;
+
+        // The first voter to confirm the round need not be the best. A fitter one either confirms it too, or soon counts as unreachable.
+        if (raft.HasFitterSuccessor(successor, mayLead) || !services.EndAll(now)) return OrderStatus.Busy;
         return raft.TransferLeadership(successor, now) ? OrderStatus.Begun : null;
     }
 

@@ -37,7 +37,7 @@ public sealed class StopSequence(Node node, StopLimits limits, IStopView view)
         return _stage == Stage.Over;
     }
 
-    /// <summary>The voter that may take over, can be reached and is furthest along; none: there is none, or this node does not lead.</summary>
+    /// <summary>Returns the best successor among the connected voters, or none if there is no such voter or this node does not lead.</summary>
     public static NodeId BestSuccessor(Node node, IStopView view) => node.Raft.FindSuccessor(view.IsConnected);
 
     private bool IsDone(TimeSpan now) => _stage == Stage.New || now >= _deadline || _stage switch

@@ -94,6 +94,11 @@ internal sealed class OrderServerChecker(RaftNode raft, RaftOptions options)
             if (answer.Status == OrderStatus.Begun) return "while its leader services are running";
         }
 
+        // An order that leaves the choice to the leader may wait for a voter that is alive, and has yet to confirm the round.
+        bool mayAwaitVoter = order.Kind != OrderKind.Transfer && EndsLeadership(order)
+            && OtherServers().Any(other => !IsHeard(other, served) && ChangeChecker.IsAlive(raft, options, other, now));
+        if (answer.Status == OrderStatus.Busy && mayAwaitVoter) return null;
+
         bool isOfOther = order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id;
         bool isRefused = isOfOther && order.Kind == OrderKind.JoinSelf && answer.IsFinal && answer.Status != OrderStatus.Done;
         if (told.Exists(happened => happened is JoinFailed) != isRefused) return "and does not tell whether a join has failed";

@@ -7,6 +7,7 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Replication;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.Stopping;
 using DEngine.Core.Witnesses;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
@@ -58,6 +59,8 @@ internal sealed class ConductChecker
         _votes = new VoteChecker(_raft, _campaigns);
         _reign = new ReignChecker(_raft, options.Raft, _disk, _peers);
         _preference = new PreferenceChecker(node, options);
+        Successors = new SuccessorChecker(
+            node, options.Raft, _peers, peer => network.IsConnected(peer) && (network as IStopView)?.IsConnected(peer) != false);
         _follower = new FollowerChecker(_raft, _campaigns);
         _traffic = new TrafficChecker(_raft, options.Raft, _peers);
         _replies = new ReplyChecker(_raft, options.Raft, _disk);
@@ -74,6 +77,8 @@ internal sealed class ConductChecker
     public RequestChecker Requests { get; }
 
     public DeadlineChecker Deadlines { get; }
+
+    public SuccessorChecker Successors { get; }
 
     /// <summary>See <see cref="Heard.IsValid"/>.</summary>
     public bool WasFrameValid { get; private set; }
@@ -115,6 +120,7 @@ internal sealed class ConductChecker
         _campaigns.OnFrame(heard, before, _now);
         _reign.OnFrame(heard, before, _now);
         _preference.OnFrame(heard, _now);
+        Successors.OnFrame(heard, _now);
         VoteAnswered? vote = Told<VoteAnswered>();
         if (heard.Kind is MessageKind.PreVoteRequest or MessageKind.VoteRequest) _votes.OnRequest(heard, before, vote, _now);
         if (before.LeadsOn(_raft)) _peers.OnFrame(heard, _now);
@@ -148,7 +154,13 @@ internal sealed class ConductChecker
         _peers.Refresh(_now);
         _campaigns.OnPass(_stance, _now);
         bool hasBegunTransfer = !_raft.TransferTarget.IsNone && _raft.TransferTarget != _stance.TransferTarget;
-        if (hasBegunTransfer && _preference.TakeAttempt(_raft.TransferTarget)) _reign.OnTransferAsked(_now);
+        if (hasBegunTransfer && _preference.TakeAttempt(_raft.TransferTarget))
+        {
+            _reign.OnTransferAsked(_now);
+            Successors.OnNamed(_raft.TransferTarget, _now);
+        }
+
+        foreach (PendingOrder order in _orders) Successors.OnOrder(order.Order, _now);
         _reign.OnPass(_stance, _now);
         if (_reign.HasOrder) _orders.RemoveAll(order => order.Result is not null);
         _reign.HasOrder = _orders.Count > 0;
@@ -174,6 +186,7 @@ internal sealed class ConductChecker
         _reads.OnSent(target, frame);
         _peers.Refresh(_now);
         _traffic.OnSent(target, frame, _now);
+        if (kind == MessageKind.TimeoutNow) Successors.OnTimeoutNow(target, _stance, _now);
         if (kind == MessageKind.RecoveryNotice) _notices.OnSent(target, Heard.Read<RecoveryNotice>(frame));
         if (kind == MessageKind.ForwardedCommand && !_network.IsConnected(target))
             throw new ViolationException($"ANS {_raft.Id} forwards a command to {target} without a connection, and could have refused it for certain");
@@ -217,8 +230,9 @@ internal sealed class ConductChecker
     {
         if (_raft.Term != _stance.Term) _replies.OnNewTerm();
         if (_raft.IsLeader && _raft.Log.LastIndex > _lastIndex) _stamps.OnAppended(_raft.Log[_raft.Log.LastIndex].Stamp.Time, _now);
-        (_stance, _lastIndex) = (Stance.Of(_raft), _raft.Log.LastIndex);
         _peers.Refresh(_now);
+        Successors.OnStep(_stance, _now);
+        (_stance, _lastIndex) = (Stance.Of(_raft), _raft.Log.LastIndex);
         _reads.Look();
     }
 

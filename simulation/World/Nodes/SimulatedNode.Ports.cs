@@ -153,6 +153,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     public void TransferLeadership(NodeId target)
     {
+        _conduct!.Successors.OnNamed(target, Now);
         Running.TransferLeadership(target, Now);
         OnInput();
     }

@@ -55,7 +55,7 @@ public sealed partial class EmbeddedEngine
     /// Makes the leader stop its leader services (hosted services that run only on the leader) and transfer leadership, and waits for the transfer to complete.
     /// You can call this method on any node, and it is safe to retry.
     /// </summary>
-    /// <param name="target">The ID of the voter that should become the leader, or null to choose the most up-to-date voter that responds.</param>
+    /// <param name="target">The ID of the voter that should become the leader, or null to choose the healthiest voter that is up to date.</param>
     /// <param name="cancellationToken">A token that cancels the wait, but not the operation.</param>
     /// <returns>True if the cluster was changed; false if it was already in the requested state.</returns>
     /// <exception cref="InvalidRequestException">
