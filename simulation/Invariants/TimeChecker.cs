@@ -21,11 +21,15 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
     private const double RoundingMs = 2;
 
     private readonly Dictionary<LogPosition, Written> _entries = [];
+    private readonly Dictionary<(long Index, TimeSpan Stamp), TimeSpan> _commandTimes = [];
     private readonly Dictionary<long, Reign> _reigns = [];
     private readonly Heard[] _heard = new Heard[plan.NodeCount];
 
     /// <summary>By the term of an election, the least that a voter for a candidate had heard.</summary>
     private readonly Dictionary<(long Term, NodeId Candidate), Heard> _votes = [];
+
+    /// <summary>Returns the true time at which a leader appended a command, or null if that was not in this run.</summary>
+    public TimeSpan? TrueTimeOf(long index, TimeSpan stamp) => _commandTimes.TryGetValue((index, stamp), out TimeSpan at) ? at : null;
 
     /// <summary>After an input or a pass of a node.</summary>
     /// <param name="node">A node that runs.</param>
@@ -82,6 +86,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         if (leadMs > leadMsMax + RoundingMs && !world.HasClockFault)
             throw new ViolationException($"TIME {leader.Id} stamps {entry.Position} {leadMs - leadMsMax:0} ms ahead of the time that has truly elapsed since an earlier entry");
         if (isFirst) JudgeLoss(leader, entry, previousTerm);
+        if (plan.Machine is { IsService: true }) _commandTimes[(entry.Index, entry.Stamp.Time)] = at;
 
         RecordedDate? recorded = RecordedDate.In(entry);
         if (recorded is null && entry.Stamp.Level >= FeatureLevel.Fourth && (isFirst || (isKnown && previous.Date is null)))

@@ -201,6 +201,9 @@ public sealed partial class RaftNode
     /// <inheritdoc cref="Timekeeper.ClusterTime"/>
     internal TimeSpan ClusterTime => _time.ClusterTime;
 
+    /// <inheritdoc cref="Timekeeper.LoggedDate"/>
+    internal RecordedDate? LoggedDate => _time.LoggedDate;
+
     internal RaftOptions Options => _state.Options;
 
     private TimeSpan Now => _state.Now;

@@ -33,6 +33,9 @@ internal sealed class Timekeeper(RaftState state, Func<TimeSpan, long?> dateMsAt
     /// <summary>The cluster's elapsed time, as far as this node knows it.</summary>
     public TimeSpan ClusterTime => _clock.Stamp(state.Now);
 
+    /// <summary>The date that the log has recorded last, whether or not that entry has been applied.</summary>
+    public RecordedDate? LoggedDate => _recordedDate;
+
     public bool IsLogIdle => ClusterTime - _lastStamp >= IdleEntryInterval;
 
     /// <summary>Whether the voters' clocks no longer agree with the date that the log has recorded.</summary>

@@ -48,5 +48,5 @@ internal readonly record struct DueEntries(ServiceCore Service, ServiceTime Now,
             inOrder.Take(countMax).TakeWhile(static next => next.Left <= TimeSpan.Zero);
     }
 
-    private TimeSpan? LeftOf(CallType type, PendingCall call) => type.LeftAt(call, Now, Service.TermStartIndex);
+    private TimeSpan? LeftOf(CallType type, PendingCall call) => type.LeftAt(call, Now, Service);
 }

@@ -69,6 +69,12 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// <summary>The first index of the newest term in which this node leads, or has led. Earlier calls are inherited. Any thread reads it.</summary>
     public long TermStartIndex { get; set; }
 
+    /// <summary>
+    /// The largest <see cref="ServiceTime.DateOffsetMs"/> of the term that began at <see cref="TermStartIndex"/>, or <see cref="long.MinValue"/> if it has no
+    /// date. It does not follow a date that steps back, so a call that has timed out stays timed out. Any thread reads it.
+    /// </summary>
+    public long TermDateOffsetMs { get; set; } = long.MinValue;
+
     /// <summary>The elapsed time by which this node last judged deadlines. Any thread reads it.</summary>
     public TimeSpan JudgedTime { get; set; }
 

@@ -5,6 +5,9 @@ namespace DEngine.Core.StateMachine.Services;
 /// <param name="DateMs">In milliseconds since 1970; 0: the cluster has no date.</param>
 internal readonly record struct ServiceTime(TimeSpan Elapsed, long DateMs)
 {
+    /// <summary>The date minus the elapsed time. It grows by the time that passes without being counted, as during an outage.</summary>
+    public long DateOffsetMs => DateMs - WholeMs(Elapsed);
+
     public static ServiceTime Of(in ApplyContext context) => new(context.Time, context.DateMs);
 
     /// <summary>The elapsed time after a delay. The sum stops at <see cref="TimeSpan.MaxValue"/>, which never comes.</summary>

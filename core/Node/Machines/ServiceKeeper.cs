@@ -21,6 +21,7 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
     private const int FirstRoundEntriesMax = 16;
 
     private LogPosition _proposed;
+    private (long Term, long OffsetMs) _date = (0, long.MinValue);
 
     /// <summary>When the next entry is due; null: never, or this node does not propose it.</summary>
     public TimeSpan? NextDeadline { get; private set; }
@@ -33,9 +34,14 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
     public void Tick(LogPosition applied, bool mayPropose, ServiceTime? time, TimeSpan now)
     {
         NextDeadline = null;
+
+        // A leader may start attempts before it has applied its first entry, so the date comes from the log.
+        if (raft.IsLeader && raft.LoggedDate is { OffsetMs: var offsetMs } && (_date.Term != raft.Term || offsetMs > _date.OffsetMs))
+            _date = (raft.Term, offsetMs);
         foreach (Replica replica in machines.Set.Replicas)
         {
             if (replica.Code?.Service is not { } service) continue;
+            service.TermDateOffsetMs = _date.OffsetMs;
             service.TermStartIndex = raft.TermStartIndex;
             service.JudgedTime = time?.Elapsed ?? service.JudgedTime;
             if (service.Applied.PendingCalls.Count > 0) service.IsCongested = !mayPropose || machines.GateOf(replica).Room.HasLongQueue;

@@ -6,8 +6,8 @@ namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
 /// What the manual promises of one leader's attempts in one term (U12). A call that has an outcome is neither retried nor given up, and no attempt follows
-/// giving up. A retry does not wait for inherited calls. Among the inherited calls, and among the others, every second retry goes to the call that has been due
-/// longest.
+/// giving up. A retry waits for its pause, which doubles with each failure, and not for inherited calls. Among the inherited calls, and among the others, every
+/// second retry goes to the call that has been due longest.
 /// </summary>
 /// <param name="term">In which the node leads.</param>
 internal sealed class AttemptChecker(long term)
@@ -16,6 +16,7 @@ internal sealed class AttemptChecker(long term)
     private readonly HashSet<CallId> _inherited = [];
     private readonly HashSet<CallId> _givenUp = [];
     private readonly List<(PendingCall Call, TimeSpan DueAt)> _waiting = [];
+    private readonly Dictionary<CallId, TimeSpan> _lastPauses = [];
 
     /// <summary>The groups of calls whose last retry passed over the call that was due longest.</summary>
     private readonly HashSet<(string Message, bool IsInherited)> _passedOver = [];
@@ -41,10 +42,11 @@ internal sealed class AttemptChecker(long term)
     /// <summary>A call needs a repeat from an instant on.</summary>
     public void OnDue(PendingCall call, TimeSpan at) => _waiting.Add((call, at));
 
-    public void OnFailed(PendingCall call, TimeSpan dueAt)
+    public void OnFailed(PendingCall call, RetryPauses pauses, TimeSpan now)
     {
         if (!IsInherited(call)) _ownFailures[call.Message] = _ownFailures.GetValueOrDefault(call.Message) + 1;
-        OnDue(call, dueAt);
+        TimeSpan pause = _lastPauses.TryGetValue(call.Id, out TimeSpan last) ? 2 * last : pauses.Min;
+        OnDue(call, now + (_lastPauses[call.Id] = pause < pauses.Max ? pause : pauses.Max));
     }
 
     public void OnOutcome(PendingCall call)
@@ -56,12 +58,15 @@ internal sealed class AttemptChecker(long term)
     /// <param name="call">Whose attempt begins.</param>
     /// <param name="pending">The calls that have not ended.</param>
     /// <param name="isOverdue">Whether a call's time is over. Such a call is owed no turn.</param>
-    public void OnAttempt(PendingCall call, PendingCalls pending, Func<PendingCall, bool> isOverdue)
+    /// <param name="now">The current time.</param>
+    public void OnAttempt(PendingCall call, PendingCalls pending, Func<PendingCall, bool> isOverdue, TimeSpan now)
     {
         if (_givenUp.Contains(call.Id)) throw Wrong($"the call {call.Id.Key} is made by the leader that is giving it up");
         if (_answered.Contains(call.Id)) throw Wrong($"the call {call.Id.Key} is made again by the leader that has its outcome");
         _waiting.RemoveAll(waiting => pending.Find(waiting.Call.Id) is null);
         if (!_waiting.Exists(waiting => waiting.Call.Id == call.Id)) return;
+        if (_waiting.Find(waiting => waiting.Call.Id == call.Id).DueAt is var dueAt && now < dueAt)
+            throw Wrong($"the call {call.Id.Key} is retried at {now}, before its pause ends at {dueAt}");
         (string, bool) group = GroupOf(call);
         PendingCall longest = _waiting.Where(waiting => GroupOf(waiting.Call) == group && (waiting.Call.Id == call.Id || !isOverdue(waiting.Call)))
             .OrderBy(static waiting => (waiting.DueAt, waiting.Call.Id.Index)).ThenBy(static waiting => waiting.Call.Id.Key, StringComparer.Ordinal).First().Call;

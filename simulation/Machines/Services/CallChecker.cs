@@ -8,18 +8,19 @@ namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
 /// A call stays pending until the service gets its result, and the service gets one result. That is an outcome which the outside world has given for this very
-/// call, or "unknown" after its deadline (U12). The checker goes by the commands of the <see cref="AlarmService"/> alone.
+/// call, or "unknown" after its deadline (U12). The checker goes by the commands of the <see cref="AlarmService"/> alone. These do not show every date that
+/// a leader has seen, so a call that ends in a later term is left to <see cref="CallTimeChecker"/> and <see cref="CallAgeChecker"/>.
 /// </summary>
 internal sealed class CallChecker
 {
-    private readonly SortedDictionary<string, (CallId Id, TimeSpan MadeAt, object Request)> _pending = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, (CallId Id, TimeSpan MadeAt, long Term, object Request)> _pending = new(StringComparer.Ordinal);
 
     /// <summary>The service gets the result of a pending call.</summary>
-    public void OnResult(TimeSpan time, KeptCommand result, object request, OutsideWorld outside)
+    public void OnResult(TimeSpan time, long term, KeptCommand result, object request, OutsideWorld outside)
     {
-        if (!_pending.Remove(result.Key, out (CallId Id, TimeSpan MadeAt, object Request) call) || !call.Request.Equals(request))
+        if (!_pending.Remove(result.Key, out (CallId Id, TimeSpan MadeAt, long Term, object Request) call) || !call.Request.Equals(request))
             throw Wrong($"the call {result.Key} gets a result although it has had one, or was never made");
-        if (result.Outcome == CallOutcome.Unknown && (request is not Question || time < call.MadeAt + Patience))
+        if (result.Outcome == CallOutcome.Unknown && (request is not Question || (term == call.Term && time < call.MadeAt + Patience)))
             throw Wrong($"the call {result.Key} was made at {call.MadeAt}, and is given up early, at {time}");
         if (result.Outcome != CallOutcome.Unknown && !outside.HasGiven(call.Id, result.Outcome!.Value, result.Body.Span))
             throw Wrong($"the call {result.Key} of entry {call.Id.Index} gets an outcome that the outside world has not given for it");
@@ -32,7 +33,7 @@ internal sealed class CallChecker
     {
         foreach (IRequest request in PartsOf(done).Select(RequestOf).OfType<IRequest>())
         {
-            if (!_pending.TryAdd(request.Matter.Key, (new CallId(request.Matter.Key, context.Index, context.Origin), context.Time, request)))
+            if (!_pending.TryAdd(request.Matter.Key, (new CallId(request.Matter.Key, context.Index, context.Origin), context.Time, context.Term, request)))
                 throw Wrong($"the call {request.Matter.Key} is made while one with that key is pending");
         }
 

@@ -43,7 +43,7 @@ internal static class Deadlines
             yield return (timer.IsDated ? timer.LeftAt(now) : timer.LeftAt(now) - Millisecond, timer.Key, timer.Json);
         foreach (PendingCall call in service.Applied.PendingCalls.All.Take(CandidatesMax))
         {
-            if ((service.Messages.Find(call.Message) as CallType)?.LeftAt(call, now, service.TermStartIndex) is { } left)
+            if ((service.Messages.Find(call.Message) as CallType)?.LeftAt(call, now, service) is { } left)
                 yield return (left - Millisecond, call.Id.Key, call.Json);
         }
     }

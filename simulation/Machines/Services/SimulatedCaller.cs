@@ -33,6 +33,7 @@ internal sealed class SimulatedCaller
     private readonly RetryPauses _pauses;
     private readonly StepLimits _limits;
     private readonly List<Attempt> _attempts = [];
+    private readonly HashSet<CallId> _answered = [];
     private AttemptChecker _checker = new(term: 0);
     private DeterministicRandom _random;
 
@@ -47,7 +48,10 @@ internal sealed class SimulatedCaller
         (_world, _node, _service, _outage, _timeout) = (world, node, service, OutageOf(plan), plan.Node.Raft.ElectionTimeoutMax);
         (_concurrency, _pauses) = (1 << (int)random.Next(4), new RetryPauses(_timeout / 8, _timeout * 2));
         (_random, _limits, _tenure) = (random, plan.Node.Limits, tenure);
+        Ages = new CallAgeChecker(world, plan, node);
     }
+
+    public CallAgeChecker Ages { get; }
 
     /// <summary>Whether no attempt and no offer of an outcome is in progress.</summary>
     public bool IsIdle => _attempts.Count == 0;
@@ -60,8 +64,15 @@ internal sealed class SimulatedCaller
 
     public static OutsideOutage OutageOf(RunPlan plan) => OutsideOutage.Draw(plan, OutageChance);
 
-    /// <summary>Of the attempts in a term. It is an empty one if this process has made none in that term.</summary>
-    public AttemptChecker CheckerOf(long term) => _checker.Term == term ? _checker : new(term);
+    /// <summary>Whether an attempt of this process has returned an outcome for a call.</summary>
+    public bool HasOutcome(CallId id) => _answered.Contains(id);
+
+    /// <summary>The leader proposes to give a call up by time.</summary>
+    public void OnGivenUp(CallId id)
+    {
+        if (_checker.Term == _node.Node!.Raft.Term) _checker.OnGivenUp(id);
+        if (_service.Applied.PendingCalls.Find(id) is { } call) Ages.OnGivenUp(call, Times.AllowedTimeOf(call));
+    }
 
     /// <summary>Before each pass of the node.</summary>
     public void Run()
@@ -139,7 +150,8 @@ internal sealed class SimulatedCaller
         CallTimeChecker times = Times;
         if (tried.Call.Id.Index < times.TermStartIndex) _checker.OnInherited(tried.Call);
         times.OnAttempt(tried.Call);
-        _checker.OnAttempt(tried.Call, _service.Published.PendingCalls, times.IsOverdue);
+        Ages.OnAttempt(tried.Call, times.AllowedTimeOf(tried.Call));
+        _checker.OnAttempt(tried.Call, _service.Published.PendingCalls, times.IsOverdue, Now);
         TimeSpan endsAt = Now + _random.Between(TimeSpan.Zero, Befalls(SlowChance) ? _timeout * 8 : _timeout / 4);
         var attempt = new Attempt(type, type.Queue!, _checker, tried) { EndsAt = endsAt, Arrives = !_outage.IsOn(_world) && !Befalls(LossChance), Returns = !Befalls(LossChance) };
         _attempts.Add(attempt);
@@ -170,6 +182,7 @@ internal sealed class SimulatedCaller
         if (attempt.Arrives && (attempt.End is null || Befalls(RepeatChance))) Ask(attempt);
         if (attempt.Arrives && attempt.Returns)
         {
+            _answered.Add(tried.Call.Id);
             attempt.Checker.OnOutcome(tried.Call);
             queue.OnOutcome(tried, attempt.End!, Now);
             Propose(attempt);
@@ -178,7 +191,7 @@ internal sealed class SimulatedCaller
 
         if (_node.IsLeader && !attempt.IsCancelled && queue.IsPending(tried))
         {
-            attempt.Checker.OnFailed(tried.Call, Now + _pauses.After(tried.Failures + 1));
+            attempt.Checker.OnFailed(tried.Call, _pauses, Now);
             queue.OnFailed(tried, nameof(TimeoutException), Now);
         }
         else

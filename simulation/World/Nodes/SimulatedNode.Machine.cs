@@ -181,7 +181,7 @@ internal sealed partial class SimulatedNode
             hasFired |= command is ServiceCommand.Fire;
             if (command is not ServiceCommand.EndCall { Id: var id }) continue;
             new CallTimeChecker(service, Running.Raft.TermStartIndex).OnGivenUp(id);
-            _host.Caller?.CheckerOf(Running.Raft.Term).OnGivenUp(id);
+            _host.Caller?.OnGivenUp(id);
         }
 
         if (!hasFired) return;

@@ -115,6 +115,7 @@ internal sealed partial class SimulatedNode : IPassPort
         _isInPass = false;
         _isDropDue = false;
         NoticeDeadlines(logged);
+        _host.Caller?.Ages.OnPass(began);
         if (IsWitness && Running.AppliedIndex > applied) _world.Contents.Add(Quantity.WitnessPasses);
         _world.Passes.OnPass(Position, Running, applied, now);
         _world.Limits.OnPass(Running);

@@ -93,13 +93,13 @@ public sealed class ServiceCheckerTests
         }
 
         var unknown = new KeptCommand("c", nameof(Question), [], CallOutcome.Unknown);
-        Red("the call c", "has not given for it", () => Asked().OnResult(Ms(1), ResultFor(id with { Index = 9 }), question, outside));
-        Red("the call c", "given up early", () => Asked().OnResult(Patience - Ms(1), unknown, question, outside));
+        Red("the call c", "has not given for it", () => Asked().OnResult(Ms(1), Context.Term, ResultFor(id with { Index = 9 }), question, outside));
+        Red("the call c", "given up early", () => Asked().OnResult(Patience - Ms(1), Context.Term, unknown, question, outside));
         Red("the pending calls", "are []", () => Asked().OnApplied(Context, null, []));
-        Asked().OnResult(Patience, unknown, question, outside);
+        Asked().OnResult(Patience, Context.Term, unknown, question, outside);
         CallChecker answered = Asked();
-        answered.OnResult(Ms(1), ResultFor(id), question, outside);
-        Red("the call c", "has had one", () => answered.OnResult(Ms(2), ResultFor(id), question, outside));
+        answered.OnResult(Ms(1), Context.Term, ResultFor(id), question, outside);
+        Red("the call c", "has had one", () => answered.OnResult(Ms(2), Context.Term, ResultFor(id), question, outside));
     }
 
     [Fact]
@@ -206,11 +206,13 @@ public sealed class ServiceCheckerTests
         PendingCall[] calls = [.. Enumerable.Range(0, 3).Select(i => new PendingCall(new CallId($"c{i}", i, 0), default, nameof(Question), []))];
         PendingCalls pending = calls.Aggregate(PendingCalls.Empty, (all, call) => all.With(call));
         var checker = new AttemptChecker(term: 1);
-        void Attempt(int call) => checker.OnAttempt(calls[call], pending, isOverdue: _ => false);
+        void Attempt(int call) => checker.OnAttempt(calls[call], pending, isOverdue: _ => false, Ms(1));
         foreach (PendingCall call in calls) checker.OnDue(call, TimeSpan.Zero);
 
         Attempt(2);
         Red("OWN", "pass over the call c0", () => Attempt(1));
+        checker.OnFailed(calls[2], new RetryPauses(Ms(2), Ms(8)), TimeSpan.Zero);
+        Red("OWN", "before its pause ends", () => Attempt(2));
         checker.OnOutcome(calls[2]);
         Red("OWN", "is made again", () => Attempt(2));
         Red("OWN", "has its outcome", () => checker.OnGivenUp(calls[2].Id));

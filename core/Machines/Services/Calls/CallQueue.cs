@@ -174,7 +174,7 @@ internal sealed class CallQueue
     private bool IsPending(CallId id) => _service.Published.PendingCalls.Find(id) is not null;
 
     /// <summary>The entry that gives the call up may be on its way through the log. An attempt could then be paid for, and its answer would come too late.</summary>
-    private bool IsBeingGivenUp(PendingCall call) => _type.LeftAt(call, new(_service.JudgedTime, DateMs: 0), _service.TermStartIndex) <= TimeSpan.Zero;
+    private bool IsBeingGivenUp(PendingCall call) => _type.LeftAt(call, new(_service.JudgedTime, DateMs: 0), _service) <= TimeSpan.Zero;
 
     private bool NeedsAttempt(TriedCall tried) => IsPending(tried) && !IsBeingGivenUp(tried.Call);
 

@@ -12,12 +12,12 @@ public sealed class CallRegistration
     /// <summary>
     /// Sets a timeout after which a call that is still pending ends with <see cref="CallOutcome.Unknown"/>. Without a timeout, a call is retried indefinitely.
     /// </summary>
-    /// <param name="time">The timeout, measured in the cluster's elapsed time. It must be greater than zero, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
+    /// <param name="time">The timeout. It must be greater than zero, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
     /// <returns>This registration, so that calls can be chained.</returns>
     /// <remarks>
     /// A new release can change the timeout, and the change also applies to pending calls. A call does not time out if the leader already has its response.
     /// After a leader change, a call gets a grace period in which it is still attempted: one minute past its deadline, or <paramref name="time"/> if that is
-    /// shorter. Further leader changes do not extend that period.
+    /// shorter. Further leader changes do not extend that period, and neither does an outage of the whole cluster.
     /// </remarks>
     public CallRegistration GiveUpAfter(TimeSpan time)
     {

@@ -42,13 +42,19 @@ internal sealed class CallType(string name, MessageFormat request, MessageFormat
     /// period, in which this leader can ask again for a response that its predecessor failed to record. That period starts at the call's deadline, so neither
     /// the backlog nor another leader change extends it (U12).
     /// </summary>
+    /// <remarks>
+    /// Elapsed time can lose any amount between two terms, because it must never make a timer or a lease early. A deadline must not be late, so the time that
+    /// the date shows to be lost counts toward it.
+    /// </remarks>
     /// <param name="call">A pending call of this type.</param>
     /// <param name="now">The service's time.</param>
-    /// <param name="termStartIndex">The index of the leader's first entry.</param>
-    public TimeSpan? LeftAt(PendingCall call, ServiceTime now, long termStartIndex)
+    /// <param name="service">The leader's replica.</param>
+    public TimeSpan? LeftAt(PendingCall call, ServiceTime now, ServiceCore service)
     {
         if (Patience is not { } patience) return null;
-        TimeSpan grace = call.Id.Index >= termStartIndex ? TimeSpan.Zero : patience < GraceMax ? patience : GraceMax;
-        return now.UntilPast(ServiceTime.After(ServiceTime.After(call.MadeAt.Elapsed, patience), grace));
+        TimeSpan deadline = ServiceTime.After(call.MadeAt.Elapsed, patience);
+        if (call.Id.Index >= service.TermStartIndex) return now.UntilPast(deadline);
+        long lostMs = call.MadeAt.DateMs == 0 ? 0 : Math.Max(service.TermDateOffsetMs, call.MadeAt.DateOffsetMs) - call.MadeAt.DateOffsetMs;
+        return now.UntilPast(ServiceTime.After(deadline, patience < GraceMax ? patience : GraceMax)) - TimeSpan.FromMilliseconds(lostMs);
     }
 }

@@ -140,7 +140,8 @@ public sealed class ServiceTest<TState>
 
     /// <summary>
     /// Simulates an outage of the whole cluster: the date (<see cref="UtcNow"/>) advances, but the elapsed cluster time (<see cref="Time"/>) does not. Timers
-    /// whose date has been reached fire at the next call to <see cref="Advance"/>.
+    /// whose date has been reached fire at the next call to <see cref="Advance"/>. The outage counts toward the timeouts of pending external calls, which get
+    /// their grace period, as after any leader change.
     /// </summary>
     /// <param name="time">The duration of the outage. It must be zero or more, in whole milliseconds.</param>
     public void Outage(TimeSpan time) => Log.MoveDate(time);

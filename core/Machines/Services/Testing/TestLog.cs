@@ -69,6 +69,9 @@ internal sealed class TestLog : IStateMachineObserver
     {
         long ms = (long)Checked(time).TotalMilliseconds;
         (Now, Aim) = (Now with { DateMs = Now.DateMs + ms }, Aim with { DateMs = Aim.DateMs + ms });
+
+        // A new term begins after an outage.
+        if (ms > 0) (Core.TermStartIndex, Core.TermDateOffsetMs) = (_index + 1, Now.DateOffsetMs);
     }
 
     public void Replace(IVersionedStateMachine machine)
@@ -81,6 +84,7 @@ internal sealed class TestLog : IStateMachineObserver
             throw new InvalidOperationException(
                 $"A node with this code would halt: {obstacle}. A halted service stops applying commands. See docs/guides/releases.md.");
         ServiceCore core = Adopt(machine);
+        (core.TermStartIndex, core.TermDateOffsetMs) = (Core.TermStartIndex, Core.TermDateOffsetMs);
         CopyState(machine);
         (Machine, Core, _defaults) = (machine, core, defaults);
     }

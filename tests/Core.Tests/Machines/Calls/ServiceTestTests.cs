@@ -65,6 +65,19 @@ public sealed class ServiceTestTests
     }
 
     [Fact]
+    public void An_outage_counts_toward_the_deadline_and_the_grace_period_of_a_call()
+    {
+        TimeSpan grace = Shop.Patience < Minute ? Shop.Patience : Minute;
+        _test.Send(new Order(1));
+        _test.Outage(Shop.Patience);
+        _test.Send(new Order(2));
+        _test.Advance(grace - Millisecond);
+        Assert.Empty(_test.State.Results);
+        _test.Advance(Millisecond);
+        Assert.Equal("1 Unknown", _test.State.Results[0]);
+    }
+
+    [Fact]
     public void An_outage_delays_a_timer_with_a_delay_and_not_one_with_a_date()
     {
         DateTimeOffset date = _test.UtcNow + (10 * Minute);
