@@ -51,6 +51,7 @@ internal sealed partial class SimulatedNode
     private readonly SimulatedSnapshotWorker _snapshots;
     private OnceOnlyStore? _store;
     private ConductChecker? _conduct;
+    private LatenessChecker? _lateness;
     private ResumeChecker? _resume;
     private AdministrationChecker? _administration;
     private bool _pumpScheduled;
@@ -270,6 +271,7 @@ internal sealed partial class SimulatedNode
         var reads = new ReadIndexChecker(Node, () => Home.States.Last, IsStillCommitted);
         _conduct = new ConductChecker(
             Node, start.Options, this, reads, last => _world.HasForged(Id, MessageKind.SnapshotChunk) || _world.Rotten.WasHit(last), Now);
+        _lateness = new LatenessChecker(Node, start.Options.Raft);
         _administration = new AdministrationChecker(
             Node, _plan.OptionsOf(Position).Raft, _world.Addresses.RoutesOf(Position), Now, () => _tenure is { HasStopped: false });
         _operations = new HostOperations(Node, () => Now);
