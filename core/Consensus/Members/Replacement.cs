@@ -49,7 +49,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
     internal ReplacementStep Advance(RaftNode raft, TimeSpan now)
     {
         if (!raft.IsLeader) return Refuse(ReplacementReason.NotLeader);
-        if (node == raft.Id) return Refuse(ReplacementReason.IsLeader);
+        if (node == raft.Id) return AnswerForLeader(raft);
         if (_began is null) (_began, _firstRound) = (now, raft.Round + 1);
         PeerProgress? peer = Find(raft);
         DirectoryStanding standing = peer is null ? DirectoryStanding.Member : raft.StandingOf(peer, _began.Value);
@@ -71,6 +71,14 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
         // The node must have stored the latest configuration. One that does not get that far may never get any further.
         if (peer.CountedMatch < raft.MembershipIndex) return Wait(ReplacementReason.NotCaughtUp);
         return isVoter || !becomesVoter ? new ReplacementStep(ReplacementStage.Done) : Make(MembershipTarget.Voter, raft, now);
+    }
+
+    /// <summary>The node may have been elected since an earlier request, whose response was lost, completed its replacement.</summary>
+    private static ReplacementStep AnswerForLeader(RaftNode raft)
+    {
+        if (!raft.Membership.IsVoter(raft.Id) || !raft.HasTakenPlace(raft.Id)) return Refuse(ReplacementReason.IsLeader);
+        bool isCommitted = raft.MembershipIndex <= raft.CommitIndex && !raft.Membership.IsJoint && raft.HasCommittedInTerm;
+        return isCommitted ? new ReplacementStep(ReplacementStage.Done) : Wait(ReplacementReason.NotCommitted);
     }
 
     private ReplacementStep Make(MembershipTarget target, RaftNode raft, TimeSpan now)

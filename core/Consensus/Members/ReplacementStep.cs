@@ -27,7 +27,7 @@ public enum ReplacementReason : byte
     /// <summary>Refused: this node does not lead, or does not lead any more. The next leader goes on from what the log says.</summary>
     NotLeader = 1,
 
-    /// <summary>Refused: the node to be replaced is the leader.</summary>
+    /// <summary>Refused: the node to be replaced is the leader, and has not recently become a voter.</summary>
     IsLeader = 2,
 
     /// <summary>Refused: no member, and no address to reach it at.</summary>

@@ -12,6 +12,7 @@ namespace DEngine.Core.Raft;
 /// </summary>
 public sealed partial class RaftNode
 {
+    private readonly RecentPromotions _promotions = new();
     private string _reportedMembers = "";
 
     /// <summary>The latest configuration in this node's log, whether it is committed or not.</summary>
@@ -40,13 +41,13 @@ public sealed partial class RaftNode
     public Membership MembershipAt(long index) => _state.Memberships.At(index);
 
     /// <summary>
-    /// Whether a voter got its vote, or its current data directory, within the configurations that this node still has. Such a voter has replaced an earlier
-    /// member, or is a new one (Z10).
+    /// Whether a voter got its vote, or its current data directory, recently or within the configurations that this node still has. Such a voter has replaced
+    /// an earlier member, or is a new one (Z10).
     /// </summary>
     internal bool HasTakenPlace(NodeId voter)
     {
         NodeIdentity directory = Membership.IdentityOf(voter);
-        return _state.Memberships.IsAnyFrom(0, earlier =>
+        return _promotions.Contains(voter, Now) || _state.Memberships.IsAnyFrom(0, earlier =>
             earlier.Find(voter) is not { IsVoter: true } known || (!known.Identity.IsNone && known.Identity != directory));
     }
 
@@ -79,7 +80,9 @@ public sealed partial class RaftNode
         _time.OnAppended(entry);
         LacksData |= entry.Kind == EntryKind.Omitted;
         if (entry.Kind != EntryKind.Membership) return;
+        Membership before = Membership;
         _state.Memberships.Append(entry);
+        _promotions.OnAppended(before, Membership, Now);
         OnMembershipChanged();
     }
 

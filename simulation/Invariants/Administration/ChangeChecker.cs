@@ -142,7 +142,7 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
         void Ask(NodeId node, Replacement replacement, ReplacementReason due) =>
             Expect(node, replacement.Advance(raft, now).Reason, raft.IsLeader ? due : ReplacementReason.NotLeader);
         Membership members = raft.Membership;
-        Ask(raft.Id, Replacement.Of(raft.Id, raft), ReplacementReason.IsLeader);
+        if (!raft.IsLeader || !raft.HasTakenPlace(raft.Id)) Ask(raft.Id, Replacement.Of(raft.Id, raft), ReplacementReason.IsLeader);
         Ask(Stranger, Replacement.Of(Stranger, raft), ReplacementReason.Unknown);
 
         // Behind a snapshot only the number of voters tells whether one is missing.

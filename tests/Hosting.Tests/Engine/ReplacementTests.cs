@@ -29,6 +29,11 @@ public sealed class ReplacementTests
         Assert.Equal("active", await StatusOfAsync(leader, wiped));
         await EngineCluster.UntilAsync(() => back.Metrics.AppliedIndex > 0 && back.Metrics.AppliedIndex >= leader.Metrics.AppliedIndex);
 
+        // The response may have been lost, so a repeated request succeeds too, even if the node has become the leader since.
+        await leader.ReplaceMemberAsync(wiped);
+        await leader.TransferLeadershipAsync(wiped);
+        await back.ReplaceMemberAsync(wiped);
+
         // Its vote counts again: without the third of them it is needed.
         uint third = cluster.Running.First(engine => engine != leader && engine != back).NodeId;
         await cluster.StopNodeAsync((int)third);

@@ -91,6 +91,33 @@ public sealed class ReplacementStepTests
         Assert.Equal(isDone ? Done : Refused(ReplacementReason.NotReplaced), Advance(n1, replacement));
     }
 
+    [Theory]
+    [InlineData(59, true)]
+    [InlineData(61, false)]
+    public void A_repeated_request_is_done_for_an_hour_although_a_snapshot_has_replaced_the_promotion(int minutes, bool isDone)
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3l").Lead();
+        n1.Acknowledge(2, 3);
+        Assert.Equal(MembershipStatus.Proposed, n1.Change(new MembershipChange(N3, MembershipTarget.Voter)));
+        n1.Acknowledge(2, 3);
+        n1.Acknowledge(2, 3);
+        n1.Raft.OnSnapshotSaved(new SnapshotId(n1.Raft.Log.Last, 1, 1), n1.Now);
+        n1.Now += TimeSpan.FromMinutes(minutes);
+        n1.Hear(2);
+
+        var repeated = new Replacement(N3, isListed: false);
+        Advance(n1, repeated);
+        n1.Beat(2, 3);
+        Assert.Equal(isDone ? Done : Refused(ReplacementReason.NotReplaced), Advance(n1, repeated));
+    }
+
+    [Fact]
+    public void A_repeated_request_is_done_if_the_replaced_node_has_become_the_leader()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1l 2 3", log: [Naming(1, 1, "1 2 3")]).Lead();
+        Assert.Equal(Done, Advance(n1, Replacement.Of(N1, n1.Raft)));
+    }
+
     [Fact]
     public void A_request_goes_on_with_a_learner_as_soon_as_it_is_near_enough_and_the_leader_is_free()
     {

@@ -13,6 +13,8 @@ internal static class ReplacementText
     private const string NewMachine =
         "To replace a failed machine, start the new one with the failed node's ID and its own address, and run `dengine replace` for that ID.";
 
+    private const string MayBeDone = "If you have already run `dengine replace` for it, that command has succeeded.";
+
     public static string NotLeaderAnyMore(uint self, uint node) =>
         $"Node {self} is no longer the leader. Retry, and the new leader will resume the replacement of node {node}.";
 
@@ -20,12 +22,12 @@ internal static class ReplacementText
     public static string Of(in ReplacementStep refused, uint self, uint node) => refused.Reason switch
     {
         ReplacementReason.NotLeader => $"Node {self} is not the leader. Send the request to the leader.",
-        ReplacementReason.IsLeader => $"Node {node} is the leader, so it still has its data directory: there is nothing to replace.",
+        ReplacementReason.IsLeader => $"Node {node} is the leader, so there is nothing to replace. {MayBeDone}",
         ReplacementReason.Unknown => $"There is no node {node} in initial_cluster, or among the members.",
         ReplacementReason.NeverMember => $"Node {node} has never been a member. Run `dengine join {node}` to add it. {NewMachine}",
         ReplacementReason.WasRemoved => $"Node {node} has been removed. Run `dengine join {node}` to add it again.",
         ReplacementReason.Outdated => OrderText.Outdated(node, refused.Level),
-        ReplacementReason.NotReplaced => $"Node {node} still has its original data directory, and is a voter: there is nothing to replace.",
+        ReplacementReason.NotReplaced => $"Node {node} is already a voter on its current data directory, so there is nothing to replace. {MayBeDone}",
         ReplacementReason.WrongDirectory =>
             $"Node {node} is running on {NameOf(refused.Standing)}. Stop it, keep a copy of that directory if you need it, run `dengine reset` with the node's "
             + "configuration, start it, and retry.",
