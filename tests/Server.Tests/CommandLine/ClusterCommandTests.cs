@@ -47,7 +47,7 @@ public sealed class ClusterCommandTests(ServedNode node) : IClassFixture<ServedN
 
     [Fact]
     public async Task A_transfer_without_another_voter_is_refused_with_the_reason() =>
-        Assert.Contains("Too few voters", (await Run("transfer")).Error, StringComparison.Ordinal);
+        Assert.Contains("no other node to transfer leadership to", (await Run("transfer")).Error, StringComparison.Ordinal);
 
     [Fact]
     public async Task The_next_endpoint_is_asked_when_one_cannot_be_reached()

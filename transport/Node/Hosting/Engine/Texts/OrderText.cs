@@ -39,6 +39,8 @@ internal static class OrderText
             OrderStatus.NotVoter => $"Node {node} is a learner, and cannot become the leader: specify a voter.",
             OrderStatus.ReadOnly =>
                 $"Node {node} is a read-only learner. To make it a voter, remove it, start it with status = 0, and run `dengine join {node}`.",
+            OrderStatus.LastVoter when order.Kind == OrderKind.StepDown =>
+                "There is no other node to transfer leadership to: the leader is the only voter with data. Add and promote another node first.",
             OrderStatus.LastVoter => "Too few voters with data would be left: add and promote another one first.",
             OrderStatus.Witness => $"Node {node} is a witness, and cannot become the leader: specify a voter with data.",
             OrderStatus.NumberTaken =>
