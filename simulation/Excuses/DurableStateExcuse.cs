@@ -24,8 +24,9 @@ internal static class DurableStateExcuse
         SimulatedNode[] replicas = [.. current.Where(node => !node.LacksData && world.Members.IsMember(node.Id))];
         if (replicas.Length == 0 || !Array.TrueForAll(replicas, node => DependsOnFiles(ReplicaOn(node)))) return false;
 
-        // No node can send a snapshot, so an operator's order cannot be committed if the nodes that need one are part of every quorum.
-        if (!world.Members.IsQuorum(voter => Array.Exists(current, node => node.Id == voter)))
+        // No node can send a snapshot, so an operator's order cannot be committed if the nodes that need one are part of every quorum. A node that
+        // is recovering lost entries does not count until the others have committed one.
+        if (!world.Members.IsQuorum(voter => Array.Exists(current, node => node.Id == voter && node.Node!.Raft.Counts)))
         {
             return Is("no progress")
                 && Array.TrueForAll(replicas, node => ReplicaOn(node).IsReplaying ? IsAheadOf(ReplicaOn(node), log) : NeedsHelp(ReplicaOn(node)));

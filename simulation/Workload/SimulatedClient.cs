@@ -248,6 +248,10 @@ internal sealed class SimulatedClient : ISessionPort
     {
         if (_readsOnly)
             return new OperationStep(Index, drawn.Number, ClientFunction.Read, drawn.Function == ClientFunction.Scan ? WorkloadPlan.KeyOf(0) : drawn.Key);
+
+        // A state machine whose files are lost may stay halted. The store must keep running, so the client increments the counter instead.
+        if (drawn.Function == ClientFunction.Add && _world.LeaderOr(-1) is >= 0 and var leader && _world.Nodes[leader].HasLostMachineFiles)
+            return drawn with { Value = "" };
         return drawn.Consistency == ReadConsistency.Eventual ? drawn with { Consistency = ReadConsistency.Linearizable } : drawn;
     }
 

@@ -59,6 +59,8 @@ internal sealed partial class SimulatedNode
     /// <summary>The replicas that are compared with a reference: <see cref="OwnReplica"/>, and that of a second custom state machine.</summary>
     public IEnumerable<Replica> CheckedReplicas => (Home.Machine?.All ?? []).Select(books => Node?.Machines?.Set.Find(books.Name)).OfType<Replica>();
 
+    public bool HasLostMachineFiles => Durability is not null && CheckedReplicas.Any(Durability.HasLostFiles);
+
     /// <summary>Releases are safe from feature level 0.2 on, so that of an application does not begin earlier.</summary>
     public bool MayRunNewCode =>
         Home.Machine?.Own is var own && (own == Meter.Releases || own == Meter.Faults || Home.Checker.CommittedMembership?.Level >= FeatureLevel.Second);
