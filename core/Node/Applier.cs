@@ -80,6 +80,9 @@ public sealed class Applier
 
     internal bool HasStore { get; }
 
+    /// <inheritdoc cref="StoreEngine.IsReleased"/>
+    internal bool IsStoreReleased => _store is { Engine.IsReleased: true };
+
     /// <summary>Index of the newest entry applied, published or not; 0 before the first.</summary>
     public long AppliedIndex => Applied.Index;
 
@@ -221,6 +224,17 @@ public sealed class Applier
 
     /// <summary>Begins to build what a snapshot holds, aside from what is in use. Any thread.</summary>
     public SnapshotRestore BeginRestore() => new(new SessionTable(_sessionOptions), _stateMachine.BeginRestore());
+
+    /// <summary>Begins to build only the store from a snapshot, for <see cref="RestoreStore"/>. Any thread.</summary>
+    internal SnapshotRestore BeginStoreRestore() => new(new SessionTable(_sessionOptions), new StoreOnlyRestore(_store!.BeginRestore()));
+
+    /// <summary>Gives a released store its contents back, from the node's own snapshot at <see cref="Applied"/>.</summary>
+    internal void RestoreStore(SnapshotRestore restore)
+    {
+        ulong released = _store!.Newest.Digest;
+        Invariant.Holds(restore.StateDigest == released, "a reloaded store is the one that was released (S1)", restore.StateDigest, released);
+        _store.Restore(((StoreOnlyRestore)restore.State).Store, AppliedIndex);
+    }
 
     /// <summary>Puts what was built from a snapshot in the place of everything applied so far, and publishes it.</summary>
     /// <param name="restore">Whole; the applier's from here on.</param>

@@ -116,7 +116,7 @@ public sealed partial class Node
         {
             // An offer was captured in the previous pass. The time since then may have been spent in a state machine, and must not count against the disk.
             if (request is SnapshotRequest.ForStore { Job: StateOffer }) _raft.OnReadBegun(_now);
-            _ports.Snapshots.Submit(request);
+            _ports.Snapshots.Submit(request is SnapshotRequest.Store chunk && _installs is not null ? _installs.DeferBuild(chunk) : request);
         }
 
         _raft.Effects.Snapshots.Clear();
@@ -210,7 +210,8 @@ public sealed partial class Node
     private void SaveIfDue(TimeSpan now)
     {
         _freeSpace.Tick(now);
-        _offers?.Tick(now);
+        _installs?.Tick(now);
+        if (!IsStoreReleased) _offers?.Tick(now);
         _saves.Tick(now);
     }
 

@@ -22,6 +22,12 @@ public sealed partial class Node
     internal bool PausesAppends =>
         _saves.IsOutgrown(Memory.Budget, times: 2) || (WaitsForValues && _raft.Log.Bytes - _raft.LogBytesMax > Memory.Budget?.BurstBytes);
 
+    /// <inheritdoc cref="StoreEngine.IsReleased"/>
+    internal bool IsStoreReleased => _applier.IsStoreReleased;
+
+    /// <inheritdoc cref="InstallScheduler.ReleasesStore"/>
+    internal bool ReleasesStoreToInstall => _installs is { ReleasesStore: true };
+
     /// <inheritdoc cref="FreeSpace.Bytes"/>
     internal long? DiskFreeBytes => _freeSpace.Bytes;
 
@@ -72,6 +78,7 @@ public sealed partial class Node
                 _freeSpace.OnPartStored(stored);
                 Lag.OnStored(stored);
                 _raft.OnSnapshotStored(stored.Snapshot, stored.NextOffset, now);
+                _installs?.OnStored(stored, now);
                 break;
             case SnapshotResult.NotAgreed refused:
                 _freeSpace.OnTransferEnded();
@@ -81,6 +88,12 @@ public sealed partial class Node
                 _freeSpace.OnTransferEnded();
                 Install(received, now);
                 break;
+            case SnapshotResult.BuildEnded:
+                _installs!.OnBuildEnded();
+                break;
+            case SnapshotResult.Reloaded reloaded:
+                _installs!.OnReloaded(reloaded.Restore);
+                break;
             default:
                 Invariant.Broken($"unknown result {result}");
                 break;
@@ -89,8 +102,10 @@ public sealed partial class Node
 
     /// <summary>Holds everything applied still, for a backup; between passes only. To be linearizable, call it after a read that is.</summary>
     /// <remarks>It does not name the members: a cluster that begins with it has members of its own.</remarks>
+    /// <exception cref="ObjectDisposedException">The node has released its store to install a snapshot.</exception>
     public SnapshotCapture Capture()
     {
+        if (IsStoreReleased) throw new StoreReleasedException();
         using MachineTimer.Scope timed = _timer.Time(nameof(IStateMachine.Capture), AppliedIndex);
         return _applier.Capture(level: _applier.Level);
     }
@@ -139,6 +154,7 @@ public sealed partial class Node
         if (!replaces)
         {
             received.Restore.Dispose();
+            _installs?.ReloadIfReleased();
             return;
         }
 

@@ -96,6 +96,7 @@ public sealed partial class Node
 
     // The disk.
     private readonly SaveScheduler _saves;
+    private readonly InstallScheduler? _installs;
     private readonly FreeSpace _freeSpace;
     private readonly FullDisks _fullDisks;
 
@@ -188,6 +189,7 @@ public sealed partial class Node
             Pages = _pages,
             Machines = Machines,
         };
+        if (_storeKeeper is not null) _installs = new InstallScheduler(_raft, _applier, _storeKeeper.Store, Memory, _saves, ports.Snapshots);
         if (ports.Archive is { } archive)
         {
             var writer = new ArchiveWriter(_raft, _applier, archive, _options.Archive)
@@ -357,8 +359,8 @@ public sealed partial class Node
     /// <summary>Null: the node has no key-value store.</summary>
     internal ViewBudget? ViewBudget => _upkeep?.ViewBudget;
 
-    /// <inheritdoc cref="PageKeeper.IsWaiting"/>
-    internal bool WaitsForValues => _pages is { IsWaiting: true };
+    /// <summary>Whether the next entry cannot be applied until values have been read from pages, or a released store has been replaced.</summary>
+    internal bool WaitsForValues => _pages is { IsWaiting: true } || IsStoreReleased;
 
     /// <summary>
     /// New keys are refused, by a disk, the memory budget or the quota. The budget counts from 99%: data never takes all of it, because the write that would
@@ -376,7 +378,7 @@ public sealed partial class Node
         get
         {
             bool hasOwnState = AppliedIndex > 0 && (Store is null || _machineHolder is { Set.Program.Count: > 0 });
-            if (Store?.Keys.Live.Count > 0 || hasOwnState) return true;
+            if (Store?.Keys.Live.Count > 0 || IsStoreReleased || hasOwnState) return true;
             for (long index = AppliedIndex + 1; index <= _raft.Log.LastIndex; index++)
             {
                 if (_raft.Log[index].Kind == EntryKind.Command) return true;

@@ -15,8 +15,8 @@ internal sealed class ServingCondition(RaftNode raft, Applier applier, DigestCom
     /// <inheritdoc cref="DigestComparison.IsInDoubt"/>
     public bool IsInDoubt => digests.IsInDoubt;
 
-    /// <summary>The node takes new requests.</summary>
-    public bool Serves => !IsStopping && !IsInDoubt;
+    /// <summary>The node takes new requests. A leader checks them against its store, so it takes none while that is released.</summary>
+    public bool Serves => !IsStopping && !IsInDoubt && !(raft.IsLeader && applier.IsStoreReleased);
 
     /// <summary>The same, and it can expect the log to reach it. Otherwise waiting here does not help a caller, and another node may serve.</summary>
     public bool ServesAsMember => Serves && raft.IsMember && !raft.IsOutside;

@@ -20,6 +20,18 @@ internal interface IStore
     /// <exception cref="ObjectDisposedException">The store has been closed.</exception>
     StoreView Open(ViewOptions options = ViewOptions.None);
 
+    /// <summary>
+    /// Frees the memory of the keys, values, history and leases, except for what open views hold. Until the next <see cref="Restore"/>, nothing may be applied
+    /// or captured, and reads throw <see cref="StoreReleasedException"/>. The loop's thread, between runs.
+    /// </summary>
+    void Release();
+
+    /// <inheritdoc cref="IStateMachine.BeginRestore"/>
+    IStateRestore BeginRestore();
+
+    /// <inheritdoc cref="IStateMachine.Restore"/>
+    void Restore(IStateRestore restore, long appliedIndex);
+
     /// <summary>Does the evicting and cleaning that publishes have left, so that an idle store gives its memory back too. The loop's thread, between runs.</summary>
     void Tidy();
 

@@ -59,7 +59,11 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     public KeyValueView View() => new(_published.Hold());
 
     /// <inheritdoc/>
-    public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record) => _published.TryGetAtOnce(key, out record) && record is not null;
+    public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record)
+    {
+        if (!_published.TryGetAtOnce(key, out record)) record = _published.Load(_views, key);
+        return record is not null;
+    }
 
     /// <inheritdoc/>
     public KeyValueScan Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, long bytesMax, IList<KeyValueRecord> output) =>
@@ -68,6 +72,12 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     bool IStore.TryGetAtOnce(ReadOnlySpan<byte> key, out KeyValueRecord? found) => _published.TryGetAtOnce(key, out found);
 
     StoreView IStore.Open(ViewOptions options) => _published.Open(_views, options);
+
+    void IStore.Release()
+    {
+        _engine = _engine.ToReleased(_values);
+        _published.Release();
+    }
 
     void IStore.Tidy()
     {

@@ -42,6 +42,9 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
 
     public StoreHeader Header => _header;
 
+    /// <summary>Whether the store has released its contents to make room for a snapshot from the leader.</summary>
+    public bool IsReleased { get; private init; }
+
     /// <inheritdoc cref="IStateMachine.StateDigest"/>
     public ulong Digest => Keys.Digest + Leases.Digest + Quotas.Table.Digest + _header.Digest;
 
@@ -83,6 +86,13 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
 
     public void Restore(in StoreHeader header) => (_header, Keys.KeepsHistory) = (header, true);
 
+    /// <summary>Returns the empty engine that stands in for this one after <see cref="IStore.Release"/>. It keeps only the header.</summary>
+    public StoreEngine ToReleased(IValueStore emptyValues) => new(NodeFill.Default with { Limits = Limits }, emptyValues)
+    {
+        _header = _header,
+        IsReleased = true,
+    };
+
     /// <inheritdoc cref="IStore.Prepare"/>
     public void Prepare(RaftLog log, long first, long last) => _prepared = new PreparedEntries(log, first, last);
 
@@ -116,6 +126,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     /// <summary>Ends a run: the state as it is now, for any thread.</summary>
     public PublishedRoot Freeze(long appliedIndex)
     {
+        Invariant.Holds(!IsReleased, "a released store publishes nothing (R6)");
         Invariant.Holds(appliedIndex >= _lastApplied, "what is published covers what was applied", appliedIndex, _lastApplied);
         (_lastApplied, _prepared, _payload) = (appliedIndex, default, default);
         Parser.Begin(default);

@@ -32,7 +32,7 @@ internal sealed class BackupShelf(SimulatedWorld world, RunPlan plan)
         if (world.Machine is { MayHalt: true }) return "a restored cluster is judged without releases and halts";
         if (isOfDirectory) return null;
         bool serves = node.Node is { AppliedIndex: > 0 } running && !node.HasLeftLoop && running.Gate.Admits(ReadConsistency.Eventual, node.Now);
-        return serves ? null : $"{node.Id} serves no reads, or has applied nothing";
+        return serves && !node.Node!.IsStoreReleased ? null : $"{node.Id} serves no reads, or has applied nothing";
     }
 
     public void Take(SimulatedNode node, bool isOfDirectory)

@@ -170,6 +170,12 @@ internal enum Quantity : byte
     /// <summary>States with damaged pages that a peer's has replaced.</summary>
     MendedStates,
 
+    /// <summary>Stores that a node has released in order to build the leader's.</summary>
+    ReleasedStores,
+
+    /// <summary>Released stores that a node has read back from its own snapshot.</summary>
+    ReloadedStores,
+
     /// <summary>Values that a node has read for a peer that had lost them.</summary>
     DonatedValues,
 

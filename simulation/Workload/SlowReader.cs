@@ -81,6 +81,10 @@ internal sealed class SlowReader
             if (piece.Count > 0 && _wasRevoked) _contents.Add(Quantity.ReadsAfterRevocations);
             return piece.Count == _pieceItems;
         }
+        catch (StoreReleasedException) when (_wasRevoked)
+        {
+            return false;
+        }
         catch (StorageDamagedException failure)
         {
             _checker.OnFailed(failure.Message, _node.Faults.FailedReads > failedReads || _node.Pages is { WasLastReadHit: true });

@@ -29,7 +29,8 @@ internal sealed class SlowReaders(SimulatedWorld world, RunPlan plan, SimulatedN
                 if (!reader.ReadPiece()) place.Reader = null;
             }
 
-            if (place.Reader is not null || world.IsSettled || !node.Store.Newest.Header.HasHistory || !node.HasJudgedState) continue;
+            bool isReadable = node.Store.Newest is { Header.HasHistory: true, IsReleased: false };
+            if (place.Reader is not null || world.IsSettled || !isReadable || !node.HasJudgedState) continue;
             DeterministicRandom random = new Draws(plan.Seed).Of(Concern.SlowReaders, ((long)node.Life << 8) + node.Position, ++_ordinal);
             TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMin;
             TimeSpan pause = random.Between(timeout / 8, timeout * PauseTimeoutsMax);

@@ -30,7 +30,7 @@ internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null)
     public KeyValueView View() => new(Root);
 
     /// <summary>May be ahead of <see cref="View"/> within a run, for an append publishes in order to read.</summary>
-    public KeyValueView NewestView() => new(Newest());
+    public KeyValueView NewestView() => new(NewestRoot());
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
@@ -96,11 +96,11 @@ internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null)
 
     private void OnPublished(long appliedIndex)
     {
-        Root = Newest();
+        Root = NewestRoot();
         _applied = _looked = appliedIndex;
     }
 
-    private PublishedRoot Newest()
+    public PublishedRoot NewestRoot()
     {
         PublishedRoot root = Store.Read(0, static (root, _) => root);
         return pages is null ? root : new PublishedRoot(root.Tree, root.AppliedIndex, root.Count, pages.Copies)

@@ -142,6 +142,15 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
         replaced.Close();
     }
 
+    public void Release()
+    {
+        PageVolume released = _volume;
+        _volume = new PageVolume(_files);
+        (Engine, _changesAtSave) = (Engine.ToReleased(_volume), 0);
+        _published.Release();
+        released.Close();
+    }
+
     public bool WantsSave(long snapshotBytes) =>
         _volume.WantsSave || HasHistoryShrunk || _volume.Notes.DroppedBytes - snapshotBytes > Math.Max(_files.Options.DeadBytesMin, _volume.DiskBytes / DroppedShare);
 

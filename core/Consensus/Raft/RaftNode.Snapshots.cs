@@ -217,7 +217,7 @@ public sealed partial class RaftNode
     /// Whether a received snapshot belongs to this log: its last entry is committed on this node, or the leader of the current term has sent it. A snapshot
     /// that was still being verified when its term ended may hold entries that an accepted data loss has since given up.
     /// </summary>
-    private bool BelongsToLog(SnapshotId snapshot)
+    internal bool BelongsToLog(SnapshotId snapshot)
     {
         if (snapshot.Last.Index > CommitIndex) return _incoming.IsFrom(Term, snapshot);
         return snapshot.Last.Index < Log.Base.Index || Log.Contains(snapshot.Last);

@@ -63,7 +63,19 @@ public abstract record SnapshotRequest
     {
         /// <summary>The node agrees to be a witness. Otherwise a snapshot without data gets no name, for a start would take it over (W1).</summary>
         public bool MayLackData { get; init; }
+
+        /// <summary>Whether the state of a complete snapshot is built only after a <see cref="Build"/> request.</summary>
+        internal bool DefersBuild { get; init; }
     }
+
+    /// <summary>
+    /// Build the state of a snapshot that <see cref="SnapshotResult.Stored.AwaitsBuild"/>, unless another one has replaced it. The results are those of
+    /// <see cref="Store"/>, followed by <see cref="SnapshotResult.BuildEnded"/>.
+    /// </summary>
+    internal sealed record Build(SnapshotId Snapshot) : SnapshotRequest;
+
+    /// <summary>Read one of the node's own snapshots. Answered by <see cref="SnapshotResult.Reloaded"/>. A failure stops the node.</summary>
+    internal sealed record Reload(SnapshotId Snapshot, Func<SnapshotRestore> BeginRestore) : SnapshotRequest;
 
     /// <summary>A snapshot that was received is taken over: those before it need not be kept for the log any more. Not answered.</summary>
     /// <param name="Snapshot">Which.</param>

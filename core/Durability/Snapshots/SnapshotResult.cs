@@ -54,7 +54,16 @@ public abstract record SnapshotResult : NodeEvent
 
         /// <summary>It has come whole and is of no use, for this reason; null: nothing is wrong with it.</summary>
         public string? Problem { get; init; }
+
+        /// <summary>Whether the snapshot is complete, and waits for a <see cref="SnapshotRequest.Build"/> request.</summary>
+        internal bool AwaitsBuild { get; init; }
     }
+
+    /// <summary>A <see cref="SnapshotRequest.Build"/> request has ended, whether it has succeeded or not.</summary>
+    internal sealed record BuildEnded : SnapshotResult;
+
+    /// <summary>A <see cref="SnapshotRequest.Reload"/> request has succeeded.</summary>
+    internal sealed record Reloaded(SnapshotRestore Restore) : SnapshotResult;
 
     /// <summary>A snapshot without data has come to a node that is to keep its data; nothing is left of it.</summary>
     public sealed record NotAgreed(SnapshotId Snapshot) : SnapshotResult;

@@ -48,6 +48,7 @@ public sealed class SnapshotWork(
     private LogPosition _lastSaved;
     private SnapshotId _receiving;
     private SnapshotRestore? _finishing;
+    private bool _owesBuildEnded;
     private SnapshotId _lastReceived;
     private long _received;
     private (SnapshotId Snapshot, int Steps) _furthestRestore;
@@ -138,13 +139,19 @@ public sealed class SnapshotWork(
         Lane.LongJobs => _longJobs.Count > 0,
         Lane.MachineJobs => _machineJobs.Count > 0,
         Lane.Save => IsSaving,
-        Lane.Requests => _finishing is not null || _requests.Count > 0,
+        Lane.Requests => _finishing is not null || _owesBuildEnded || _requests.Count > 0,
         _ => throw new InvariantViolationException($"broken: unknown lane {lane}"),
     };
 
     private SnapshotResult? StepRequest()
     {
         if (_finishing is not null) return StepFinish(_finishing);
+        if (_owesBuildEnded)
+        {
+            _owesBuildEnded = false;
+            return new SnapshotResult.BuildEnded();
+        }
+
         SnapshotResult? result = Do(_requests.Peek());
         if (result is not SnapshotResult.ReadGoesOn) _requests.Dequeue();
         return result;
@@ -160,6 +167,13 @@ public sealed class SnapshotWork(
                 SnapshotResult? result = Store(store);
                 store.Bytes.Release();
                 return result;
+            case SnapshotRequest.Build build:
+                _owesBuildEnded = true;
+                return build.Snapshot == _receiving && _received == _receiving.Bytes ? BeginFinish(needsData: true) : null;
+            case SnapshotRequest.Reload reload:
+                SnapshotRestore restore = reload.BeginRestore();
+                _ = storage.Load(reload.Snapshot, restore);
+                return new SnapshotResult.Reloaded(restore);
             case SnapshotRequest.Remove remove:
                 Remove(remove.Snapshot);
                 return null;
@@ -357,8 +371,13 @@ public sealed class SnapshotWork(
             return new SnapshotResult.Stored(store.Snapshot, _receiving == store.Snapshot ? _received : 0) { IsFull = true };
         }
 
+        return store.DefersBuild ? new SnapshotResult.Stored(store.Snapshot, _received) { AwaitsBuild = true } : BeginFinish(needsData: !store.MayLackData);
+    }
+
+    private SnapshotResult? BeginFinish(bool needsData)
+    {
         (_finishing, _restoreSteps) = (beginRestore(), 0);
-        _finishing.NeedsData = !store.MayLackData;
+        _finishing.NeedsData = needsData;
         return StepFinish(_finishing);
     }
 

@@ -80,7 +80,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
     /// </summary>
     private bool IsLogLong => raft.Log.Bytes > raft.LogBytesMax && (raft.Log.Base.Index >= raft.Snapshot.Last.Index || BytesSinceSnapshot > raft.LogBytesMax);
 
-    private bool CanBegin => !IsSaving && IsClusterNamed;
+    private bool CanBegin => !IsSaving && IsClusterNamed && !applier.IsStoreReleased;
 
     /// <summary>
     /// Whether the applied entries name the members and the history of the cluster. A snapshot without these is a backup: a node that starts with one waits to
@@ -121,6 +121,15 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
     {
         if (EntriesSinceSnapshot <= 0 || !CanBegin) return false;
         Begin(SaveReason.Requested, now);
+        return true;
+    }
+
+    /// <summary>Hurries the running save, or begins one, because <see cref="InstallScheduler"/> needs a snapshot at the applied index.</summary>
+    /// <returns>False if no save is running and none can begin now.</returns>
+    public bool TrySaveBeforeInstall(TimeSpan now)
+    {
+        if (!IsSaving && (now < _retryAt || !TrySave(now))) return false;
+        Hurry();
         return true;
     }
 
@@ -224,7 +233,12 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
 
     private void HurryIfLogGrows()
     {
-        if (_isHurried || BytesSinceCapture <= (WritesCheckpoints ? raft.LogBytesMax : _policy.LogBytesMax) / HurryShare) return;
+        if (BytesSinceCapture > (WritesCheckpoints ? raft.LogBytesMax : _policy.LogBytesMax) / HurryShare) Hurry();
+    }
+
+    private void Hurry()
+    {
+        if (_isHurried) return;
         _isHurried = true;
         port.Submit(new SnapshotRequest.Hurry());
     }

@@ -55,6 +55,10 @@ internal sealed class VersionRead(IStore store, NodeId peer, ValueRequest reques
         {
             // The store knows of it now.
         }
+        catch (StoreReleasedException)
+        {
+            // The peer asks again.
+        }
 
         return false;
     }

@@ -39,4 +39,7 @@ internal enum StepLimit : byte
 
     // This tells a small state of a state machine from a large one.
     HeldImageBytes,
+
+    // This tells a store that stays in memory while a snapshot is installed from one that is released first.
+    KeptStoreBytes,
 }

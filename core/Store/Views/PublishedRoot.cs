@@ -28,9 +28,12 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
     /// <summary>The tombstones of deleted keys that history keeps.</summary>
     internal TreeView Deleted { get; init; } = TreeView.Empty;
 
-    internal ChangeList Changes { get; init; }
+    internal ChangeList Changes { get => IsReleased ? throw new StoreReleasedException() : field; init; }
 
-    internal LeaseSet Leases { get; init; }
+    internal LeaseSet Leases { get => IsReleased ? throw new StoreReleasedException() : field; init; }
+
+    /// <summary>Whether the store has released its contents (<see cref="IStore.Release"/>), so that this state has only its numbers and quotas.</summary>
+    internal bool IsReleased { get; private init; }
 
     /// <summary>How many granted leases each user has. The empty name has those without an owner.</summary>
     internal ImmutableSortedDictionary<string, int> LeasesByOwner { get; init; } = LeaseTable.NoOwners;
@@ -67,6 +70,18 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
         get => Volatile.Read(ref _isHeld);
         set => Volatile.Write(ref _isHeld, value);
     }
+
+    /// <summary>Returns this state without its contents.</summary>
+    internal PublishedRoot ToReleased() => new(TreeView.Empty, appliedIndex, count, MemoryValues.Instance)
+    {
+        IsReleased = true,
+        LeasesByOwner = LeasesByOwner,
+        Quotas = Quotas,
+        Header = Header,
+        Digest = Digest,
+        LiveBytes = LiveBytes,
+        HistoryBytes = HistoryBytes,
+    };
 
     /// <summary>The version or tombstone of a key before another one.</summary>
     /// <returns>Null: there was none, or it is compacted.</returns>

@@ -41,8 +41,14 @@ internal sealed class PublishedRootCell<TSteps>
         deleted.OnPublished(root.Deleted, isPreviousHeld);
     }
 
+    /// <summary>Replaces the newest state with one that rejects every read. The writer's thread only, which must never change the old trees again.</summary>
+    internal void Release() => _ = Interlocked.Exchange(ref _newest, Peek().ToReleased());
+
     /// <summary>The newest published state, to keep for any time. It costs the writer a copy of each path that it next changes. Any thread.</summary>
-    internal PublishedRoot Hold()
+    /// <exception cref="StoreReleasedException">The store has been released.</exception>
+    internal PublishedRoot Hold() => HoldNewest() is { IsReleased: false } root ? root : throw new StoreReleasedException();
+
+    private PublishedRoot HoldNewest()
     {
         while (true)
         {
@@ -60,10 +66,12 @@ internal sealed class PublishedRootCell<TSteps>
     {
         TSteps.Step();
         StoreView view = views.Add(options);
-        PublishedRoot root = (options & ViewOptions.WithoutTrees) != 0 ? Peek() : Hold();
+        PublishedRoot root = (options & ViewOptions.WithoutTrees) != 0 ? Peek() : HoldNewest();
         TSteps.Step();
         view.Attach(root);
-        return view;
+        if (!root.IsReleased) return view;
+        view.Dispose();
+        throw new StoreReleasedException();
     }
 
     /// <summary>The newest published state, for all but its trees. Any thread.</summary>
@@ -74,10 +82,11 @@ internal sealed class PublishedRootCell<TSteps>
     }
 
     /// <summary>Looks one key up in the newest published state, at no cost to the writer. Any thread.</summary>
-    /// <returns>The address of its version in that root; 0: the key does not exist.</returns>
+    /// <returns>The address of its version in that root; 0 if the key does not exist, or the root is released.</returns>
     internal long Find(ReadOnlySpan<byte> key, out PublishedRoot root)
     {
-        if (!TreeReader.TryFind<TSteps>((root = Peek()).Tree, key, out long address)) _ = TreeReader.TryFind<TSteps>((root = Hold()).Tree, key, out address);
+        if (TreeReader.TryFind<TSteps>((root = Peek()).Tree, key, out long address)) return address;
+        _ = TreeReader.TryFind<TSteps>((root = HoldNewest()).Tree, key, out address);
         return address;
     }
 
@@ -87,7 +96,9 @@ internal sealed class PublishedRootCell<TSteps>
         // A view without a root keeps the values of every state, so the lookup is free to take a second root.
         TSteps.Step();
         using StoreView view = views.Add(ViewOptions.WithoutTrees);
-        return Find(key, out PublishedRoot root) is > 0 and var address && root.Rows[address] is var row ? new LoadedRow(row, root.Values.Load(row)).ToRecord() : null;
+        long address = Find(key, out PublishedRoot root);
+        if (root.IsReleased) throw new StoreReleasedException();
+        return address > 0 && root.Rows[address] is var row ? new LoadedRow(row, root.Values.Load(row)).ToRecord() : null;
     }
 
     /// <inheritdoc cref="IStore.TryGetAtOnce"/>
@@ -101,7 +112,7 @@ internal sealed class PublishedRootCell<TSteps>
     private bool TryCopy(ReadOnlySpan<byte> key, out KeyValueRecord? found)
     {
         found = null;
-        if (Find(key, out PublishedRoot root) is not (> 0 and var address)) return true;
+        if (Find(key, out PublishedRoot root) is not (> 0 and var address)) return !root.IsReleased;
         Row row = root.Rows[address];
         if (!row.TryGetValue(out ReadOnlyMemory<byte> value))
         {

@@ -46,7 +46,8 @@ internal sealed partial class SimulatedNode : IPassPort
     public bool ReadThroughGate(ThreadReadStep read)
     {
         byte[] key = Encoding.UTF8.GetBytes(read.Key);
-        if (_store!.Inner.Store is not KeyValueStore store) return Running.Gate.Admits(read.Consistency, Now) && ReadsFromPages(key);
+        if (_store!.Inner.Store is not KeyValueStore store || Running.IsStoreReleased)
+            return Running.Gate.Admits(read.Consistency, Now) && ReadsFromPages(key);
         if (!Running.Gate.TryGet(store, read.Consistency, Now, key, out KeyValueRecord? given)) return false;
         if (!Running.Gate.Admits(read.Consistency, Now)) throw new ViolationException($"READ {Id} serves a {read.Consistency} read that its gate refuses");
         store.View().TryGet(key, out KeyValueRecord? shown);
@@ -56,11 +57,25 @@ internal sealed partial class SimulatedNode : IPassPort
     /// <summary>Whether a caller's thread can read a key's value. If it can, that is the one which the checkers see.</summary>
     private bool ReadsFromPages(byte[] key)
     {
+        if (Running.IsStoreReleased) return ServesWhileReleased(key) ? throw new ViolationException($"READ {Id} serves a read from a released store") : false;
         if (Pages is not { } pages) return true;
         if (!pages.TryRead(key, out KeyValueRecord? given))
             return MayMeetDamage ? false : throw new ViolationException($"PAGE {Id} cannot read a value, and nothing is damaged: {pages.Store.Damage}");
         _ = _store!.Inner.NewestView().TryGet(key, out KeyValueRecord? shown);
         return given?.Digest() == shown?.Digest() ? true : throw new ViolationException($"PAGE {Id} serves another value than it has written");
+    }
+
+    private bool ServesWhileReleased(byte[] key)
+    {
+        try
+        {
+            _ = ((IKeyValueReader)Store).TryGet(key, out _);
+            return true;
+        }
+        catch (StoreReleasedException)
+        {
+            return false;
+        }
     }
 
     /// <summary>A read in each of so many passes.</summary>

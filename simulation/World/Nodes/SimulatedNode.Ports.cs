@@ -272,6 +272,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         SnapshotResult result = _snapshots.TakeResult();
         _isDropDue |= result is SnapshotResult.Saved or SnapshotResult.Received;
         if (result is SnapshotResult.Received) SnapshotsReceived++;
+        if (result is SnapshotResult.Reloaded) _world.Contents.Add(Quantity.ReloadedStores);
         _conduct!.OnResult(result, Now);
         if (!IsRotten && !Faults.HasFailedRead) _resume!.OnResult(result, _world.Nodes.ToArray().Select(node => node.Disk));
         if (result is SnapshotResult.BytesRead read) Holdings.OnLent(read.Bytes);
@@ -285,6 +286,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         bool isMended = wasDamaged && Pages!.Store.Damage is null && result is SnapshotResult.Received;
         if (isMended) _world.Contents.Add(Quantity.MendedStates);
         if ((Running.AppliedIndex != applied || isMended) && !HasGoneWrong && !LacksData) JudgeRestored();
+        if (result is SnapshotResult.Reloaded && HasJudgedState) new QueryChecker(Branch, $"{Id}, after a reload,").JudgeWhole(_store!.Inner.NewestRoot());
         if (Running.AppliedIndex != applied && !IsWitness) _world.Archive?.Checker.Forfeit(Running.AppliedIndex);
         if (Running.AppliedIndex != applied && !IsWitness) _world.Contents.Add(Quantity.Transfers);
         if (Running.AppliedIndex != applied) _world.OnMoment(this, Moment.Restored);
@@ -352,6 +354,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         CountEffect();
         _conduct!.OnSubmitted(request, _isInPass);
         if (request is SnapshotRequest.Save save) Home.Levels.OnSaving(Id, save.Capture);
+        if (request is SnapshotRequest.Build && Running.IsStoreReleased) _world.Contents.Add(Quantity.ReleasedStores);
         if (request is SnapshotRequest.Store store) Holdings.OnLent(store.Bytes);
         if (request is SnapshotRequest.Read read) _world.Limits.OnChunkAsked(Running, Position, read.Length, Now);
         OnSnapshotRequest(request);

@@ -104,6 +104,13 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
 
     StoreView IStore.Open(ViewOptions options) => Open(options);
 
+    /// <summary>The volume stays until a restore replaces it, because its memory has a fixed size.</summary>
+    void IStore.Release()
+    {
+        _engine = _engine.ToReleased(_volume);
+        _published.Release();
+    }
+
     void IStore.Tidy()
     {
         if (_engine.TryCleanLeftovers(_published.Peek().AppliedIndex)) Publish(_engine.AppliedIndex);

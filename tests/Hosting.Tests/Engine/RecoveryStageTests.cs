@@ -2,6 +2,8 @@ using System.Text.RegularExpressions;
 using DEngine.Configuration;
 using DEngine.Core.StateMachine;
 using DEngine.Engine;
+using DEngine.Hosting.Tests.Store;
+using DEngine.Protocol.Messages;
 
 namespace DEngine.Hosting.Tests.Engine;
 
@@ -57,6 +59,47 @@ public sealed class RecoveryStageTests
             && (await leader.GetStatusAsync()).Members.Single(member => member.Id == node).CatchUpStage == "builds_state");
         mayFinish.Set();
         await behind.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+    }
+
+    [Theory]
+    [InlineData(StateMachineKind.Memory)]
+    [InlineData(StateMachineKind.Faster)]
+    public async Task A_large_store_is_freed_before_a_snapshot_is_built_and_meanwhile_reads_fail_and_watches_wait(StateMachineKind kind)
+    {
+        using var mayFinish = new ManualResetEventSlim(initialState: true);
+        await using EngineCluster cluster = await StartAsync(options => (options.Storage.StateMachine, options.Memory.MaxBytes) = (kind, 32 << 20));
+
+        // Long keys take memory in every storage engine. These exceed an eighth of the budget.
+        IKeyValueClient leader = (await cluster.LeaderAsync()).Client;
+        foreach (int[] keys in Enumerable.Range(0, 4000).Chunk(200))
+            await Task.WhenAll(keys.Select(key => leader.PutAsync($"{key}".PadRight(1000, 'k'), "").AsTask()));
+        long before = await leader.PutAsync("a", "before");
+        foreach (EmbeddedEngine engine in cluster.Running) _ = await engine.Client.GetAsync("a");
+        int node = await StopFollowerAsync(cluster);
+        await leader.PutAsync("a", "after");
+        await OutrunLogAsync(cluster);
+
+        // The follower loads its own snapshot while the others are down, so that only the restore of the leader's is held.
+        int[] others = [.. Enumerable.Range(1, 3).Where(other => other != node)];
+        foreach (int other in others) await cluster.StopNodeAsync(other);
+        EmbeddedEngine behind = await StartNodeAsync(cluster, node, new Ballast(mayFinish));
+        WeakReference oldRows = await behind.Parts.Store.Service.Loop.CallAsync(static (loop, _) => new WeakReference(loop.Store!.Keys.Rows));
+        mayFinish.Reset();
+        foreach (int other in others) await StartNodeAsync(cluster, other, new Ballast());
+
+        await UntilReasonAsync(behind, "is loading the snapshot that it received");
+        await Waiting.UntilAsync(() =>
+        {
+            GC.Collect();
+            return !oldRows.IsAlive;
+        });
+
+        NotReadyException error = await Assert.ThrowsAsync<NotReadyException>(() => behind.Client.GetAsync("a", ReadConsistency.Eventual).AsTask());
+        Assert.Contains("replaces the store", error.Message, StringComparison.Ordinal);
+        await using Watcher watcher = await Watcher.BeginAsync(behind.Client, "a", new() { FromRevision = before });
+        mayFinish.Set();
+        await watcher.ExpectAsync("Put a=before", "Put a=after");
+        Assert.Equal("after", (await behind.Client.GetAsync("a", ReadConsistency.Eventual))?.ValueText);
     }
 
     [Fact]

@@ -58,6 +58,9 @@ public sealed class HeapPlanTests
             // The leader lets a follower's history burst to its full size, however far the follower's own buffers have shrunk.
             long stateMax = dataMax + (role is Role.Member or Role.EmbeddedMember ? plan.Budget.BurstBytes : 0);
             bool installs = role is Role.MemberInstallingSnapshot or Role.EmbeddedMemberInstallingSnapshot;
+
+            // A larger store is released before the leader's is built.
+            if (installs) stateMax = plan.Budget.KeptStoreBytes;
             HeapLoad full = new(stateMax, peers, installs);
             HeapLoad AnyLoad() => random.Next(2) == 0 ? full : new(random.NextInt64(stateMax), peers, installs && random.Next(2) == 0);
             HeapLoad[] loads = order switch
@@ -157,7 +160,7 @@ public sealed class HeapPlanTests
         SnapshotPolicy snapshots = EngineSettings.ToNode(Defaults, budget).Snapshots with { ShrinkLog = budget.Shrink };
         long w = plan.PendingWriteBytes;
 
-        long state = load.StateBytes + (load.IsInstalling ? dataMax : 0);
+        long state = load.StateBytes + (load.IsInstalling ? dataMax + plan.Budget.BurstBytes : 0);
         long history = budget.HistoryBytes + Math.Max(budget.BurstBytes, budget.DeletionBytes / 2);
 
         // The log holds the entries that it has retained, those since the last checkpoint, and those that arrive while the next is written.

@@ -59,8 +59,9 @@ public sealed class ContentsTests
         Assert.InRange(contents.Percentile(Quantity.TreeLevels, 95), 3, long.MaxValue);
 
         // Lost values come back singly long before a whole state does. The scenario lost-value-does-not-come-back has that transfer.
+        // A reload needs a change of leader during a build, which the scenario released-store-is-reloaded has.
         // About 1.4% of all seeds have a message from an outdated program. Three such runs would be missing by chance after one change in seven.
-        Assert.Empty(Enum.GetValues<Quantity>().Except([Quantity.MendedStates])
+        Assert.Empty(Enum.GetValues<Quantity>().Except([Quantity.MendedStates, Quantity.ReloadedStores])
             .Where(quantity => contents.RunsWith(quantity) < (quantity == Quantity.OutdatedMessages ? 1 : RunsOfAPathMin))
             .Select(quantity => $"{quantity}: {contents.RunsWith(quantity)} runs").ToList());
     }

@@ -46,14 +46,14 @@ internal sealed record HeapPlan
     /// <summary>The data limit before an embedding application or FASTER has taken a part of it.</summary>
     public required long DataBytes { get; init; }
 
-    /// <summary>For the leader's state, which a follower builds while it still holds its own.</summary>
-    public required long SecondStateBytes { get; init; }
+    /// <summary>For the leader's store while a follower installs it, including a burst of history.</summary>
+    public required long IncomingStoreBytes { get; init; }
 
     public HeapShares Divide(in HeapLoad load)
     {
         // A follower that installs a snapshot exchanges frames only with the leader.
         int peers = load.IsInstalling ? 1 : load.Peers;
-        long room = UsableBytes - FixedBytes - load.StateBytes - (load.IsInstalling ? SecondStateBytes : 0)
+        long room = UsableBytes - FixedBytes - load.StateBytes - (load.IsInstalling ? IncomingStoreBytes : 0)
             - (peers == 0 ? 0 : PeerInboxBytes + (peers * BytesPerPeer));
         long clientsMin = Math.Max(ClientBytesMin, UsableBytes / ClientsShareMin);
         int halfOpenCalls = (int)Math.Min(HalfOpenCallsLimit, Math.Max(room, clientsMin) / HalfOpenShare / HalfOpenCallBytes);

@@ -22,8 +22,11 @@ internal sealed record MemoryBudget(long Bytes)
     /// <inheritdoc cref="HeapShares.BufferFactor"/>
     public double BufferFactor { get; init; } = 1;
 
-    /// <summary>For keys, values and leases. With history it is under half of the budget, because a snapshot from the leader is built beside the old state.</summary>
+    /// <summary>For keys, values and leases.</summary>
     public long DataBytes { get; init; } = Bytes / Sixteenths * 6;
+
+    /// <summary>The largest store, with its history, that stays in memory while a snapshot from the leader is built. A larger one is released first.</summary>
+    public long KeptStoreBytes => Bytes / Sixteenths * 2;
 
     /// <summary>False: values lie on a disk, and do not count.</summary>
     public bool CountsValues { get; init; } = true;
@@ -44,7 +47,7 @@ internal sealed record MemoryBudget(long Bytes)
 
     public long LogBytes => Bytes / Sixteenths * 2;
 
-    /// <summary>While a snapshot is on its way to a peer, the log borrows from the room of the second state, which a leader does not need.</summary>
+    /// <summary>While a snapshot is on its way to a peer, the log borrows from the room of an incoming store, which a leader does not need.</summary>
     public long LogBytesInTransfer => Bytes / Sixteenths * 6;
 
     /// <summary>What may gather while a snapshot is written, or while history is too young to be compacted.</summary>

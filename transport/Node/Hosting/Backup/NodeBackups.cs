@@ -2,6 +2,7 @@ using DEngine.Archive;
 using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Access;
 using DEngine.Network.Service;
 using DEngine.Protocol.Messages;
@@ -77,7 +78,9 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
 
         // Not cancelled: a capture that no caller takes would keep old values for good. The caller's thread does not write it out, for that may block.
         using SnapshotCapture capture =
-            await loop.AskAsync(by, static (node, _) => node.Capture(), CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            await loop.AskAsync(by, static (node, _) => node.IsStoreReleased ? null : node.Capture(), CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding)
+            ?? throw RequestErrors.OfUnavailableStore(new StoreReleasedException());
         if (capture.Last.Index == 0)
         {
             throw new NotReadyException(

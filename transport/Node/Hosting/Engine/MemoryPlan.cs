@@ -53,7 +53,7 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
     /// <summary>What the store of an embedded node may take of the heap while the application takes next to nothing.</summary>
     private const double EmbeddedDataShare = 0.7;
 
-    /// <summary>An embedded node can install a snapshot only while the cluster's data is at most this part of the heap.</summary>
+    /// <summary>An embedded node that installs a snapshot expects the cluster's data to be at most this part of the heap.</summary>
     private const int EmbeddedMemberShare = 3;
 
     private static readonly StorageOptions StorageDefaults = new();
@@ -140,7 +140,7 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
             BytesPerPeer = PeerWindowBytesOf(heapBytes),
             BufferBytes = log + historyBurst + caches + budget.ViewBytes + buffers.ShrinkingBytes,
             DataBytes = SharesHeap ? (long)(heapBytes * EmbeddedDataShare) : budget.DataBytes,
-            SecondStateBytes = SharesHeap ? heapBytes / EmbeddedMemberShare : budget.DataBytes,
+            IncomingStoreBytes = (SharesHeap ? heapBytes / EmbeddedMemberShare : budget.DataBytes) + budget.BurstBytes,
         };
     }
 }

@@ -74,9 +74,9 @@ internal sealed class DataSurvey(IStore store)
         {
             return store.Read(KeysWalkedMax, Of);
         }
-        catch (ObjectDisposedException)
+        catch (ObjectDisposedException closed)
         {
-            throw new NotReadyException(RequestErrors.Stopped);
+            throw RequestErrors.OfUnavailableStore(closed);
         }
         finally
         {

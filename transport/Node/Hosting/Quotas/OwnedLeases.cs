@@ -1,3 +1,4 @@
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Access;
 using DEngine.Network.Service;
 using DEngine.Protocol.Access;
@@ -28,9 +29,11 @@ internal static class OwnedLeases
 
         // The walk may pass a million leases, and this thread delivers the answers of other callers.
         await Task.Yield();
+        PublishedRoot root = (store.Service.Store ?? throw RequestErrors.NoStore()).Newest;
+        if (root.IsReleased) throw RequestErrors.OfUnavailableStore(new StoreReleasedException());
         long[] ids =
         [
-            .. (store.Service.Store ?? throw RequestErrors.NoStore()).Newest.Leases.From(fromId)
+            .. root.Leases.From(fromId)
                 .Where(lease => !lease.IsImplicit && lease.Owner == (owner ?? "")).Select(static lease => lease.Id).Take(PieceMax + 1),
         ];
         IKeyValueClient client = store.ClientFor(caller);

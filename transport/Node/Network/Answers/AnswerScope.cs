@@ -56,7 +56,15 @@ internal sealed class AnswerScope(StoreService service, AnswerRoom room, bool is
         lock (_gate)
         {
             if (_hasEnded) throw new OperationCanceledException("The request has ended.");
-            return _view is { IsGivenUp: false } ? _view : _view = (service.Store ?? throw RequestErrors.NoStore()).Open(options | ViewOptions.Revocable);
+            if (_view is { IsGivenUp: false }) return _view;
+            try
+            {
+                return _view = (service.Store ?? throw RequestErrors.NoStore()).Open(options | ViewOptions.Revocable);
+            }
+            catch (StoreReleasedException released)
+            {
+                throw RequestErrors.OfUnavailableStore(released);
+            }
         }
     }
 

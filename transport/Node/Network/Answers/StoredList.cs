@@ -139,9 +139,9 @@ internal abstract class StoredList(AnswerScope scope, long revision)
         {
             return View.TryRead(read, out T result) == StoreStatus.Ok ? result : throw Gone(scope.Service.Store!.Newest);
         }
-        catch (ObjectDisposedException)
+        catch (ObjectDisposedException closed)
         {
-            throw new NotReadyException(RequestErrors.Stopped);
+            throw RequestErrors.OfUnavailableStore(closed);
         }
     }
 }

@@ -1,4 +1,5 @@
 using DEngine.Core.EventLoop;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Messages;
 
 namespace DEngine.Network.Service;
@@ -13,6 +14,9 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
     public const string Stopped = "This node is stopping or has stopped.";
 
     public TimeSpan Timeout => timeout;
+
+    /// <summary>Returns the error for a read of a store that has been closed, or has been released to install a snapshot.</summary>
+    public static NotReadyException OfUnavailableStore(ObjectDisposedException cause) => new(cause is StoreReleasedException ? cause.Message : Stopped);
 
     public static InvalidRequestException NoStore() => new("This node has no key-value store: storage.state_machine is \"none\".");
 

@@ -204,9 +204,9 @@ internal sealed class StoreService
                 var query => (Store ?? throw RequestErrors.NoStore()).Read(query, QueryReader.Answer),
             });
         }
-        catch (ObjectDisposedException)
+        catch (ObjectDisposedException closed)
         {
-            throw new NotReadyException(RequestErrors.Stopped);
+            throw RequestErrors.OfUnavailableStore(closed);
         }
     }
 

@@ -94,10 +94,13 @@ internal sealed class HeapAccount(HeapPlan plan)
             _ = ThreadPool.UnsafeQueueUserWorkItem(static account => account.Recount(), this, preferLocal: false);
         }
 
+        // A store that will be released shares the memory that is reserved for the incoming one.
+        bool isInstalling = node.Lag.Stage is LagStage.ReceivesState or LagStage.BuildsState;
+        long storeBytes = isInstalling && node.ReleasesStoreToInstall ? 0 : node.Memory.DataBytes + node.Memory.HistoryExcessBytes;
         Update(new HeapLoad(
-            node.Memory.DataBytes + node.Memory.HistoryExcessBytes + (plan.DataBytes - budget.DataBytes),
+            storeBytes + (plan.DataBytes - budget.DataBytes),
             Peers: Math.Max(0, node.Raft.Membership.Members.Length - 1),
-            IsInstalling: node.Lag.Stage is LagStage.ReceivesState or LagStage.BuildsState));
+            IsInstalling: isInstalling));
         node.Memory.SetBufferFactor(BufferFactor);
     }
 

@@ -38,9 +38,9 @@ internal readonly struct BrowseService(StoreService service)
                 return list(new StoreBrowser(root, rights, readable));
             });
         }
-        catch (ObjectDisposedException)
+        catch (ObjectDisposedException closed)
         {
-            throw new NotReadyException(RequestErrors.Stopped);
+            throw RequestErrors.OfUnavailableStore(closed);
         }
         finally
         {

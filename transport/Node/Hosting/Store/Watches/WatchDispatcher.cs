@@ -92,6 +92,7 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
     /// <summary>Adds the next batches of a watch. Its reader's task.</summary>
     /// <returns>Whether there is more to read. If not, the watch is woken when there is.</returns>
     /// <exception cref="DEngineException">The watch has ended.</exception>
+    /// <exception cref="StoreReleasedException">Nothing was read, and the watch may try again.</exception>
     public bool Read(OpenWatch watch, WatchCursor cursor, List<WatchBatch> output)
     {
         Skip(watch, cursor);
@@ -176,7 +177,7 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
             TThreads.Step();
             return store.Read(argument, read, needsTrees ? ViewOptions.None : ViewOptions.WithoutTrees);
         }
-        catch (ObjectDisposedException)
+        catch (ObjectDisposedException closed) when (closed is not StoreReleasedException)
         {
             throw new NotReadyException(NodeCondition.Stopped);
         }
@@ -200,7 +201,7 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
 
     private void Walk(PublishedRoot root)
     {
-        if (_count == 0 || root.AppliedIndex <= _walkedRevision) return;
+        if (_count == 0 || root.IsReleased || root.AppliedIndex <= _walkedRevision) return;
 
         // A snapshot or a compaction has taken changes that were never walked. Any watch may have matched them.
         long keptRevision = Math.Min(root.Header.CompactRevision, root.Changes.FirstRevision);

@@ -16,6 +16,9 @@ namespace DEngine.Store;
 /// <param name="memory">Lends remote watches what they have read and not delivered.</param>
 internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
 {
+    /// <summary>How often a watch tries to read while the node has released its store to install a snapshot.</summary>
+    private static readonly TimeSpan ReleasedStoreInterval = TimeSpan.FromMilliseconds(100);
+
     /// <summary>
     /// A refusal comes from the first <c>MoveNextAsync</c>. With progress, that call gives the position before the first event at once, also for a revision that
     /// the store has not reached. A remote caller can go to another node, so its watch ends when this one falls behind. Any other watch waits however long it takes,
@@ -46,7 +49,7 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 bool isProgressRequested = watch.TakeProgressRequest();
-                bool isBehind = hub.Read(watch, cursor, batches);
+                bool? isBehind = TryRead(hub, watch, cursor, batches);
                 _ = service.Access.Demand(context.Caller, shown);
                 if (batches.Count == 0 && (isProgressRequested || hub.Guard.Now >= watch.ProgressAt)) batches.Add(cursor.Progress());
                 if (batches.Count > 0) request.Options.Probe?.OnRead(batches[^1]);
@@ -67,7 +70,8 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
                     yield return cursor.Progress();
                 }
 
-                if (isBehind) continue;
+                if (isBehind is null) await Task.Delay(ReleasedStoreInterval, cancellationToken).ConfigureAwait(false);
+                if (isBehind != false) continue;
                 request.Options.Probe?.OnCaughtUp(cursor.NextRevision - 1);
                 await watch.WaitAsync().ConfigureAwait(false);
 
@@ -79,6 +83,19 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
         {
             loan?.Repay();
             hub.Close(watch);
+        }
+    }
+
+    /// <summary>Returns whether there is more to read, or null if the store is released and nothing was read.</summary>
+    private static bool? TryRead(WatchHub hub, OpenWatch watch, WatchCursor cursor, List<WatchBatch> batches)
+    {
+        try
+        {
+            return hub.Read(watch, cursor, batches);
+        }
+        catch (StoreReleasedException)
+        {
+            return null;
         }
     }
 
