@@ -148,6 +148,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
             case Moment.Cleaning:
                 DrawInCleaning(node, duration, ref random);
                 return;
+            case Moment.Halt:
             case Moment.ArchiveJob or Moment.Timer or Moment.Call when random.Chance(0.3):
                 // Its successor does the same work, and the old leader lives to finish its own.
                 world.Perform(new TransferStep(node, -1));

@@ -90,4 +90,7 @@ public enum Moment : byte
 
     /// <summary>The outside world has got a call, or a node has proposed its outcome. Drawn apart from the others.</summary>
     Call,
+
+    /// <summary>A leader has learned that a follower's state machine has halted. Drawn apart from the others.</summary>
+    Halt,
 }

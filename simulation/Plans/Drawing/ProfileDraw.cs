@@ -33,6 +33,7 @@ internal static class ProfileDraw
         if (plan.Archive.IsOn && random.Chance(0.6)) faults = faults.With(Moment.ArchiveJob, 0.15 * random.NextDouble());
         if (plan.Machine is { IsService: true } && random.Chance(0.6)) faults = faults.With(Moment.Timer, 0.2 * random.NextDouble());
         if (plan.Machine is { IsService: true } && random.Chance(0.6)) faults = faults.With(Moment.Call, 0.1 * random.NextDouble());
+        if (plan.Machine is { MayFail: true } && random.Chance(0.6)) faults = faults.With(Moment.Halt, 0.8);
         return plan with { Faults = faults };
     }
 

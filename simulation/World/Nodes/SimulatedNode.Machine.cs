@@ -65,6 +65,9 @@ internal sealed partial class SimulatedNode
     public bool MayRunNewCode =>
         Home.Machine?.Own is var own && (own == Meter.Releases || own == Meter.Faults || Home.Checker.CommittedMembership?.Level >= FeatureLevel.Second);
 
+    /// <summary>How many other nodes have reported that their replica is halted, as far as this node has applied the log.</summary>
+    private int FollowerHalts => OwnReplica?.Record.Halts is { Count: > 0 } halts ? halts.Count - (halts.ContainsKey(Id.Value) ? 1 : 0) : 0;
+
     private bool IsHeld => _beganHeld && !_world.IsSettled;
 
     /// <summary>The embedding application sends a command to the service, and waits for no answer.</summary>

@@ -6,6 +6,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.Workload;
 
@@ -108,6 +109,7 @@ internal sealed partial class SimulatedNode : IPassPort
         (long applied, long logged) = (Running.AppliedIndex, Running.Raft.Log.LastIndex);
         TimeSpan now = Now;
         TimeSpan began = _world.Queue.Now;
+        int halts = FollowerHalts;
         _isInPass = true;
         _reached = 0;
         if (Running.Raft.HoldsLeaseAt(now)) _leasedAt = began;
@@ -130,6 +132,7 @@ internal sealed partial class SimulatedNode : IPassPort
         _isInPass = false;
         _isDropDue = false;
         NoticeDeadlines(logged);
+        if (IsLeader && FollowerHalts > halts) _world.OnMoment(this, Moment.Halt);
         _host.Caller?.Ages.OnPass(began);
         _lateness!.OnPass(Home.Machine is { MayWorkUnasked: true } ? OwnReplica : null, id => _host.Caller?.HasOutcome(id) == true, now);
         if (IsWitness && Running.AppliedIndex > applied) _world.Contents.Add(Quantity.WitnessPasses);
