@@ -26,6 +26,7 @@ internal sealed class GapFiller
 
     /// <summary>Nothing is missing but the gaps, so filling them ends the recovery.</summary>
     private readonly bool _mayBeFilled;
+    private readonly LogPosition _lastAtStart;
 
     /// <summary>The entries that this node can read behind its first gap. It gives them to peers for as long as it is recovering.</summary>
     private IReadOnlyList<LogPiece> _pieces;
@@ -38,6 +39,7 @@ internal sealed class GapFiller
     public GapFiller(RaftNode raft, MessageSender sender, in NodeStart start, TimeSpan now)
     {
         (_raft, _sender, _options, _mayBeFilled, _nextFillAt) = (raft, sender, start.Options.Raft, start.MayBeFilled, now);
+        _lastAtStart = raft.Log.Last;
         _pieces = raft.IsRecovering ? [.. (start.Pieces ?? []).Select(piece => new LogPiece(piece))] : [];
         if (_pieces.Count == 0) return;
         LogPiece end = _mayBeFilled ? _pieces[^1] : _pieces.MaxBy(piece => piece.Last)!;
@@ -56,9 +58,15 @@ internal sealed class GapFiller
 
     /// <summary>
     /// The directory may hold the last copy of what this node cannot use: a checkpoint that was set aside, its pages, and the log that was cut. So the node
-    /// writes no snapshot and deletes no file until a leader can give it something better, or an operator accepts the loss.
+    /// writes no snapshot and deletes no file until a leader gives it something better, or an operator accepts the loss.
     /// </summary>
-    public bool KeepsAllFiles => _raft.Recovery == RecoveryReason.Damaged && !_mayBeFilled && !_raft.Counts && _raft.Leader.IsNone;
+    public bool KeepsAllFiles => _raft.Recovery == RecoveryReason.Damaged && !_mayBeFilled && !_raft.Counts && !IsLeaderRepairing;
+
+    /// <summary>
+    /// A heartbeat is not enough, because its sender may fail before it has sent any data. But a node that is short of disk space has to delete files before
+    /// it can take that data.
+    /// </summary>
+    private bool IsLeaderRepairing => !_raft.Leader.IsNone && (_raft.Log.Last != _lastAtStart || _raft.IsRoomShort);
 
     /// <summary>Passes an operator's order on to Raft. The entries that peers have filled in join the log first, so they are not lost.</summary>
     public LossAnswer AcceptLoss(ReadOnlySpan<NodeId> givenUp, TimeSpan now)
