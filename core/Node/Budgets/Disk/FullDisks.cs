@@ -67,7 +67,9 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
         // The leader first waits for the notices of followers that are as full.
         _unwritableSince = isUnwritable ? _unwritableSince ?? now : null;
         HaveOthersRoom = raft.IsLeader && now - _unwritableSince >= electionTimeout && HasQuorumWithoutLeader();
-        if (!(isFull || (raft.IsLeader && BlockGrowth)) || now < _nextNoticeAt || raft.Membership.Level < FeatureLevel.Third || !raft.IsMember) return;
+
+        // A node that is being added reports too, although its log does not list it yet. If it cannot store a new term, its leader hears nothing else from it.
+        if (!(isFull || (raft.IsLeader && BlockGrowth)) || now < _nextNoticeAt || raft.Membership.Level < FeatureLevel.Third) return;
         _nextNoticeAt = now + (electionTimeout / 2);
         MemoryNotice notice = (budget ?? Unlimited).ToNotice(raft.Term, isOutgrown: false).OfFullDisk(raft.Membership.Level);
         foreach (ref readonly Member member in raft.Membership.Members)
