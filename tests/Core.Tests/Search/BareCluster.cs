@@ -27,6 +27,7 @@ internal sealed class BareCluster
     private readonly List<Parcel> _mail = [];
     private readonly MessageDecoder _decoder = new();
     private readonly LossBudget _losses;
+    private readonly CommitRule _commits = new();
     private List<string>? _story;
     private ulong _directories;
     private int _proposals;
@@ -202,7 +203,13 @@ internal sealed class BareCluster
         Properties.CheckLog(_nodes[node].Raft);
         DiskProperties.CheckOwnWord(_nodes[node]);
         DiskProperties.CheckMatches(_nodes[node], _nodes);
-        if (endsPass) _nodes[node].EndPass();
+        _commits.Check(_nodes[node].Raft, _nodes);
+        if (endsPass)
+        {
+            _nodes[node].EndPass();
+            _commits.Check(_nodes[node].Raft, _nodes);
+        }
+
         foreach (BareNode any in _nodes) Properties.CheckLeader(any.Raft);
         ReadProperties.Check(this);
         NoteRareStates(_nodes[node].Raft);
@@ -310,6 +317,7 @@ internal sealed class BareCluster
         _story?.Add($"{node.Raft.Id} restarts after: {step.Kind} {step.Choice % 4}");
         _disksCheckedAt = null;
         if (step.Kind == StepKind.Crash) node.CutPower(entries: step.Choice % 4);
+        else _commits.BeforeLoss(node);
         if (step.Kind == StepKind.LoseTail) node.Disk.LoseTail(entries: 1 + (step.Choice % 4), Properties.Committed);
         if (step.Kind == StepKind.Wipe) _losses.OnWiped(step.Node);
         _nodes[step.Node] = new BareNode(this, node.Raft.Id, step.Kind == StepKind.Wipe ? NewDisk() : node.Disk, node.Now);

@@ -138,7 +138,7 @@ internal sealed class BareNode : INetwork
         {
             ref readonly Entry entry = ref Raft.Log[_applied.Index + 1];
             (_applied, _digest, _time) = (entry.Position, RaftProperties.Digest(_digest, entry), entry.Stamp.Time);
-            _cluster.Properties.OnApplied(Raft, _applied, _digest);
+            _cluster.Properties.OnApplied(Raft, entry, _digest);
         }
 
         while (Raft.TryTakeRead(out ReadBatch read, out long index))
@@ -152,9 +152,7 @@ internal sealed class BareNode : INetwork
         switch (request)
         {
             case SnapshotRequest.Read read:
-                // The leader makes a witness's snapshot in memory, from what is committed in this pass.
-                if (!read.InMemory.IsEmpty && !_cluster.Images.ContainsKey(read.Snapshot))
-                    _cluster.Images[read.Snapshot] = new Image(read.Snapshot, 0, TimeSpan.Zero, Raft.MembershipAt(read.Snapshot.Last.Index), LacksData: true);
+                if (!read.InMemory.IsEmpty) _cluster.Images[read.Snapshot] = WitnessImage.Decode(read.Snapshot, read.InMemory.Span);
                 _jobs.Enqueue(($"reads its snapshot for {read.Peer}", () => Read(read)));
                 break;
             case SnapshotRequest.Store store:
@@ -206,7 +204,7 @@ internal sealed class BareNode : INetwork
             _cluster.Reached |= Raft.Log.Contains(last) ? RareStates.SnapshotEndsInsideLog : RareStates.SnapshotReplacesLongerLog;
         if (!Raft.OnSnapshotReceived(image.Id, image.Members, Now, image.LacksData)) return;
         if (image.LacksData) _cluster.Reached |= RareStates.WitnessTakesSnapshot;
-        _cluster.Properties.OnRestored(Raft, _applied, image.Id.Last);
+        _cluster.Properties.OnRestored(Raft, _applied, image);
         Restore(image);
     }
 

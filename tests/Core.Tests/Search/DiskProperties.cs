@@ -30,11 +30,17 @@ internal static class DiskProperties
             LogPosition last = candidate.Disk.Last;
             bool WouldVote(Member voter) => nodes[(int)voter.Id.Value - 1].Disk is var disk
                 && disk.Identity == voter.Identity && disk.Recovery == RecoveryReason.None && disk.Last <= last;
-            bool IsMajority(Member[] voters) => voters.Count(WouldVote) * 2 > voters.Length;
-            Member[] all = members.Members.ToArray();
-            if (IsMajority(Array.FindAll(all, member => member.IsVoter)) && (!members.IsJoint || IsMajority(Array.FindAll(all, member => member.WasVoter))))
+            if (IsQuorum(members, WouldVote))
                 throw new PropertyException($"leader completeness: {candidate.Raft.Id} lacks {committed}, and could be elected by {members}");
         }
+    }
+
+    /// <summary>Whether the voters that agree are a majority. A joint configuration needs one of the old voters too.</summary>
+    public static bool IsQuorum(Membership members, Func<Member, bool> agrees)
+    {
+        bool IsMajority(Member[] voters) => voters.Count(agrees) * 2 > voters.Length;
+        Member[] all = members.Members.ToArray();
+        return IsMajority(Array.FindAll(all, member => member.IsVoter)) && (!members.IsJoint || IsMajority(Array.FindAll(all, member => member.WasVoter)));
     }
 
     /// <summary>A node counts itself by what it takes for durable. One that counts again after a lost tail has got back what was committed of that.</summary>

@@ -1,4 +1,5 @@
 using DEngine.Core.Log;
+using DEngine.Core.Members;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -18,6 +19,9 @@ internal sealed class RaftProperties
 
     /// <summary>Of each life of a node, the end of its log when that was last checked.</summary>
     private readonly Dictionary<RaftNode, LogPosition> _checked = [];
+
+    /// <summary>The configurations that have been applied, in log order.</summary>
+    private readonly List<Entry> _configurations = [];
     private long _committedByLeaders;
 
     /// <summary>A client may have been told of every entry up to here.</summary>
@@ -39,8 +43,9 @@ internal sealed class RaftProperties
         if (index < committedBefore) throw new PropertyException($"stale read: {node} serves it at {index}, and {committedBefore} was applied before it arrived");
     }
 
-    public void OnApplied(RaftNode node, LogPosition position, ulong digest)
+    public void OnApplied(RaftNode node, in Entry entry, ulong digest)
     {
+        LogPosition position = entry.Position;
         if (node.LacksData)
         {
             // A witness has no state to compare, and learns of a commit only after its leader's pass has applied it.
@@ -48,15 +53,20 @@ internal sealed class RaftProperties
             return;
         }
 
+        if (position.Index > _applied.Count && entry.Kind == EntryKind.Membership) _configurations.Add(entry);
         if (position.Index > _applied.Count) _applied.Add((position, digest, node.Term));
         (LogPosition first, ulong firstDigest, _) = _applied[(int)position.Index - 1];
         if (digest != firstDigest) throw new PropertyException($"state machine safety: {node} applies {position}, and another node has applied {first}");
     }
 
-    public void OnRestored(RaftNode node, LogPosition before, LogPosition restored)
+    public void OnRestored(RaftNode node, LogPosition before, Image image)
     {
+        LogPosition restored = image.Id.Last;
         if (restored.Index < before.Index || _applied[(int)restored.Index - 1].Position != restored)
             throw new PropertyException($"state machine safety: {node} has applied {before}, and goes to {restored}");
+        Membership? committed = MembershipFormat.TryRead(_configurations.FindLast(entry => entry.Index <= restored.Index).Payload.Span);
+        if (!image.Members.Equals(committed))
+            throw new PropertyException($"configuration: {node} installs a snapshot of {restored} with {image.Members}, but the log has {committed} there");
     }
 
     /// <summary>After an input of a node.</summary>
