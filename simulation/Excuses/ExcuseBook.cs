@@ -53,14 +53,14 @@ internal sealed class ExcuseBook(SimulatedWorld world, RunPlan plan)
     /// </summary>
     public bool ExcusesBlame(MembershipEvent told) => Take(
         Excuse.BlamedByOtherCluster,
-        told is { Stage: MembershipStage.Replaced or MembershipStage.Removed, Membership.IsInitial: true }
-        && world.Nodes.ToArray().Any(node => node.HasChangedDirectory));
+        told is { Stage: MembershipStage.Replaced or MembershipStage.Removed, Membership.IsInitial: true } && world.HasUsedForeignDirectory);
 
     /// <summary>
     /// Whether a node may keep so many snapshots more than it is told to. A process may end before it has removed one, and a loss of power may give back
     /// another. A start removes none; the next snapshot does.
     /// </summary>
-    public bool ExcusesSnapshots(SimulatedNode node, int surplus) => Take(Excuse.SnapshotsLeftOver, node.Life > 1 && surplus <= SurplusSnapshotsMax);
+    public bool ExcusesSnapshots(SimulatedNode node, int surplus) =>
+        Take(Excuse.SnapshotsLeftOver, node.Life > 1 && node.LifeOfLastSave != node.Life && surplus <= SurplusSnapshotsMax);
 
     /// <summary>
     /// Disks of this plan may take so long, all by themselves, that a leader takes its own for one that hangs and hands over. A job may have to wait for the

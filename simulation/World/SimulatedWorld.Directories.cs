@@ -22,6 +22,9 @@ internal sealed partial class SimulatedWorld
 
     public RestoreJudge Restores { get; }
 
+    /// <summary>Whether any node has been given a directory of another cluster.</summary>
+    public bool HasUsedForeignDirectory { get; private set; }
+
     /// <summary>
     /// Whether a directory may be put back to its image. It counts for as much as a wiped one then, provided that every other node can know it: each has a
     /// committed configuration on disk that names a later life than the image's. Not to an image from when the node was alone: it could lead before it hears of
@@ -81,6 +84,7 @@ internal sealed partial class SimulatedWorld
     public void Replace(SimulatedNode node, DirectoryImage directory, TimeSpan down)
     {
         node.Crash(Unsynced.Stays);
+        HasUsedForeignDirectory = true;
         Put(node, directory);
         StartLater(node, down);
     }

@@ -69,6 +69,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     public int SnapshotsReceived { get; private set; }
 
+    /// <summary>The value of <see cref="Life"/> when the node last saved a snapshot of its own.</summary>
+    public int LifeOfLastSave { get; private set; }
+
     /// <summary>Reads that it may serve, of those that no client waits for.</summary>
     public int OwnReadsServed { get; private set; }
 
@@ -248,6 +251,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (result is SnapshotResult.ForStore done) _world.Contents.OnStoreJob(done.Job);
         if (result is SnapshotResult.Received) _world.OnMoment(this, Moment.Received);
         if (result is not SnapshotResult.Saved saved) return;
+        LifeOfLastSave = Life;
         Home.Checker.OnSnapshot(Position, Id, saved.Snapshot, isOwn: true);
         _world.Contents.OnSaved(Disk, saved.Snapshot);
         bool hasOlder = !Running.Raft.Snapshot.IsNone && Running.Raft.Snapshot.Last != saved.Snapshot.Last;

@@ -91,11 +91,12 @@ public sealed class ExcuseTests
     }
 
     [Theory]
-    [InlineData("wipe n2 for 5ms; wait 10ms", MembershipStage.Replaced, true, true)]
-    [InlineData("wipe n2 for 5ms; wait 10ms", MembershipStage.Replaced, false, false)]
-    [InlineData("wipe n2 for 5ms; wait 10ms", MembershipStage.PeerReplaced, true, false)]
+    [InlineData("estrange n2 x3 term 2", MembershipStage.Replaced, true, true)]
+    [InlineData("wipe n2 for 5ms; wait 10ms", MembershipStage.Replaced, true, false)]
+    [InlineData("estrange n2 x3 term 2", MembershipStage.Replaced, false, false)]
+    [InlineData("estrange n2 x3 term 2", MembershipStage.PeerReplaced, true, false)]
     [InlineData("", MembershipStage.Replaced, true, false)]
-    public void Only_a_node_of_no_cluster_may_blame_its_directory_if_one_has_changed(string faults, MembershipStage stage, bool isInitial, bool isExcused)
+    public void Only_a_node_of_no_cluster_may_blame_a_foreign_directory(string faults, MembershipStage stage, bool isInitial, bool isExcused)
     {
         var told = new MembershipEvent(stage, new Membership([new Member(Stage.N1, MembershipRole.Voter)], isInitial), Index: 0);
         Assert.Equal(isExcused, new Stage(faults).World.Excuses.ExcusesBlame(told));
@@ -105,9 +106,10 @@ public sealed class ExcuseTests
     [InlineData(1, 1, false)]
     [InlineData(2, 2, true)]
     [InlineData(2, 3, false)]
-    public void Only_a_restarted_node_may_keep_snapshots_too_many_and_two_at_most(int node, int surplus, bool isExcused)
+    [InlineData(3, 1, false)]
+    public void A_node_may_keep_two_extra_snapshots_only_between_a_restart_and_its_next_save(int node, int surplus, bool isExcused)
     {
-        var stage = new Stage("crash n2 for 5ms; wait 10ms");
+        var stage = new Stage("crash n2 for 5ms; crash n3 for 5ms; wait 200ms; snapshot n3; wait 100ms");
         Assert.Equal(isExcused, stage.World.Excuses.ExcusesSnapshots(stage[node], surplus));
     }
 }
