@@ -10,6 +10,7 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Model;
 
 namespace DEngine.Simulation.Invariants;
 
@@ -247,6 +248,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         {
             _entries.Add(entry.Position, identity);
             _appended.Add(entry.Position, entry);
+            commands.Rejections.OnAppended(entry);
             if (entry.Kind == EntryKind.Membership) OnMembership(node, entry);
         }
         else if (!identity.StandsFor(known))
@@ -344,6 +346,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         JudgeQuorum(node, entry);
         branches.Add(branch, entry);
         _committedInTerm.Add(position, node.Raft.Term);
+        commands.Rejections.OnCommitted(position, hasEffect: branch.At(position.Index).Outcome.Status == ModelOutcome.Applied);
         if (branch != branches.Current) return;
         commands.OnCommitted(entry);
         excuses.Losses.OnCommitted(position);

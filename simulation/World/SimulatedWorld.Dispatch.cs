@@ -179,6 +179,8 @@ internal sealed partial class SimulatedWorld
                 break;
             case EventKind.RequestArrives:
                 _unanswered.Add(happened.Number, (node.Position, node.Life, Queue.Now));
+                if (_requests[happened.Number] is { Kind: RequestKind.Command or RequestKind.Repetition } attempt)
+                    Commands.Rejections.OnAttempt(happened.Number, attempt.Client, attempt.Payload.Span);
                 node.OnRequest(happened.Number, _requests[happened.Number]);
                 break;
             default:

@@ -341,6 +341,7 @@ internal sealed partial class SimulatedWorld
         if (!_requests.TryGetValue(number, out Request? request)) return;
         _unanswered.Remove(number);
         _trace.Add(answer);
+        Commands.Rejections.OnAnswered(number, answer.Status);
 
         // A request may be answered once only; a node that answers twice is found out here.
         if (!_answers.TryAdd(number, answer)) throw new ViolationException($"ANS request {number} of client {request.Client} was answered twice");

@@ -15,6 +15,9 @@ internal sealed class CommandBooks(CommittedBranches branches)
     private readonly Dictionary<uint, string> _failed = [];
     private readonly Dictionary<uint, long> _committed = [];
 
+    /// <summary>Checks single attempts, while this class checks the final outcome of an operation.</summary>
+    public RejectionChecker Rejections { get; } = new();
+
     /// <summary>A client was told that its command has been applied.</summary>
     /// <param name="client">Whose, for people.</param>
     /// <param name="command">The bytes.</param>
