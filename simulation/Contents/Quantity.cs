@@ -283,6 +283,15 @@ internal enum Quantity : byte
     /// <summary>Ordinary faults during a hardship.</summary>
     HardshipFaults,
 
+    /// <summary>Members that stayed down while the others had to recover.</summary>
+    MembersKeptDown,
+
+    /// <summary>Members whose stored state was corrupted as a lasting fault.</summary>
+    CorruptedMembers,
+
+    /// <summary>Is 1 if a healthy quorum had to make progress during two lasting faults, before the operator acted.</summary>
+    UnattendedFaultPairs,
+
     /// <summary>Calls of a state machine that have blocked the event loop.</summary>
     SlowMachineCalls,
 

@@ -1,4 +1,6 @@
+using System.Numerics;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.Runs;
@@ -9,8 +11,8 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Hardships;
 
 /// <summary>
-/// The end of a run with a <see cref="Hardship"/>. The store is filled, the hardship strikes, and disks and links stay as small and slow as they are. With only
-/// the steps that the nodes advise, the cluster must serve again, at a fair price and with every acknowledged value.
+/// The end of a run with one or two lasting faults (<see cref="Hardship"/>). The store is filled, the faults are injected, and disks and links stay as small
+/// and slow as they are. With only the steps that the nodes advise, the cluster must serve again, at a fair price and with every acknowledged value.
 /// </summary>
 internal sealed class HardshipRun
 {
@@ -26,50 +28,75 @@ internal sealed class HardshipRun
     private readonly RunPlan _plan;
     private readonly KeptValues _values;
     private readonly AdvisedOperator _operator;
+    private readonly MemberFaults _members;
     private DeterministicRandom _random;
+    private bool _isDownDue;
 
     public HardshipRun(SimulatedWorld world, RunPlan plan)
     {
         (_world, _plan) = (world, plan);
         _values = new KeptValues(world, plan);
         _operator = new AdvisedOperator(world, plan, _values);
+        _members = new MemberFaults(world, plan);
         _random = new Draws(plan.Seed).Of(Concern.Hardship, 2);
     }
 
     private TimeSpan Timeout => _plan.Node.Raft.ElectionTimeoutMax;
 
     /// <summary>Time for the operator's steps, and to read and send the state several times.</summary>
-    private TimeSpan Patience => (Timeout * 100) + (_plan.Disk.ReadLatency * (10 * _values.Count))
+    private TimeSpan Patience => (Timeout * 100) + TransferTime;
+
+    private TimeSpan TransferTime => (_plan.Disk.ReadLatency * (10 * _values.Count))
         + (_plan.Network.BytesPerSecond is > 0 and var width ? TimeSpan.FromSeconds(3.0 * _values.Bytes / width) : TimeSpan.Zero);
 
     public Ending Run()
     {
         foreach (SimulatedClient client in _world.Clients) client.SetGoal(0);
+        _world.RunUntil(_world.Queue.Now + Patience, IsWhole);
+
+        // A member that goes down early falls behind the leader's log. One that goes down late may interrupt a transfer or a repair.
+        _isDownDue = Has(Hardship.MemberDown);
+        if (_isDownDue && _random.Chance(0.6)) TakeMemberDown();
         Fill();
         (long term, int filled) = (_world.HighestTerm(), _values.Count);
-        SimulatedNode follower = _world.Nodes[(_world.LeaderOr(0) + 1) % _plan.NodeCount];
-        long received = follower.BulkBytesReceived;
+        SimulatedNode? follower = Has(Hardship.LostDisk | Hardship.SmallerDisk) ? _members.SelectFollower() : null;
+        long received = follower?.BulkBytesReceived ?? 0;
         _world.HardshipFaults.ScheduleNext();
         Strike(follower);
 
+        // After an ordinary fault, the quorum may need a member that first has to receive the whole state.
+        var progress = new QuorumProgressChecker(_world, _plan, _members, (Timeout * 10) + (_plan.HardshipFaults > 0 ? TransferTime : TimeSpan.Zero));
+        if (BitOperations.PopCount((uint)_plan.Hardship) > 1 && progress.IsQuorumHealthy) WriteWithoutOperator(progress);
+
         // The room of deleted keys has to come back, so one put is not enough there.
-        bool serves = ServesAgain(putsOwed: _plan.Hardship == Hardship.FullDisks ? Math.Max(1, filled / 8) : 1);
+        bool serves = ServesAgain(progress, putsOwed: Has(Hardship.FullDisks) ? Math.Max(1, filled / 8) : 1);
         if (_operator.HasDeclinedEmptyStore) return new Ending(RunVerdict.Unrecoverable, "files are gone for good, and the operator was warned that accepting the loss would empty the store");
         if (!serves) return NoWayOut("the cluster does not serve again with all its nodes");
+        if (_members.Down is { } down)
+        {
+            if (_values.FindUnreadable() is { } unavailable) return NoWayOut($"{unavailable} cannot be read while {down.Id} is down");
+            _members.BringBack();
+            if (!ServesAgain(progress, putsOwed: 1)) return NoWayOut($"{down.Id} does not catch up when it returns");
+        }
+
         if (_values.FindUnreadable() is { } key) return NoWayOut($"{key} cannot be read");
-        if (_plan is { Hardship: Hardship.LostDisk, HardshipFaults: 0 } && FindWaste(_world.HighestTerm() - term, follower.BulkBytesReceived - received) is { } waste)
+        if (_plan is { Hardship: Hardship.LostDisk, HardshipFaults: 0 }
+            && FindWaste(_world.HighestTerm() - term, follower!.BulkBytesReceived - received) is { } waste)
+        {
             return Ending.StuckIf($"PRICE {waste} to replace {follower.Id}");
+        }
+
         Phases.CompareDigests(_world);
         if (Phases.JudgeHistory(_world) is { Length: > 0 } undecided) return Ending.StuckIf(undecided);
         return _world.Branches.HasForked ? new Ending(RunVerdict.Unrecoverable, Phases.DescribeLoss(_world)) : Ending.Passed;
     }
 
+    private bool Has(Hardship anyOf) => (_plan.Hardship & anyOf) != 0;
+
     private void Fill()
     {
-        _world.RunUntil(_world.Queue.Now + Patience, IsWhole);
-
         // Only its followers can tell a leader with a larger disk that the cluster is full.
-        if (_plan is { Hardship: Hardship.FullDisks, NodeCount: > 1, Disk.CapacityBytes: < long.MaxValue } && _random.Chance(0.3))
+        if (Has(Hardship.FullDisks) && _plan is { NodeCount: > 1, Disk.CapacityBytes: < long.MaxValue } && _random.Chance(0.3))
             _world.Nodes[_world.LeaderOr(0)].Disk.CapacityBytes *= 2;
         for (int failures = 0; _values.Count < _plan.Workload.KeyCount && failures < FailuresInARowMax;)
         {
@@ -80,19 +107,35 @@ internal sealed class HardshipRun
         Wait(Timeout);
     }
 
-    private void Strike(SimulatedNode follower)
+    private void Strike(SimulatedNode? follower)
     {
-        if (_plan.Hardship == Hardship.LostDisk) _world.Empty(follower);
-        if (_plan.Hardship == Hardship.SmallerDisk) ShrinkDisk(follower);
-        if (_plan.Hardship == Hardship.MissingPages) MovePagesAway();
-        if (_plan.Hardship == Hardship.FailingReads) FailReads();
+        if (Has(Hardship.LostDisk)) _world.Empty(follower!);
+        if (Has(Hardship.SmallerDisk)) ShrinkDisk(follower!);
+        if (Has(Hardship.CorruptedState)) _members.CorruptOne();
+        if (Has(Hardship.MissingPages)) MovePagesAway();
+        if (Has(Hardship.FailingReads)) FailReads();
         Wait(Timeout);
+    }
+
+    /// <summary>The operator does nothing for longer than the quorum may stall, so that no repair can hide a stall.</summary>
+    private void WriteWithoutOperator(QuorumProgressChecker progress)
+    {
+        _world.Contents.Reach(Quantity.UnattendedFaultPairs, 1);
+        for (TimeSpan end = _world.Queue.Now + (Timeout * 15); _world.Queue.Now < end; Wait(Timeout))
+        {
+            DisarmIfCalm();
+            Put(progress);
+        }
     }
 
     /// <summary>The others save first, so that the follower needs the state and not the log.</summary>
     private void ShrinkDisk(SimulatedNode follower)
     {
-        foreach (SimulatedNode node in _world.Nodes) node.SaveSnapshot();
+        foreach (SimulatedNode node in _world.Nodes)
+        {
+            if (node.Node is not null) node.SaveSnapshot();
+        }
+
         Wait(Timeout * 3);
         _world.Empty(follower);
         follower.Disk.CapacityBytes = _values.Bytes * _random.Between(6, 9) / 10;
@@ -121,16 +164,23 @@ internal sealed class HardshipRun
     }
 
     /// <summary>The application keeps writing while the operator works.</summary>
-    private bool ServesAgain(int putsOwed)
+    private bool ServesAgain(QuorumProgressChecker progress, int putsOwed)
     {
         for (TimeSpan end = _world.Queue.Now + Patience; _world.Queue.Now < end && !_operator.HasDeclinedEmptyStore; Wait(Timeout))
         {
             // Each fault may make a transfer begin again, so the time counts from the last one.
-            bool isCalm = _world.HardshipFaults.AreOver;
+            bool isCalm = DisarmIfCalm();
             if (!isCalm) end = _world.Queue.Now + Patience;
-            else foreach (SimulatedNode node in _world.Nodes) node.Faults.Disarm();
             bool isWell = !_operator.FollowAdvice() && _world.RunUntil(_world.Queue.Now + Timeout, IsWhole) && isCalm;
-            while (_values.Put() && isWell)
+
+            // The other fault may be over before the member has gone down.
+            if (_isDownDue && (isWell || _random.Chance(0.3)))
+            {
+                TakeMemberDown();
+                isWell = false;
+            }
+
+            while (Put(progress) && isWell)
             {
                 if (--putsOwed == 0) return true;
             }
@@ -139,8 +189,30 @@ internal sealed class HardshipRun
         return false;
     }
 
-    private bool IsWhole() => _world.LeaderOr(-1) >= 0 && Phases.AtRest(_world)
-        && _world.Nodes.ToArray().All(node => _world.TakesPart(node) && _world.Members.IsVoter(node.Id));
+    private void TakeMemberDown()
+    {
+        _isDownDue = false;
+        _members.TakeOneDown();
+    }
+
+    private bool Put(QuorumProgressChecker progress)
+    {
+        bool isAcknowledged = _values.Put();
+        progress.OnWrite(isAcknowledged);
+        return isAcknowledged;
+    }
+
+    /// <summary>Returns whether the ordinary faults are over, and then cancels the disk faults that they have left armed.</summary>
+    private bool DisarmIfCalm()
+    {
+        if (!_world.HardshipFaults.AreOver) return false;
+        foreach (SimulatedNode node in _world.Nodes) node.Faults.Disarm();
+        return true;
+    }
+
+    /// <summary>Only a scrub is certain to find a corrupted value, so without one the value need not have been repaired.</summary>
+    private bool IsWhole() => _world.LeaderOr(-1) >= 0 && Phases.AtRest(_world) && _world.Nodes.ToArray().All(node =>
+        node == _members.Down || (_world.TakesPart(node) && _world.Members.IsVoter(node.Id) && !(_plan.Disk.Scrub is not null && node.HasLostValue)));
 
     private string? FindWaste(long elections, long sentBytes)
     {

@@ -66,15 +66,16 @@ internal sealed class KeptValues(SimulatedWorld world, RunPlan plan)
         if (Count > 0) Read(_acknowledged[(int)(which % Count)].Key, node);
     }
 
-    /// <summary>Reads every value, from the nodes in turn.</summary>
+    /// <summary>Reads every value, from the nodes that are up in turn.</summary>
     /// <returns>A key that gets no answer; null: there is none.</returns>
     /// <exception cref="ViolationException">A value is gone.</exception>
     public string? FindUnreadable()
     {
         int lost = 0;
+        int[] nodes = [.. Enumerable.Range(0, plan.NodeCount).Where(node => world.Nodes[node].Aftermath != Aftermath.Down)];
         foreach ((int at, (string key, string value, _)) in _acknowledged.Index())
         {
-            if (Enumerable.Range(0, ReadAttempts).Select(_ => Read(key, at % plan.NodeCount)).FirstOrDefault(IsOk) is not { } read) return key;
+            if (Enumerable.Range(0, ReadAttempts).Select(_ => Read(key, nodes[at % nodes.Length])).FirstOrDefault(IsOk) is not { } read) return key;
             if (read.ValueRead != value) lost++;
         }
 

@@ -1,26 +1,36 @@
 namespace DEngine.Simulation.Plans;
 
-/// <summary>A trouble that strikes when the other faults end, in a world that does not get better. See <see cref="Hardships.HardshipRun"/>.</summary>
+/// <summary>
+/// The lasting faults of a run, which begin when its other faults end. A run has at most two, and <see cref="SlowCommands"/> only by itself.
+/// See <see cref="Hardships.HardshipRun"/>.
+/// </summary>
+[Flags]
 internal enum Hardship : byte
 {
     /// <summary>The run ends as most do: a quorum heals.</summary>
-    None,
+    None = 0,
 
     /// <summary>A follower's disk is replaced by an empty one, so the whole state has to be read and sent.</summary>
-    LostDisk,
+    LostDisk = 1,
 
     /// <summary>Clients write until the store has filled its disks.</summary>
-    FullDisks,
+    FullDisks = 2,
 
     /// <summary>All nodes end, and most or all of them start without one of their pages. In most runs the operator still has those files.</summary>
-    MissingPages,
+    MissingPages = 4,
 
     /// <summary>Reads fail on all disks for a while, and some nodes are restarted meanwhile.</summary>
-    FailingReads,
+    FailingReads = 8,
 
     /// <summary>A follower's disk is replaced by an empty one that is too small for the state, until the operator has deleted keys.</summary>
-    SmallerDisk,
+    SmallerDisk = 16,
 
     /// <summary>Fast commands fill the nodes' windows, and then suddenly become slow. See <see cref="Hardships.SlowdownRun"/>.</summary>
-    SlowCommands,
+    SlowCommands = 32,
+
+    /// <summary>One member stays down until all the others have recovered.</summary>
+    MemberDown = 64,
+
+    /// <summary>The stored state of one member is corrupted: values in its pages or, in a store without pages, its snapshots.</summary>
+    CorruptedState = 128,
 }

@@ -1,5 +1,6 @@
 using DEngine.Core.Memory;
 using DEngine.Core.Nodes;
+using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Hardships;
@@ -20,6 +21,9 @@ internal static class HardshipDraw
     /// <summary>Runs with slow commands have thousands of entries, so they are rarer than the other kinds.</summary>
     public const ulong FirstSlowSeed = 52, SlowSpacing = 4 * Spacing;
 
+    /// <summary>Runs with two lasting faults take the seeds between those with slow commands. Two more kinds begin with a corrupted state.</summary>
+    private const ulong FirstPairSeed = 34, PairKinds = Kinds + 2;
+
     private const int SegmentBytes = 8 << 10;
 
     /// <summary>Every real node has a memory budget. This one is never reached.</summary>
@@ -29,23 +33,58 @@ internal static class HardshipDraw
     public static RunPlan? Draw(ulong seed)
     {
         if (seed % SlowSpacing == FirstSlowSeed) return DrawSlowCommands(seed);
+        if (seed >= FirstPairSeed && (seed - FirstPairSeed) % Spacing == 0) return DrawPair(seed);
         if (seed < FirstSeed || (seed - FirstSeed) % Spacing != 0) return null;
         DeterministicRandom random = new Draws(seed).Of(Concern.Hardship);
         RunPlan plan = DrawCluster(seed, ref random);
 
         // The first round of the kinds, and every third after it, has no other fault. Only there is the price of a transfer judged.
         if ((seed - FirstSeed) / Spacing / Kinds % 3 != 0) plan = plan with { HardshipFaults = (int)new Draws(seed).Of(Concern.Hardship, 4).Between(2, 12) };
-        return ((seed - FirstSeed) / Spacing % Kinds) switch
+        return WithKind(plan, (seed - FirstSeed) / Spacing % Kinds, ref random);
+    }
+
+    private static RunPlan WithKind(RunPlan plan, ulong kind, ref DeterministicRandom random) => kind switch
+    {
+        0 => WithSlowReads(plan, ref random),
+        1 => WithSmallDisks(plan, ref random),
+        2 => plan with { Hardship = Hardship.MissingPages },
+        3 => WithThinLinks(plan, ref random),
+        4 => plan with { Hardship = Hardship.FailingReads },
+        5 => WithSavesDuringTransfer(WithThinLinks(plan, ref random), ref random),
+        6 => WithSmallerDisk(plan, ref random),
+        _ => plan with { Hardship = Hardship.CorruptedState, Pages = random.Chance(0.2) ? default : plan.Pages },
+    };
+
+    private static RunPlan DrawPair(ulong seed)
+    {
+        DeterministicRandom random = new Draws(seed).Of(Concern.Hardship);
+        RunPlan plan = WithKind(DrawCluster(seed, ref random), (seed - FirstPairSeed) / Spacing % PairKinds, ref random);
+        Hardship[] partners = PartnersOf(plan.Hardship);
+        Hardship both = plan.Hardship | partners[random.Next(partners.Length)];
+
+        // A member that is down, empty or without its snapshot does not vote, and the others must still be a quorum.
+        Hardship notVoting = Hardship.MemberDown | Hardship.LostDisk | Hardship.SmallerDisk | Hardship.MissingPages
+            | (plan.Pages.PageBytes == 0 ? Hardship.CorruptedState : Hardship.None);
+        int nodes = (both & ~notVoting) == 0 ? 5 : Math.Max(3, plan.NodeCount);
+        bool scrubs = both.HasFlag(Hardship.CorruptedState) && random.Chance(0.8);
+        return plan with
         {
-            0 => WithSlowReads(plan, ref random),
-            1 => WithSmallDisks(plan, ref random),
-            2 => plan with { Hardship = Hardship.MissingPages },
-            3 => WithThinLinks(plan, ref random),
-            4 => plan with { Hardship = Hardship.FailingReads },
-            5 => WithSavesDuringTransfer(WithThinLinks(plan, ref random), ref random),
-            _ => WithSmallerDisk(plan, ref random),
+            Hardship = both,
+            HardshipFaults = random.Chance(0.5) ? 0 : (int)random.Between(2, 12),
+            NodeCount = nodes,
+            Aftermath = new Aftermath[nodes],
+            Disk = plan.Disk with { Scrub = scrubs ? new ScrubLimits(100_000, TimeSpan.FromSeconds(random.Between(5, 30)), 4096) : null },
         };
     }
+
+    /// <summary>The faults that may accompany a fault. Missing pages are not combined with corruption, which could destroy the only copy of a value.</summary>
+    private static Hardship[] PartnersOf(Hardship first) => first switch
+    {
+        Hardship.MissingPages => [Hardship.MemberDown],
+        Hardship.CorruptedState => [Hardship.MemberDown],
+        Hardship.FullDisks or Hardship.FailingReads => [Hardship.MemberDown, Hardship.CorruptedState, Hardship.LostDisk],
+        _ => [Hardship.MemberDown, Hardship.CorruptedState],
+    };
 
     private static RunPlan DrawCluster(ulong seed, ref DeterministicRandom random)
     {

@@ -32,9 +32,6 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
 
     private static readonly ScrubLimits DefaultScrub = new(1_000_000, TimeSpan.FromMilliseconds(100), 4096);
 
-    /// <summary>Indexed by <see cref="Hardship"/>.</summary>
-    private static readonly string[] HardshipWords = ["no", "lost-disk", "full-disks", "missing-pages", "failing-reads", "smaller-disk", "slow-commands"];
-
     public static IReadOnlyList<PlanSetting> All { get; } =
     [
         new("seed", p => $"{p.Seed}", (p, w) => p with { Seed = (ulong)w.Number("seed", 0, long.MaxValue) }),
@@ -187,7 +184,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         new("wild-clocks", p => p.Clocks.IsBounded ? "no" : "yes", (p, w) => p with { Clocks = p.Clocks with { IsBounded = !YesNo(w) } }),
         Count("n1-timeouts", p => p.TimeoutsOfFirst, (p, n) => p with { TimeoutsOfFirst = n }, 1, 100),
         Time("first-start", p => p.FirstStartMax, (p, t) => p with { FirstStartMax = t }),
-        new("hardship", p => HardshipWords[(int)p.Hardship], (p, w) => p with { Hardship = ReadHardship(w) }),
+        new("hardship", p => HardshipWords.Write(p.Hardship), (p, w) => p with { Hardship = HardshipWords.Read(w) }),
         Count("hardship-faults", p => p.HardshipFaults, (p, n) => p with { HardshipFaults = n }, 0, 100),
         Time("longest-fault", p => p.Faults.DurationMax, (p, t) => p with { Faults = p.Faults with { DurationMax = t } }),
     ];
@@ -278,10 +275,6 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     private static OwnMachine? ReadMachine(OwnMachine? given, Words words) => words.Skip("json") ? Warehouse.Own : words.Skip("releases") ? Meter.Releases
         : words.Skip("service") ? AlarmService.Plain : words.Skip("service-faults") ? AlarmService.Faults : words.Skip("two-services") ? RelayService.Pair
         : words.Skip("faults") ? Meter.Faults : words.Skip("application") ? given ?? ApplicationMachine.Missing : YesNo(words) ? given ?? Ledger.Own : null;
-
-    private static Hardship ReadHardship(Words words) => Array.FindIndex(HardshipWords, word => words.Skip(word)) is >= 0 and var found
-        ? (Hardship)found
-        : throw words.Wrong($"'{words.Peek}' is not one of {string.Join(", ", HardshipWords)}");
 
     private static bool YesNo(Words words) => words.Skip("yes") || (words.Skip("no") ? false : throw words.Wrong($"'{words.Peek}' is neither yes nor no"));
 

@@ -45,6 +45,7 @@ public sealed class ContentsTests
 
         AssertEveryKind(operations);
         Assert.All(OfSlowReaders.Concat(OfApplications), quantity => Assert.NotEqual(0, contents.Percentile(quantity, 100)));
+        Assert.NotEqual(0, contents.RunsWith(Quantity.UnattendedFaultPairs));
         if (count < SeedsForAll) return;
 
         // That a plan gives a fault a weight does not show that it ever comes.
