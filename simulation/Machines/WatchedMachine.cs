@@ -42,8 +42,12 @@ internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
     public TimeSpan? SkippedTime => _watched.Length > 0 && !_books.MayWorkUnasked ? null : _books.Clock.SkippedBefore(_published + 1);
 
     /// <summary>Returns the state machines without checks, for a tool that works on entries which need not be committed.</summary>
-    public static IStateMachine Unwatched(IStateMachine store, MachineBooks? books) => books is null ? store : new WatchedMachine(
-        new NodeId(1), store, books, [.. books.All.Select(each => new NamedStateMachine(each.Name, each.Create())), .. UncheckedPartnerOf(books)], []);
+    public static IStateMachine Unwatched(IStateMachine store, MachineBooks? books)
+    {
+        if (books is null) return store;
+        IEnumerable<NamedStateMachine> machines = books.All.Select(each => new NamedStateMachine(each.Name, each.Create(), new SilentObserver()));
+        return new WatchedMachine(new NodeId(1), store, books, [.. machines, .. UncheckedPartnerOf(books)], []);
+    }
 
     /// <summary>Like <see cref="Unwatched"/>, for a tool that lacks the application's code, as the server's program does.</summary>
     public static IStateMachine WithoutCode(IStateMachine store, MachineBooks books) =>
@@ -93,4 +97,20 @@ internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
 
     private static NamedStateMachine[] UncheckedPartnerOf(MachineBooks books) =>
         books.Own.CreatePartner is { } create ? [new NamedStateMachine(OwnMachine.PartnerName, create())] : [];
+
+    /// <summary>A session keeps the message of a command's exception only if the state machine has an observer, as it does on every node.</summary>
+    private sealed class SilentObserver : IStateMachineObserver
+    {
+        public void OnEvent(StateMachineEvent emitted)
+        {
+        }
+
+        public void OnRestored()
+        {
+        }
+
+        public void OnFailed(long index, Exception failure)
+        {
+        }
+    }
 }
