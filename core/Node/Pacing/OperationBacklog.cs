@@ -31,8 +31,9 @@ internal sealed class OperationBacklog(
     private const int SharedWindow = 768;
 
     /// <summary>
-    /// The most commands that batches can have in the largest window. A smaller window holds proportionally fewer. Batches get more than single commands
-    /// because they exist to send more per round trip. 2,048 commands that suddenly take 2 ms each are applied in 4.1 s.
+    /// The most commands that batches can have in the largest window, and in the windows of all state machines together. A smaller window holds
+    /// proportionally fewer. Batches get more than single commands because they exist to send more per round trip. 2,048 commands that suddenly take 2 ms
+    /// each are applied in 4.1 s.
     /// </summary>
     private const int BatchedCommandsMax = 2048;
 
@@ -147,7 +148,7 @@ internal sealed class OperationBacklog(
 
     private void CheckInvariants()
     {
-        int inFlight = TotalInFlight();
+        int inFlight = TotalInFlight().Operations;
         Invariant.Holds(inFlight <= session.Count, "an operation that is counted as in flight is in the session (S3)", inFlight, session.Count);
         Invariant.Holds(_waitingCount > 0 || _waitingBytes == 0, "empty queues hold no bytes (S3)", _waitingCount, _waitingBytes);
     }
@@ -168,11 +169,11 @@ internal sealed class OperationBacklog(
         return next;
     }
 
-    private int TotalInFlight()
+    private (int Operations, int Commands) TotalInFlight()
     {
-        int total = 0;
-        foreach (Lane lane in _lanes) total += lane.InFlight.Count;
-        return total;
+        (int operations, int commands) = (0, 0);
+        foreach (Lane lane in _lanes) (operations, commands) = (operations + lane.InFlight.Count, commands + lane.InFlight.Commands);
+        return (operations, commands);
     }
 
     /// <summary>
@@ -188,7 +189,8 @@ internal sealed class OperationBacklog(
         int commands = lane.InFlight.Commands + next.Commands;
         if (inFlight >= window || commands > Math.Max(window, window * BatchedCommandsMax / _windowMax)) return false;
         if (!lane.Cost.IsKnown && commands > InitialWindow) return false;
-        if (inFlight >= InitialWindow && TotalInFlight() >= _totalMax) return false;
+        (int Operations, int Commands) total = TotalInFlight();
+        if (commands > InitialWindow && (total.Operations >= _totalMax || total.Commands + next.Commands > BatchedCommandsMax)) return false;
         long timeout = Math.Min(options.ForwardTimeout.Ticks, (next.Deadline - next.SubmittedAt).Ticks);
         return commands * lane.Cost.Mean.Ticks * Members * TimeoutDivisor <= timeout;
     }

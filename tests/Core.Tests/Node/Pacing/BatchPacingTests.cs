@@ -64,6 +64,19 @@ public sealed class BatchPacingTests
     }
 
     [Fact]
+    public void Two_state_machines_share_the_limit_on_commands_in_flight()
+    {
+        var cluster = new TimedCluster(latency: RoundTrip / 2, hasIdentities: true, hasSecondMachine: true);
+        cluster.Run(seconds: 2);
+        Call[] Send(byte applyMs) => [.. Enumerable.Range(0, 64).Select(number => cluster.Leader.Batch(128, applyMs, number % 2 == 0 ? "work" : "second"))];
+        cluster.RunUntilAnswered(Send(applyMs: 0));
+        Call[] batches = Send(applyMs: 2);
+        cluster.RunUntilAnswered(batches);
+
+        Assert.DoesNotContain(batches, batch => batch.Outcome == OperationOutcome.Unknown);
+    }
+
+    [Fact]
     public void The_first_batches_are_sent_one_at_a_time_until_their_cost_is_known()
     {
         Call[] batches = [.. Enumerable.Range(0, 8).Select(_ => _cluster.Leader.Batch(commands: 128, applyMs: 6))];

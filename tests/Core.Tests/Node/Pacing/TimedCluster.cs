@@ -138,8 +138,8 @@ internal sealed class TimedCluster
         public Call[] BurstForSecondMachine(int count) =>
             [.. Enumerable.Range(0, count).Select(_ => Submit(CommandBuffer.Copy([.. MachineName.ToPrefix("second"), .. new byte[6]])))];
 
-        public Call Batch(int commands, byte applyMs) =>
-            Submit(CommandBatch.Encode(Prefix, [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(new byte[] { applyMs, 0, 0, 0, 0, 0 }, commands)]));
+        public Call Batch(int commands, byte applyMs, string machine = "work") => Submit(
+            CommandBatch.Encode(MachineName.ToPrefix(machine), [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(new byte[] { applyMs, 0, 0, 0, 0, 0 }, commands)]));
 
         public Call Put(long fence = 0)
         {
