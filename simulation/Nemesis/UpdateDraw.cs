@@ -18,13 +18,20 @@ internal sealed class UpdateDraw(RunPlan plan, SimulatedWorld world)
     /// <summary>Faults alone seldom restart every node while clients work, and then the version would be raised with nothing in progress, or never.</summary>
     private readonly bool _rollsOut =
         plan is { Machine: { IsService: true, CreateOld: not null }, Faults.SparesProcesses: false } && new Draws(plan.Seed).Of(Concern.Rollout).Chance(0.7);
+
+    /// <summary>
+    /// An outdated node gets messages of the new level only if it is rolled back just as the level is raised. In these runs the operator therefore updates
+    /// quickly, keeps asking for the new level, and rolls a follower back as soon as the leader has accepted that.
+    /// </summary>
+    private readonly bool _forcesOutdatedNode = plan.Faults.Updates == Updates.Rolling && new Draws(plan.Seed).Of(Concern.Programs, 3).Chance(0.6);
     private long _turns;
 
     public void ScheduleNext()
     {
         if (plan.Faults.Updates == Updates.None && !_rollsOut) return;
         DeterministicRandom random = _draws.Of(Concern.Programs, 1, ++_turns);
-        world.Queue.FirstAfter(random.Between(new TimeSpan(1), plan.SafetyPhase * 2 / TurnsPerRun), new SimulationEvent(EventKind.UpdateDue));
+        int turns = _forcesOutdatedNode && world.Members.Level < FeatureLevel.Newest ? TurnsPerRun * 10 : TurnsPerRun;
+        world.Queue.FirstAfter(random.Between(new TimeSpan(1), plan.SafetyPhase * 2 / turns), new SimulationEvent(EventKind.UpdateDue));
     }
 
     public void OnDue()
@@ -37,7 +44,7 @@ internal sealed class UpdateDraw(RunPlan plan, SimulatedWorld world)
         bool isRolling = plan.Faults.Updates == Updates.Rolling;
         SimulatedNode[] old = Array.FindAll(world.Nodes.ToArray(), node => node.Installed.Level < FeatureLevel.Newest);
         if (isRolling && old.Length > 0 && random.Chance(0.6)) Install(old[random.Next(old.Length)].Position, FeatureLevel.Newest, ref random);
-        else if (isRolling && random.Chance(0.15)) PutBack(ref random);
+        else if (isRolling && !(_forcesOutdatedNode && world.Members.Level < FeatureLevel.Newest) && random.Chance(0.15)) PutBack(ref random);
         else if (world.LeaderOr(-1) is >= 0 and var leader && world.Members.Level < FeatureLevel.Newest) Upgrade(leader, isRolling, ref random);
     }
 
@@ -53,7 +60,9 @@ internal sealed class UpdateDraw(RunPlan plan, SimulatedWorld world)
     private void Upgrade(int leader, bool isRolling, ref DeterministicRandom random)
     {
         world.Perform(new UpgradeStep(leader));
-        while (isRolling && world.Members.Level == FeatureLevel.Newest && random.Chance(0.85)) PutBack(ref random);
+        if (world.Nodes[leader].Node?.Raft.Membership.Level != FeatureLevel.Newest) return;
+        if (_forcesOutdatedNode) Install((leader + 1) % plan.NodeCount, plan.OldLevel, ref random);
+        while (isRolling && random.Chance(_forcesOutdatedNode ? 0.4 : 0.85)) PutBack(ref random);
     }
 
     private void PutBack(ref DeterministicRandom random) => Install((int)random.Next(plan.NodeCount), plan.OldLevel, ref random);
