@@ -175,6 +175,8 @@ public sealed partial class Node
         TendMachines(now);
         if (!_gaps.KeepsAllFiles) _pages?.SweepIfDue(now);
         TendStore(now);
+        _freeSpace.Tick(now);
+        _installs?.Tick(now);
         if (!_gaps.KeepsAllFiles) SaveIfDue(now);
         TellResources(now);
         Archive?.Tick(AppliedIndex, isTrusted: !_condition.IsInDoubt && !_applier.LacksData, now);
@@ -209,8 +211,6 @@ public sealed partial class Node
 
     private void SaveIfDue(TimeSpan now)
     {
-        _freeSpace.Tick(now);
-        _installs?.Tick(now);
         if (!IsStoreReleased) _offers?.Tick(now);
         _saves.Tick(now);
     }

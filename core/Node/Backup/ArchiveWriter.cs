@@ -132,7 +132,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     {
         _mergeAt = now + options.Pause;
         bool isKnown = !raft.IsLeader || (IsWriting && _hasSurveyed);
-        return _long is null && isKnown && OwnTip is { } tip ? BeginFull(tip.History, now) : null;
+        return _long is null && isKnown && !applier.IsStoreReleased && OwnTip is { } tip ? BeginFull(tip.History, now) : null;
     }
 
     /// <summary>Whether a job has not come back yet.</summary>

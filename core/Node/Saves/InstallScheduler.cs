@@ -4,6 +4,7 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes;
@@ -26,8 +27,12 @@ internal sealed class InstallScheduler(RaftNode raft, Applier applier, IStore st
     private bool _isBuilding;
     private bool _isReloading;
 
-    /// <summary>Whether the store is too large to stay in memory during a build, and can be reloaded. One with corrupted pages cannot.</summary>
-    public bool ReleasesStore => store.Engine.Header.HasHistory && !raft.Resources.IsStateDamaged && StoreBytes > KeptStoreBytes;
+    /// <summary>
+    /// Whether the store is too large to stay in memory during a build, and can be reloaded. One with corrupted pages cannot. A node that is recovering from
+    /// corruption must not save either, because a save deletes files that may be the last copy.
+    /// </summary>
+    public bool ReleasesStore => store.Engine.Header.HasHistory && !raft.Resources.IsStateDamaged && raft.Recovery != RecoveryReason.Damaged
+        && StoreBytes > KeptStoreBytes;
 
     private long StoreBytes
     {

@@ -57,6 +57,9 @@ internal sealed class Stage
 
     public static TimeSpan Ms(double count) => TimeSpan.FromMilliseconds(count);
 
+    public static string Puts(int count, int bytes, string? key = null) =>
+        string.Join("; ", Enumerable.Range(1, count).Select(number => $"c0 put {key ?? $"k{number}"} {number} length {bytes} via n1; until c0 ok"));
+
     public static byte[] Frame<TMessage>(in TMessage message, in Attachment attachment = default)
         where TMessage : struct, IPeerMessage<TMessage>
     {

@@ -79,7 +79,4 @@ public sealed class FaultPairTests
         stage.Then("isolate n2; transfer n1 to n3; until n3 leads; wait 100ms; heal; wait 10s");
         Assert.Equal(Advice.MakeRoom, stage[2].Health.Advice);
     }
-
-    private static string Puts(int count, int bytes) =>
-        string.Join("; ", Enumerable.Range(1, count).Select(number => $"c0 put k{number} {number} length {bytes} via n1; until c0 ok"));
 }
