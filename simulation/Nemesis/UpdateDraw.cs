@@ -23,8 +23,9 @@ internal sealed class UpdateDraw(RunPlan plan, SimulatedWorld world)
     /// An outdated node gets messages of the new level only if it is rolled back just as the level is raised. In these runs the operator therefore updates
     /// quickly, keeps asking for the new level, and rolls a follower back as soon as the leader has accepted that.
     /// </summary>
-    private readonly bool _forcesOutdatedNode = plan.Faults.Updates == Updates.Rolling && new Draws(plan.Seed).Of(Concern.Programs, 3).Chance(0.6);
+    private readonly bool _forcesOutdatedNode = plan is { Faults.Updates: Updates.Rolling, IsForming: true } && plan.OldLevel == FeatureLevel.Fourth;
     private long _turns;
+    private TimeSpan _pausedUntil;
 
     public void ScheduleNext()
     {
@@ -40,7 +41,10 @@ internal sealed class UpdateDraw(RunPlan plan, SimulatedWorld world)
         DeterministicRandom random = _draws.Of(Concern.Programs, 2, _turns);
         ScheduleNext();
         if (_rollsOut) RollOut();
-        if (plan.Faults.Updates == Updates.None) return;
+        if (plan.Faults.Updates == Updates.None || world.Queue.Now < _pausedUntil) return;
+
+        // A cluster whose nodes are all updated before it is formed starts at the newest level.
+        if (_forcesOutdatedNode && world.Checker.CommittedMembership is null) return;
         bool isRolling = plan.Faults.Updates == Updates.Rolling;
         SimulatedNode[] old = Array.FindAll(world.Nodes.ToArray(), node => node.Installed.Level < FeatureLevel.Newest);
         if (isRolling && old.Length > 0 && random.Chance(0.6)) Install(old[random.Next(old.Length)].Position, FeatureLevel.Newest, ref random);
@@ -61,8 +65,18 @@ internal sealed class UpdateDraw(RunPlan plan, SimulatedWorld world)
     {
         world.Perform(new UpgradeStep(leader));
         if (world.Nodes[leader].Node?.Raft.Membership.Level != FeatureLevel.Newest) return;
-        if (_forcesOutdatedNode) Install((leader + 1) % plan.NodeCount, plan.OldLevel, ref random);
-        while (isRolling && random.Chance(_forcesOutdatedNode ? 0.4 : 0.85)) PutBack(ref random);
+        if (_forcesOutdatedNode) CrashAndPutBack();
+        while (isRolling && random.Chance(0.85)) PutBack(ref random);
+    }
+
+    /// <summary>A node that stops gracefully would receive the new level first, and then refuse to start.</summary>
+    private void CrashAndPutBack()
+    {
+        SimulatedNode? follower = Array.Find(world.Nodes.ToArray(), node => node is { Node: not null, IsLeader: false } && world.Members.IsMember(node.Id));
+        if (follower is null) return;
+        world.Perform(new InstallStep(follower.Position, plan.OldLevel));
+        world.Perform(new CrashStep(follower.Position, Unsynced.Stays, plan.Node.Raft.HeartbeatInterval));
+        _pausedUntil = world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 4);
     }
 
     private void PutBack(ref DeterministicRandom random) => Install((int)random.Next(plan.NodeCount), plan.OldLevel, ref random);

@@ -28,10 +28,12 @@ internal static class ProgramsDraw
         {
             int oldNodes = (int)random.Between(1, plan.NodeCount);
             FeatureLevel older = random.Chance(0.4) ? FeatureLevel.Third : random.Chance(0.5) ? FeatureLevel.Second : FeatureLevel.First;
+            bool isRecent = random.Chance(0.55);
             return plan with
             {
                 OldNodes = oldNodes,
-                OldLevel = random.Chance(0.4) ? FeatureLevel.Fourth : older,
+                OldLevel = isRecent ? FeatureLevel.Fourth : older,
+                IsForming = plan.IsForming || isRecent,
                 Faults = plan.Faults with { Updates = Updates.Rolling },
             };
         }
