@@ -66,8 +66,8 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
         return Ending.StuckIf(Phases.JudgeHistory(world));
     }
 
-    private static byte[] Encode(int commands) =>
-        commands == 1 ? [.. Prefix, Command] : CommandBatch.Encode(Prefix, [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(new[] { Command }, commands)]).Span.ToArray();
+    private static byte[] Encode(int commands) => commands == 1 ? [.. Prefix, Command]
+        : CommandBatch.Encode(Prefix, [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(new[] { Command }, commands)]).Span.ToArray();
 
     /// <summary>Sends at full speed until the windows have grown, and returns the operations per second from then on.</summary>
     private double MeasureRate(SimulatedNode[] senders)

@@ -32,7 +32,8 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, Machin
     public MachineControl? Decide(SimulatedNode leader)
     {
         TimeSpan now = world.Queue.Now;
-        if (now < _nextAt || ReplicaOn(leader) is not { Record: { IsUsed: true } record } || leader.Node!.Machines is not { Set.IsIsolating: true } keeper) return null;
+        if (now < _nextAt || ReplicaOn(leader) is not { Record: { IsUsed: true } record } || leader.Node!.Machines is not { Set.IsIsolating: true } keeper)
+            return null;
         _nextAt = now + _pause;
 
         // A member that is away may still be recorded as halted on an entry that has been skipped since.

@@ -15,7 +15,8 @@ internal sealed class Warehouse : JsonStateMachine<Warehouse.Stock, Warehouse.Mo
     public static OwnMachine Own { get; } = new(() => new Warehouse(), MakeCommand, () => new WarehouseModel().Judge);
 
     /// <summary>Returns whether a reply, as a session keeps it, reports that the command has thrown.</summary>
-    public static bool IsFailure(ReadOnlyMemory<byte> kept) => NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> reply) && reply.Span is [(byte)'!', ..];
+    public static bool IsFailure(ReadOnlyMemory<byte> kept) =>
+        NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> reply) && reply.Span is [(byte)'!', ..];
 
     public IStateMachine With(MachineForms forms) => new Warehouse(forms);
 

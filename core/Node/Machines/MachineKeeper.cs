@@ -277,7 +277,8 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     }
 
     /// <summary>Whether a command makes room in its state machine, so that a full disk still takes it (D7).</summary>
-    public bool MakesRoom(ClassifiedCommand command) => set.Find(command.Named) is { Code: { } code } && (command.IsServiceBookkeeping || code.Shrinks(command));
+    public bool MakesRoom(ClassifiedCommand command) =>
+        set.Find(command.Named) is { Code: { } code } && (command.IsServiceBookkeeping || code.Shrinks(command));
 
     /// <inheritdoc cref="StateMachine.Services.ServiceCore.Remembers"/>
     public bool Remembers(ClassifiedCommand command, string user) => set.Find(command.Named) is { IsRunning: true, Code.Service: { } service }

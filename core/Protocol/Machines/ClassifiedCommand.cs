@@ -19,7 +19,7 @@ internal enum CommandKind : byte
     Control,
 }
 
-/// <summary>A command together with its <see cref="CommandKind"/>. Code that treats the kinds differently takes this value, and does not look at prefixes.</summary>
+/// <summary>A command together with its <see cref="CommandKind"/>. Checks take this value instead of looking at prefixes.</summary>
 internal readonly ref struct ClassifiedCommand
 {
     private ClassifiedCommand(CommandKind kind, ReadOnlySpan<byte> named)

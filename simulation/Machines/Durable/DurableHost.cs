@@ -107,7 +107,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
             || (Says(replica, "lack receipt") && Disk.Saves.Count(save => save.Directory == directory && save.Receipt > files.Receipt) >= 2);
     }
 
-    /// <summary>Whether the files continue with an entry that an accepted loss has removed from the log, or leave out one that an operator has skipped.</summary>
+    /// <summary>Whether the files continue with an entry that an accepted loss has removed, or differ because of a skip or an adoption.</summary>
     private bool IsMismatchExpected(Replica replica) => Says(replica, "do not match the log") && replica.Code!.Durable!.Replay?.Next is { } next
         && (!node.Home.States.Contains(new LogPosition(next.Term, next.Index)) || node.Home.OperatorOf(replica.Name)?.HasOverruled == true);
 }

@@ -50,7 +50,7 @@ public sealed class ClientAnswerTests
     {
         ClientOperation over = Client.Latest!, current = Begin(ClientFunction.Write);
         Red("ANS", "and waits for something else", () => Client.OnNativeWrite(over, OperationOutcome.Applied, Reply));
-        Red("ANS", "was told Malformed for a command that is well formed", () => Client.OnNativeWrite(current, OperationOutcome.Malformed, []));
+        Red("ANS", "was told Malformed (Unstated) for a well-formed command", () => Client.OnNativeWrite(current, OperationOutcome.Malformed, []));
         Client.OnNativeWrite(current, OperationOutcome.Overloaded, []);
     }
 

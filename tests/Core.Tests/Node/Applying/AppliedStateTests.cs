@@ -196,5 +196,6 @@ public sealed class AppliedStateTests : IDisposable
         other.Restore(restore, capture.Last);
     }
 
-    private static UnwrappedCommand InSession(ulong sequence, ReadOnlySpan<byte> command) => new(EntryKind.Command, CommandBuffer.Copy(command).Fill(9, sequence, 0));
+    private static UnwrappedCommand InSession(ulong sequence, ReadOnlySpan<byte> command) =>
+        new(EntryKind.Command, CommandBuffer.Copy(command).Fill(9, sequence, 0));
 }

@@ -23,9 +23,10 @@ internal static class RequestedBackup
     {
         for (TimeSpan? since = null; ; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
         {
-            (ArchiveJob.Full? job, bool isBusy, TimeSpan now) = await loop
-                .AskAsync(by, static (node, now) => (node.Archive!.Writer.TryBeginFull(now), node.Archive.Writer.IsBusy || node.IsStoreReleased, now), cancellationToken)
-                .ConfigureAwait(false);
+            (ArchiveJob.Full? job, bool isBusy, TimeSpan now) = await loop.AskAsync(
+                by,
+                static (node, now) => (node.Archive!.Writer.TryBeginFull(now), node.Archive.Writer.IsBusy || node.IsStoreReleased, now),
+                cancellationToken).ConfigureAwait(false);
             if (job is not null) return job;
             if (archive.ListingFailure is { } failure) throw Failed(archive, failure);
             since = isBusy ? now : since ?? now;

@@ -1,0 +1,34 @@
+using DEngine.Protocol.Client;
+using DEngine.Simulation.Tests.Invariants;
+using DEngine.Simulation.World.Nodes;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Machines;
+
+/// <summary>The node's own results do not reach these operations, so each test decides what the node seems to do.</summary>
+public sealed class HostOperationsTests
+{
+    private readonly HostOperations _operations;
+    private readonly HostOperation _operation = new(new byte[] { 1 }, TimeSpan.FromSeconds(5), (_, _) => { });
+
+    public HostOperationsTests()
+    {
+        var stage = new Stage("wait 100ms");
+        _operations = new HostOperations(stage.Node(1), () => stage[1].Now);
+    }
+
+    [Fact]
+    public void An_operation_that_is_abandoned_before_its_deadline_is_found()
+    {
+        _operations.Submit(_operation);
+        Red("ANS", "before its deadline", () => _operations.OnResult(token: 0, OperationOutcome.NoLeader, []));
+    }
+
+    [Fact]
+    public void A_canceled_operation_that_outlasts_the_pass_is_found()
+    {
+        _operations.Submit(_operation with { CancelAfter = TimeSpan.Zero });
+        Assert.True(_operations.CancelDue());
+        Red("ANS", "does not end a canceled operation", _operations.OnPassEnded);
+    }
+}
