@@ -32,7 +32,8 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5), Step = TimeSpan.FromMilliseconds(10);
     private static readonly byte[] Prefix = NamePrefix.Of(OwnMachine.Name);
 
-    private readonly SlowdownTraffic _traffic = SlowdownTraffic.Of(plan.Seed);
+    /// <summary>Only a new cluster has the feature level for batches.</summary>
+    private readonly SlowdownTraffic _traffic = plan.IsForming ? SlowdownTraffic.Of(plan.Seed) : SlowdownTraffic.Of(plan.Seed) with { BatchSize = 1 };
     private readonly int[] _inFlight = new int[plan.NodeCount];
     private readonly int[] _applied = new int[plan.NodeCount];
     private long _term;
@@ -59,7 +60,7 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
         SlowDown(_traffic.Senders == Senders.One ? first : all);
         CheckRecovery(first, rate);
         if (!ComesToRest()) return Ending.StuckIf($"LIVE not at rest after slow commands: {Phases.Describe(world)}");
-        SendBatchAfterSlowCommands(first[0]);
+        if (plan.IsForming) SendBatchAfterSlowCommands(first[0]);
         CheckTerm();
         Phases.CompareDigests(world);
         world.Machine.JudgeContexts();

@@ -184,7 +184,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         new("wild-clocks", p => p.Clocks.IsBounded ? "no" : "yes", (p, w) => p with { Clocks = p.Clocks with { IsBounded = !YesNo(w) } }),
         Count("n1-timeouts", p => p.TimeoutsOfFirst, (p, n) => p with { TimeoutsOfFirst = n }, 1, 100),
         Time("first-start", p => p.FirstStartMax, (p, t) => p with { FirstStartMax = t }),
-        new("hardship", p => HardshipWords.Write(p.Hardship), (p, w) => p with { Hardship = HardshipWords.Read(w) }),
+        new("hardship", p => HardshipWords.Write(p.Hardship), (p, w) => WithHardship(p, HardshipWords.Read(w))),
         Count("hardship-faults", p => p.HardshipFaults, (p, n) => p with { HardshipFaults = n }, 0, 100),
         Time("longest-fault", p => p.Faults.DurationMax, (p, t) => p with { Faults = p.Faults with { DurationMax = t } }),
     ];
@@ -268,6 +268,10 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     private static string WordOf(OwnMachine? own) => own is null ? "no" : own == Warehouse.Own ? "json" : own == Ledger.Own ? "yes"
         : own == Meter.Releases ? "releases" : own == Meter.Faults ? "faults"
         : own == AlarmService.Plain ? "service" : own == AlarmService.Faults ? "service-faults" : own == RelayService.Pair ? "two-services" : "application";
+
+    /// <summary>Slow commands need a state machine, which the scenarios of earlier releases do not name.</summary>
+    private static RunPlan WithHardship(RunPlan plan, Hardship hardship) =>
+        plan with { Hardship = hardship, Machine = plan.Machine ?? (hardship == Hardship.SlowCommands ? Ledger.Own : null) };
 
     private static SecondMachine ReadSecondMachine(Words words) =>
         words.Skip("durable") ? SecondMachine.Durable : YesNo(words) ? SecondMachine.Yes : SecondMachine.No;

@@ -142,7 +142,7 @@ internal sealed partial class SimulatedNode
             Applied = step =>
             {
                 if (books.Name == OwnMachine.PartnerName) _world.Contents.Add(Quantity.SecondMachineCommands);
-                if (_world.CommandTime is { } time) _applicationClock!.Spend(time * step.CommandCount);
+                if (_world.CommandTime is { } time) _applicationClock?.Spend(time * step.CommandCount);
             },
         };
         if (directories is not null) _ = watched.Code.WithDirectories(directories);

@@ -28,6 +28,9 @@ internal sealed partial class SimulatedNode
             Memory = options.Memory is { } budget ? budget with { HasPages = Pages is not null, CountsValues = Pages is null } : null,
             Store = _plan.StoreBounds,
             PreferredLeaders = PreferredLeaders,
+
+            // Without a state machine, the slow code of a scenario can only be that of the store.
+            TimesUnnamedCommands = _plan.Machine is null,
             Snapshots = options.Snapshots with { LogReserveBytes = _plan.Disk.MarginBytes },
         };
     }
