@@ -20,7 +20,7 @@ internal class Ledger(MachineForms forms) : CustomMachine(forms, new CustomState
 
     public override void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
-        foreach (byte sign in command) Current.Sum = (Current.Sum * 31) + sign + (ulong)context.Time.Ticks;
+        foreach (byte value in command) Current.Sum = (Current.Sum * 31) + value + (ulong)context.Time.Ticks;
         byte[] answer = BitConverter.GetBytes(Current.Sum);
         if (Forms.VariesReplyLength && command is [<= (byte)'m' and var letter]) Array.Resize(ref answer, letter == 'm' ? NamedStateMachine.ReplyBytesMax : 0);
         if (Forms.HasEmptyState && IsReset(command)) Current.Sum = 0;

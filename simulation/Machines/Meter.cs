@@ -53,8 +53,8 @@ internal sealed class Meter(int version, MachineForms forms = default) : CustomM
     public override void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
         if (!CanApply(command) && context.Level >= FeatureLevel.Second) throw new NotSupportedException("Version 1 has no such command.");
-        ulong mend = version >= 2 && context.Version >= 2 ? 7UL : 0;
-        foreach (byte sign in command) Current.Sum = (Current.Sum * 31) + sign + mend + (ulong)context.Time.Ticks;
+        ulong correction = version >= 2 && context.Version >= 2 ? 7UL : 0;
+        foreach (byte value in command) Current.Sum = (Current.Sum * 31) + value + correction + (ulong)context.Time.Ticks;
         if (context.BatchPosition > 0) Current.Sum += (ulong)context.NextRandom(int.MaxValue);
         Mishap mishap = context.Level >= FeatureLevel.Second && --_commandsToMishap == 0 ? _mishap : Mishap.None;
         if (mishap == Mishap.Throws || IsPoison(context, command)) throw new InvalidOperationException("The meter is broken.");

@@ -62,7 +62,7 @@ public sealed record RunPlan
     /// <summary>It matters only while the plan is drawn.</summary>
     internal Profile Profile { get; init; }
 
-    /// <summary>Runs beside the store, and each addition carries a command for it; null: there is none.</summary>
+    /// <summary>The state machine that runs next to the store, or null. Its commands take the place of counter increments.</summary>
     internal OwnMachine? Machine { get; init; }
 
     /// <summary>So many nodes, the first ones, begin with a program that knows <see cref="OldLevel"/> only.</summary>

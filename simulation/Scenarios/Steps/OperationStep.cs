@@ -14,7 +14,7 @@ internal sealed record OperationStep(int Client, long Number, ClientFunction Fun
     /// <summary>What is written or appended; unique in the run.</summary>
     public string Value { get; init; } = "";
 
-    /// <summary>Of an addition that carries a command: the time that the own state machine's clock skips when the operation begins.</summary>
+    /// <summary>The time that the state machine's clock skips when a command for it begins.</summary>
     public TimeSpan TimeSkip { get; init; }
 
     /// <summary>Of a command or a query for a service: more time is skipped right before it is applied, so that it lands there.</summary>
