@@ -133,7 +133,7 @@ internal sealed class SnapshotWriter : IStateCapture
     {
         const string Sql = $"""
             SELECT name, sql, type = 'table' AND rootpage = 0 FROM sqlite_schema
-            WHERE sql IS NOT NULL AND name NOT IN ('sqlite_sequence', '{WriteConnection.ReceiptTable}') ORDER BY rowid
+            WHERE sql IS NOT NULL AND name NOT IN {TableLayout.SpecialTables} ORDER BY rowid
             """;
         foreach ((string name, string sql, bool isVirtual) in connection.Select(Sql, static row => (row.GetString(0), row.GetString(1), row.GetBoolean(2))))
         {

@@ -9,6 +9,12 @@ namespace DEngine.Sqlite;
 /// <param name="Order">The terms for ORDER BY that match the table's B-tree.</param>
 internal sealed record TableLayout(string Name, string? Rowid, List<TableLayout.Column> Columns, string[] Order)
 {
+    /// <summary>
+    /// The tables that a snapshot does not contain as ordinary ones, as an SQL list. Of the planner's statistics, only sqlite_stat1 is replicated, because
+    /// the other tables depend on the build of SQLite.
+    /// </summary>
+    public const string SpecialTables = $"('sqlite_sequence', 'sqlite_stat2', 'sqlite_stat3', 'sqlite_stat4', '{WriteConnection.ReceiptTable}')";
+
     /// <summary>The values are those of the column "hidden" in table_xinfo.</summary>
     internal enum ColumnKind
     {
@@ -24,8 +30,7 @@ internal sealed record TableLayout(string Name, string? Rowid, List<TableLayout.
     /// Reads the names of the application's tables, including those in which virtual tables store their data, in the order of their creation.
     /// </summary>
     public static List<string> ReadNames(SqliteConnection connection) => connection.Select(
-        $"SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0 AND name NOT IN ('sqlite_sequence', '{WriteConnection.ReceiptTable}') "
-            + "ORDER BY rowid",
+        $"SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0 AND name NOT IN {SpecialTables} ORDER BY rowid",
         static row => row.GetString(0));
 
     public static IEnumerable<TableLayout> ReadAll(SqliteConnection connection) => ReadNames(connection).Select(table => Read(connection, table));
