@@ -5,6 +5,14 @@ using SQLitePCL;
 
 namespace DEngine.Sqlite;
 
+/// <summary>The meaning of an argument of a date function.</summary>
+internal enum DateArgument
+{
+    Other,
+    Time,
+    Modifier,
+}
+
 /// <summary>
 /// Evaluates SQLite's date functions without this node's clock and time zone. A connection cannot call a built-in function that it has replaced, so the
 /// arguments are checked and then passed to a second, in-memory connection.
@@ -15,7 +23,13 @@ namespace DEngine.Sqlite;
 /// </remarks>
 internal sealed class DateFunctions : IDisposable
 {
+    public const string TimeZoneMessage = "The modifiers 'localtime' and 'utc' depend on the node's time zone. Store dates in UTC.";
+
+    public const string RepeatableMessage =
+        "The time values 'now' and 'subsec' cannot be used in an index, a generated column or a check, not even as data. Store the time itself in a column.";
+
     public static readonly string[] Names = ["date", "time", "datetime", "julianday", "unixepoch", "strftime", "timediff"];
+    public static readonly string[] CurrentTimeValues = ["now", "subsec", "subsecond"], TimeZoneModifiers = ["localtime", "utc"];
 
     /// <summary>The calls that mean the current time, each with its number of arguments and the built-in function that formats that time.</summary>
     public static readonly (string Name, int Arguments, string BuiltIn)[] CurrentTimeForms =
@@ -26,6 +40,13 @@ internal sealed class DateFunctions : IDisposable
 
     private readonly Dictionary<(string Name, int Arguments), sqlite3_stmt> _statements = [];
     private SqliteConnection? _connection;
+
+    public static DateArgument RoleOf(string function, int position) => (function, position) switch
+    {
+        ("strftime", 0) => DateArgument.Other,
+        ("strftime", 1) or ("timediff", _) => DateArgument.Time,
+        _ => !Names.Contains(function) ? DateArgument.Other : position == 0 ? DateArgument.Time : DateArgument.Modifier,
+    };
 
     /// <summary>Calls a built-in function, and sets its result.</summary>
     /// <param name="name">The name of the built-in function.</param>
@@ -70,7 +91,7 @@ internal sealed class DateFunctions : IDisposable
         // SQLite reads the argument only up to a NUL character.
         if (text.IndexOf((byte)0) is >= 0 and var end) text = text[..end];
         if (isModifier && (Ascii.EqualsIgnoreCase(text, "localtime") || Ascii.EqualsIgnoreCase(text, "utc")))
-            throw WriteRules.Reject("The modifiers 'localtime' and 'utc' depend on the node's time zone. Store dates in UTC.");
+            throw WriteRules.Reject(TimeZoneMessage);
         if (!isModifier && (Ascii.EqualsIgnoreCase(text, "now") || Ascii.EqualsIgnoreCase(text, "subsec") || Ascii.EqualsIgnoreCase(text, "subsecond")))
             throw WriteRules.Reject("The time values 'now' and 'subsec' read the node's clock. Use CURRENT_TIMESTAMP, or pass context.UtcNow as a parameter.");
     }

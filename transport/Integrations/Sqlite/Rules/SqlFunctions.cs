@@ -14,7 +14,7 @@ internal sealed class SqlFunctions : IDisposable
     /// <summary>The functions that depend on the connection's history or on the build of SQLite, each with its number of arguments.</summary>
     private static readonly (string Name, int Arguments, string Advice)[] Rejected =
     [
-        ("last_insert_rowid", 0, "Use RETURNING."), ("changes", 0, "Use the result of Execute."), ("total_changes", 0, "Use the result of Execute."),
+        ("total_changes", 0, "Use the result of Execute."),
         ("sqlite_version", 0, ""), ("sqlite_source_id", 0, ""), ("fts5_source_id", 0, ""), ("sqlite_compileoption_get", 1, ""),
         ("sqlite_compileoption_used", 1, ""), ("sqlite_offset", 1, ""), ("fts3_tokenizer", 1, ""), ("fts3_tokenizer", 2, ""),
     ];
@@ -24,13 +24,21 @@ internal sealed class SqlFunctions : IDisposable
     private DeterministicRandom _random;
     private bool _isSeeded;
 
+    /// <summary>Returns why a function cannot be called, or null if it can.</summary>
+    public static string? FindViolation(string name, int arguments) =>
+        Array.Find(Rejected, function => function.Name == name && function.Arguments == arguments).Advice is { } advice
+            ? $"{name}() can differ between nodes. {advice}".TrimEnd()
+            : null;
+
     /// <summary>Sets the log entry that the date and the random numbers come from.</summary>
     public void Enter(ApplyContext context) => (_context, _isSeeded) = (context, false);
 
     public void Register(SqliteConnection connection)
     {
-        foreach ((string name, int arguments, string advice) in Rejected)
-            Add(connection, name, arguments, (_, _) => throw WriteRules.Reject($"{name}() can differ between nodes. {advice}".TrimEnd()));
+        foreach ((string name, int arguments, _) in Rejected)
+            Add(connection, name, arguments, (_, _) => throw WriteRules.Reject(FindViolation(name, arguments)!));
+        Add(connection, "last_insert_rowid", 0, (_, _) => throw WriteRules.Reject("last_insert_rowid() can differ between nodes. Use RETURNING."));
+        Add(connection, "changes", 0, (_, _) => throw WriteRules.Reject("changes() can differ between nodes. Use the result of Execute."));
         Add(connection, RowidLimit.Function, 0, (_, _) => throw WriteRules.Reject(RowidLimit.Message));
         Add(connection, "random", 0, (result, _) => raw.sqlite3_result_int64(result, NextInteger()));
         Add(connection, "randomblob", 1, RandomBlob);

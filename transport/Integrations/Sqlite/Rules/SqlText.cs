@@ -10,6 +10,8 @@ internal static partial class SqlText
 {
     public const string ListAdvice = "For a list, write IN (SELECT value FROM json_each(?1)), and pass the list as JSON text.";
 
+    public const string RollbackMessage = "ROLLBACK is not allowed, because commands share a transaction. Use ABORT, which rolls back the whole command.";
+
     private static readonly SearchValues<char> QuoteOrCommentStart = SearchValues.Create("'\"`[-/");
 
     /// <summary>Rejects the SQL that SQLite's authorizer does not see, or cannot tell from SQLite's own statements.</summary>
@@ -19,8 +21,7 @@ internal static partial class SqlText
         if (sql.Contains('\0', StringComparison.Ordinal)) throw WriteRules.Reject("The SQL contains a NUL character. Pass such text as a parameter.");
 
         string code = QuotedOrComment().Replace(sql, " ");
-        if (Rollback().IsMatch(code))
-            throw WriteRules.Reject("ROLLBACK is not allowed, because commands share a transaction. Use ABORT, which rolls back the whole command.");
+        if (Rollback().IsMatch(code)) throw WriteRules.Reject(RollbackMessage);
         if (LocalStatement().Match(code) is { Success: true } match)
             throw WriteRules.Reject($"{match.Groups[1].Value.ToUpperInvariant()} is not allowed, because its effect or result can differ between nodes.");
     }

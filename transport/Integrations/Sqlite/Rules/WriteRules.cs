@@ -31,6 +31,9 @@ internal sealed class WriteRules
 
     public static SqliteException Reject(string message) => new(message, raw.SQLITE_AUTH, raw.SQLITE_AUTH);
 
+    public static string? FindModuleViolation(string? module) => module?.ToLowerInvariant() is "fts5" or "fts5vocab" or "rtree" or "rtree_i32" ? null
+        : $"Virtual tables of the module {module} are not supported. The supported modules are fts5, fts5vocab, rtree and rtree_i32.";
+
     public void Register(SqliteConnection connection)
     {
         connection.Check(raw.sqlite3_set_authorizer(connection.Handle, (delegate_authorizer)Authorize, null));
@@ -88,10 +91,7 @@ internal sealed class WriteRules
         _ => _scope == SqlScope.Migration ? FindViolationInMigration(action, second) : FindViolationInCommand(action, first),
     };
 
-    private static string? FindViolationInMigration(int action, string? module) =>
-        action == raw.SQLITE_CREATE_VTABLE && module?.ToLowerInvariant() is not ("fts5" or "fts5vocab" or "rtree" or "rtree_i32")
-            ? $"Virtual tables of the module {module} are not supported. The supported modules are fts5, fts5vocab, rtree and rtree_i32."
-            : null;
+    private static string? FindViolationInMigration(int action, string? module) => action == raw.SQLITE_CREATE_VTABLE ? FindModuleViolation(module) : null;
 
     private static string? FindViolationInCommand(int action, string? table) => action switch
     {

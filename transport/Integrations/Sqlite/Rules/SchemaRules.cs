@@ -1,0 +1,132 @@
+using Microsoft.Data.Sqlite;
+
+namespace DEngine.Sqlite;
+
+/// <summary>
+/// Finds what a schema contains that cannot be replicated, so that it is rejected when it is created, and not by the first command that uses it. No rows are
+/// read. A view is accepted as it is, because the rules for SQL do not apply to the queries that read it.
+/// </summary>
+internal static class SchemaRules
+{
+    /// <summary>SQLite's messages for something that this build lacks. A trigger that only names a missing table is as valid here as in plain SQLite.</summary>
+    private static readonly string[] MissingFeatures =
+        ["no such function", "unknown function", "no such collation", "no such tokenizer", "should this be a string literal"];
+
+    /// <summary>Returns every reason that the schema cannot be replicated, each as a message for the developer. The connection can be read-only.</summary>
+    public static List<string> FindProblems(SqliteConnection connection) => FindProblems(SchemaObject.ReadAll(connection));
+
+    /// <summary>Rejects a migration that has added a problem. One that an earlier release has accepted does not block later migrations.</summary>
+    /// <exception cref="SqliteException">The migration must be rolled back.</exception>
+    public static void VerifyChanges(SqliteConnection connection, List<SchemaObject> before)
+    {
+        List<SchemaObject> after = SchemaObject.ReadAll(connection);
+        if (after.SequenceEqual(before) || FindProblems(after) is not [_, ..] problems) return;
+        if (problems.Except(FindProblems(before)).ToList() is [_, ..] added) throw WriteRules.Reject(string.Join(' ', added));
+    }
+
+    private static List<string> FindProblems(List<SchemaObject> schema)
+    {
+        List<string> problems = [.. schema.SelectMany(item => FindInText(item).Select(problem => Describe(item, problem)))];
+
+        // Creating the schema again shows whether a snapshot of it can be restored. Virtual tables come first, and create their own shadow tables.
+        using SqliteConnection copy = Connections.Open(":memory:", SqliteOpenMode.Memory);
+        copy.Run("PRAGMA foreign_keys = OFF");
+        List<SchemaObject> created = [];
+        HashSet<string> failed = new(StringComparer.OrdinalIgnoreCase);
+        foreach (SchemaObject item in schema.OrderBy(static item => item.IsVirtual ? 0 : item.Type is "table" or "view" ? 1 : 2))
+        {
+            if (failed.Contains(item.Table) || (item.Type == "table" && copy.Pragma("table_xinfo", item.Name, static _ => true).Count > 0)) continue;
+            if (item.IsVirtual && WriteRules.FindModuleViolation(ModuleOf(item)) is { } violation) problems.Add(Describe(item, violation));
+            else if (FindError(() => copy.Run(item.Sql)) is not { } error) created.Add(item);
+            else Fail(item, error);
+        }
+
+        HashSet<string> withTriggers = new(created.Where(static item => item.Type == "trigger").Select(static item => item.Table), failed.Comparer);
+        foreach (SchemaObject item in created.Where(item => item.Type == "table" || (item.Type == "view" && withTriggers.Contains(item.Name))))
+            problems.AddRange(FindInUse(copy, item).Select(problem => Describe(item, problem)));
+        return [.. problems.Distinct()];
+
+        void Fail(SchemaObject item, string error)
+        {
+            problems.Add(Describe(item, Advise(error)));
+            if (item.Type is "table" or "view") failed.Add(item.Name);
+        }
+    }
+
+    private static IEnumerable<string> FindInText(SchemaObject item)
+    {
+        if (item.Type == "view") yield break;
+        SqlToken previous = default;
+        foreach (SqlToken token in SqlTokenizer.Read(item.Sql))
+        {
+            if (token.Is("ROLLBACK")) yield return SqlText.RollbackMessage;
+            if (item.Type == "trigger" && (previous.Is("FROM") || previous.Is("JOIN"))
+                && (token.IsName("sqlite_schema", "sqlite_master", WriteConnection.ReceiptTable)
+                    || token.IsName("pragma_table_info", "pragma_table_xinfo", "pragma_table_list", "pragma_user_version")))
+                yield return $"A command cannot read {token.Value}.";
+            previous = token;
+        }
+
+        foreach (FunctionCall call in item.FindCalls())
+        {
+            if (SqlFunctions.FindViolation(call.Name, call.Arguments.Count) is { } violation) yield return violation;
+            if (call.Modifiers.Any(static modifier => IsLiteral(modifier, DateFunctions.TimeZoneModifiers))) yield return DateFunctions.TimeZoneMessage;
+            if (call.IsRepeatable && call.Times.Any(static time => IsLiteral(time, DateFunctions.CurrentTimeValues)))
+                yield return DateFunctions.RepeatableMessage;
+        }
+    }
+
+    /// <summary>SQLite compiles a table's defaults and triggers only as part of a statement that writes the table.</summary>
+    private static IEnumerable<string> FindInUse(SqliteConnection copy, SchemaObject table)
+    {
+        string name = Connections.Quote(table.Name);
+        if (table.IsVirtual) return Missing([FindError(() => copy.Run($"SELECT * FROM {name}('a')"))]);
+        List<string?> errors = [FindError(() => Compile($"INSERT INTO {name} DEFAULT VALUES")), FindError(CompileUpdate), FindError(CompileDelete)];
+        if (table.Type == "view") return Missing(errors);
+
+        string?[] otherErrors =
+        [
+            FindError(() => Compile(TableLayout.Read(copy, table.Name).SelectSql(withStoredColumns: true))),
+            FindError(() => Compile($"PRAGMA foreign_key_check({name})")),
+        ];
+        return Missing(errors).Concat(otherErrors.OfType<string>());
+
+        void Compile(string sql) => copy.Prepare(sql).Dispose();
+
+        void CompileDelete() => Compile($"DELETE FROM {name}");
+
+        void CompileUpdate()
+        {
+            List<string?> columns = copy.Pragma("table_xinfo", table.Name, static row => row.GetBoolean(6) ? null : Connections.Quote(row.GetString(1)));
+            Compile($"UPDATE {name} SET {string.Join(", ", columns.OfType<string>().Select(static column => $"{column} = {column}"))}");
+        }
+
+        static IEnumerable<string> Missing(List<string?> errors) => errors.OfType<string>().Where(IsMissingFeature).Select(Advise);
+    }
+
+    private static string? FindError(Action action)
+    {
+        try
+        {
+            action();
+            return null;
+        }
+        catch (SqliteException failure) when (SqliteErrors.IsSameOnEveryNode(failure))
+        {
+            return failure.Message;
+        }
+    }
+
+    private static bool IsMissingFeature(string error) => Array.Exists(MissingFeatures, feature => error.Contains(feature, StringComparison.Ordinal));
+
+    private static string Advise(string error) => IsMissingFeature(error) && !error.Contains("string literal", StringComparison.Ordinal)
+        ? $"{error} Commands can use only SQLite's own functions, collations and tokenizers. Compute the value in the handler."
+        : error;
+
+    private static string ModuleOf(SchemaObject table) =>
+        SqlTokenizer.Read(table.Sql).SkipWhile(static token => !token.Is("USING")).ElementAtOrDefault(1).Value;
+
+    private static bool IsLiteral(SqlToken[] argument, string[] values) => argument is [{ Kind: TokenKind.Text } text] && text.IsName(values);
+
+    private static string Describe(SchemaObject item, string problem) => $"The {item.Type} {item.Name} is not supported: {problem}";
+}
