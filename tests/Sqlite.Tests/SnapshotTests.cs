@@ -179,7 +179,7 @@ public sealed class SnapshotTests : IDisposable
         {
             if (((AnySql)machine).Files.Existing is not { } file) return "";
             using var connection = new QueryConnection(file);
-            return connection.Begin() == 0 ? "" : AnySql.Read(connection, "SELECT id, key, hex(salt), at FROM notes ORDER BY id");
+            return connection.Begin() ? AnySql.Read(connection, "SELECT id, key, hex(salt), at FROM notes ORDER BY id") : "";
         }
     }
 }

@@ -43,8 +43,8 @@ public static class ReplicatedDatabaseExtensions
         this IReplicated<ReplicatedDatabase> database, Func<SqliteConnection, TResult> query, ReadConsistency? consistency = null,
         CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(query);
-        return database.QueryAsync<TResult>(connection => Task.FromResult(query(connection)), consistency, cancellationToken);
+        VerifyQuery<TResult>(database, query);
+        return QueryRunner.RunAsync(database, query, static (run, connection) => new ValueTask<TResult>(run(connection)), consistency, cancellationToken);
     }
 
     /// <inheritdoc cref="QueryAsync{TResult}(IReplicated{ReplicatedDatabase}, Func{SqliteConnection, TResult}, ReadConsistency?, CancellationToken)"/>
@@ -52,12 +52,8 @@ public static class ReplicatedDatabaseExtensions
         this IReplicated<ReplicatedDatabase> database, Func<SqliteConnection, Task<TResult>> query, ReadConsistency? consistency = null,
         CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(database);
-        ArgumentNullException.ThrowIfNull(query);
-        if (IsTask(typeof(TResult)))
-            throw new ArgumentException(
-                "The query's result is a task, which would outlive the connection. Await it inside the query: async db => await ...", nameof(query));
-        return QueryRunner.RunAsync(database, query, consistency, cancellationToken);
+        VerifyQuery<TResult>(database, query);
+        return QueryRunner.RunAsync(database, query, static (run, connection) => new ValueTask<TResult>(run(connection)), consistency, cancellationToken);
     }
 
     /// <inheritdoc cref="QueryAsync{TResult}(IReplicated{ReplicatedDatabase}, Func{SqliteConnection, TResult}, ReadConsistency?, CancellationToken)"/>
@@ -93,6 +89,15 @@ public static class ReplicatedDatabaseExtensions
     {
         ArgumentNullException.ThrowIfNull(database);
         return Reply.ReadVersion((await database.ProposeCheckedAsync(CommandFormat.Migrate, isMigration: true, cancellationToken).ConfigureAwait(false)).Span);
+    }
+
+    private static void VerifyQuery<TResult>(IReplicated<ReplicatedDatabase> database, Delegate query)
+    {
+        ArgumentNullException.ThrowIfNull(database);
+        ArgumentNullException.ThrowIfNull(query);
+        if (IsTask(typeof(TResult)))
+            throw new ArgumentException(
+                "The query's result is a task, which would outlive the connection. Await it inside the query: async db => await ...", nameof(query));
     }
 
     private static bool IsTask(Type type) =>

@@ -19,7 +19,7 @@ internal static class Connections
         return connection;
     }
 
-    /// <summary>Connections are not pooled, because a statement that a query has leaked would give the next query an old state.</summary>
+    /// <summary>The provider's pool would keep files open after they have been replaced. Queries use a <see cref="ConnectionPool"/>.</summary>
     public static string ConnectionString(string path, SqliteOpenMode mode) =>
         new SqliteConnectionStringBuilder { DataSource = path, Mode = mode, Pooling = false }.ToString();
 

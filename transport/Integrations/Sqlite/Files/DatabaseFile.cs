@@ -19,7 +19,7 @@ internal sealed class DatabaseFile : IDisposable
     /// <param name="failedAttempt">The last write that did not fit, which outlives this object.</param>
     public DatabaseFile(DatabaseDirectory directory, DatabaseLimits limits, DatabaseWarnings warnings, FailedAttempt failedAttempt)
     {
-        (Directory, _warnings) = (directory, warnings);
+        (Directory, _warnings, Pool) = (directory, warnings, new ConnectionPool(directory));
         if (!File.Exists(directory.DatabasePath)) throw new StorageDamagedException($"The database {directory.DatabasePath} is missing.");
         _truncator = new WalTruncator(directory, Readers, limits.MaxWalBytes, Fail, warnings);
         Writer = new WriteConnection(directory, limits, _truncator, failedAttempt);
@@ -30,6 +30,8 @@ internal sealed class DatabaseFile : IDisposable
     public WriteConnection Writer { get; }
 
     public ReaderSet Readers { get; } = new();
+
+    public ConnectionPool Pool { get; }
 
     /// <summary>Gets the first failure that was detected outside the event loop.</summary>
     public IOException? Failure => Volatile.Read(ref _failure);
@@ -88,6 +90,7 @@ internal sealed class DatabaseFile : IDisposable
         if (_isDisposed) return;
         _isDisposed = true;
         Readers.Close();
+        Pool.Close();
         Writer.Dispose();
         _truncator.Stop();
         Directory.RemoveUser();

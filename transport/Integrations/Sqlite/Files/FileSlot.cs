@@ -54,11 +54,12 @@ internal sealed class FileSlot : IDisposable
         ? new SnapshotWriter(file.Directory, file.Readers) { OnCompleted = () => _integrityCheck?.Start(file) }
         : new SnapshotWriter(directory: null);
 
-    /// <summary>Throws if a background thread has found a failure, and otherwise releases the space that the disk needs.</summary>
+    /// <summary>Throws if a background thread has found a failure, and otherwise releases idle connections and the space that the disk needs.</summary>
     public void CheckHealth()
     {
         if (_file is not { } file) return;
         file.ThrowIfFailed();
+        file.Pool.Trim();
         if (!file.Writer.IsInTransaction) file.ReleaseSpace();
     }
 

@@ -8,26 +8,70 @@ using SQLitePCL;
 namespace DEngine.Sqlite;
 
 /// <summary>Runs an application's query on a state that satisfies the requested consistency.</summary>
+/// <remarks>
+/// The engine confirms that a file is recent enough. The published state of an open file only advances, so the transaction can begin later, when a thread is
+/// ready to run the query. Waiting queries therefore hold neither a connection nor a slot.
+/// </remarks>
 internal static class QueryRunner
 {
-    public static async ValueTask<TResult> RunAsync<TResult>(
-        IReplicated<ReplicatedDatabase> database, Func<SqliteConnection, Task<TResult>> query, ReadConsistency? consistency,
+    public static async ValueTask<TResult> RunAsync<TQuery, TResult>(
+        IReplicated<ReplicatedDatabase> database, TQuery query, Func<TQuery, SqliteConnection, ValueTask<TResult>> run, ReadConsistency? consistency,
         CancellationToken cancellationToken)
     {
-        using var slot = new QuerySlot(database.Local.Files.QueryLimit);
-        using QueryConnection connection = await OpenAsync(database, slot, consistency, cancellationToken).ConfigureAwait(false);
-        return await RunAsync(connection, query, cancellationToken).ConfigureAwait(false);
-    }
-
-    private static async Task<TResult> RunAsync<TResult>(
-        QueryConnection connection, Func<SqliteConnection, Task<TResult>> query, CancellationToken cancellationToken)
-    {
-        using CancellationTokenRegistration interruption = cancellationToken.Register(connection.Interrupt);
+        var slot = new QuerySlot(database.Local.Files.QueryLimit);
+        QueryConnection? connection = null;
         try
         {
-            // SQLite blocks its thread even in asynchronous methods, and the node needs the thread pool.
-            TResult result = await Task.Factory.StartNew(Run, cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
-                .Unwrap().ConfigureAwait(false);
+            QueryTimeout? timeout = null;
+            while (connection is null)
+            {
+                QueryObstacle? obstacle = null;
+                if (await database.ReadAsync(consistency, FindFile, cancellationToken).ConfigureAwait(false) is { } file)
+                {
+                    await QueryThreads.Enter();
+                    if (!slot.TryTake())
+                    {
+                        await (timeout ??= new QueryTimeout(cancellationToken)).WaitForSlotAsync(slot).ConfigureAwait(false);
+                        await QueryThreads.Enter();
+                    }
+
+                    cancellationToken.ThrowIfCancellationRequested();
+                    obstacle = TryOpen(file, out connection);
+                }
+
+                if (obstacle is not null)
+                {
+                    await (timeout ??= new QueryTimeout(cancellationToken)).WaitForAsync(obstacle).ConfigureAwait(false);
+                }
+                else if (connection is null)
+                {
+                    // This node has no schema. If a linearizable read shows that it is not just lagging, the cluster is new, and a first command creates it.
+                    slot.Dispose();
+                    if (consistency == Consistency.Linearizable) await database.MigrateAsync(cancellationToken).ConfigureAwait(false);
+                    consistency = Consistency.Linearizable;
+                }
+            }
+
+            return await RunAsync(connection, query, run, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            using (slot) connection?.Dispose();
+
+            // The caller's own code must not occupy a query thread, because nothing would limit their number.
+            if (QueryThreads.IsCurrent) await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        }
+    }
+
+    private static async ValueTask<TResult> RunAsync<TQuery, TResult>(
+        QueryConnection connection, TQuery query, Func<TQuery, SqliteConnection, ValueTask<TResult>> run, CancellationToken cancellationToken)
+    {
+        using CancellationTokenRegistration interruption = cancellationToken.UnsafeRegister(static open => ((QueryConnection)open!).Interrupt(), connection);
+        try
+        {
+            // EF Core's collation for decimals parses text in the current culture. This culture also flows across the query's awaits, but not to its caller.
+            CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
+            TResult result = await run(query, connection).ConfigureAwait(false);
             if (!connection.IsAborted) return result;
         }
         catch (SqliteException failure) when (SqliteErrors.IsCorruption(failure))
@@ -52,73 +96,27 @@ internal static class QueryRunner
         throw new OverloadedException(
             "The query was aborted, because it kept SQLite's write-ahead log from being truncated. "
                 + "Retry it, split it into shorter queries, or increase MaxWalBytes.");
-
-        Task<TResult> Run()
-        {
-            // EF Core's collation for decimals parses text in the current culture. This culture also flows across the query's awaits, but not to its caller.
-            CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
-            return query(connection);
-        }
     }
 
-    private static async Task<QueryConnection> OpenAsync(
-        IReplicated<ReplicatedDatabase> database, QuerySlot slot, ReadConsistency? consistency, CancellationToken cancellationToken)
-    {
-        var timeout = new QueryTimeout(cancellationToken);
-        while (true)
-        {
-            QueryConnection? connection = null;
-            try
-            {
-                // The engine calls the delegate again if the replica has halted in the meantime.
-                QueryObstacle? obstacle = await database.ReadAsync(
-                    consistency,
-                    local =>
-                    {
-                        connection?.Dispose();
-
-                        // The slot is taken only now, so that queries that wait for a leader do not block eventual ones.
-                        return slot.TryTake() ? TryOpen(local.Files, out connection) : null;
-                    },
-                    cancellationToken).ConfigureAwait(false);
-                if (connection is not null) return connection;
-                if (!slot.IsTaken)
-                {
-                    await timeout.WaitForSlotAsync(slot).ConfigureAwait(false);
-                    continue;
-                }
-
-                if (obstacle is not null)
-                {
-                    await timeout.WaitForAsync(obstacle).ConfigureAwait(false);
-                    continue;
-                }
-
-                // This node has no schema. If a linearizable read shows that it is not just lagging, the cluster is new, and a first command creates it.
-                if (consistency == Consistency.Linearizable) await database.MigrateAsync(cancellationToken).ConfigureAwait(false);
-                consistency = Consistency.Linearizable;
-            }
-            catch
-            {
-                connection?.Dispose();
-                throw;
-            }
-        }
-    }
+    /// <returns>Null if the database has no file yet.</returns>
+    private static DatabaseFile? FindFile(ReplicatedDatabase local) =>
+        local.Files.IsDisposed ? throw new NotReadyException("The database is closed, because the node has stopped.") : local.Files.Existing;
 
     /// <returns>What to wait for before trying again. It is null if there is a connection, or if the database has no schema yet.</returns>
-    private static QueryObstacle? TryOpen(FileSlot files, out QueryConnection? connection)
+    private static QueryObstacle? TryOpen(DatabaseFile file, out QueryConnection? connection)
     {
         connection = null;
-        if (files.IsDisposed) throw new NotReadyException("The database is closed, because the node has stopped.");
-        if (files.Existing is not { } file) return null;
         if (file.Failure is StorageDamagedException && !file.Readers.IsClosed) throw Halted(file);
 
         var candidate = new QueryConnection(file);
         try
         {
             if (file.Readers.TryAdd(candidate) is { } obstacle) return obstacle;
-            if (candidate.Begin() > 0) connection = candidate;
+            bool hasSchema = candidate.Begin();
+
+            // The node can reuse a closed file's directory for a state that it does not serve yet.
+            if (file.Readers.IsClosed) return QueryObstacle.Replacement();
+            if (hasSchema) connection = candidate;
             return null;
         }
         catch (SqliteException) when (file.Readers.IsClosed)
@@ -130,6 +128,10 @@ internal static class QueryRunner
         {
             file.Fail(failure);
             throw Halted(file);
+        }
+        catch (SqliteException failure)
+        {
+            throw SqliteErrors.WithPrimaryCode(failure);
         }
         finally
         {
