@@ -15,6 +15,7 @@ TORTURE_MINUTES ?= 30
 SOAK_MINUTES ?= 30
 FUZZ_MINUTES ?= 5
 
+COMMA := ,
 UNIT_PROJECTS := Core Storage.Faster Storage Interleaving Runtime Network
 
 # Only a name on the command line counts: these are common in an environment.
@@ -33,7 +34,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 .DEFAULT_GOAL := build
 # Two targets would compile the same libraries at once.
 .NOTPARALLEL:
-.PHONY: build server simulator dist packages docs demo test test-all test-unit release-check coverage tidy api format bench bench-etcd bench-distance bench-library bench-check bench-check-store bench-check-library bench-services bench-sqlite bench-calls bench-archive bench-large bench-flat bench-tenants sweep bit-flips search mutants torture limits soak fuzz clean help
+.PHONY: build server simulator dist packages docs demo test test-all test-unit release-check coverage tidy api format bench bench-etcd bench-distance bench-library bench-check bench-check-store bench-check-library bench-services bench-sqlite bench-sqlite-rates bench-sqlite-large bench-calls bench-archive bench-large bench-flat bench-tenants sweep bit-flips search mutants torture limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
@@ -149,7 +150,17 @@ bench-services: ## a service's commands compared with puts, 100,000 timers, and 
 	@releases=$$(.ci/build-released.sh $(or $(RELEASE),0.7.0)) && \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- services "$$releases/$(or $(RELEASE),0.7.0)"
 
-bench-sqlite: ## examples/sqlite with 1 GB of rows in heaps of 512 MiB, compared with that of 0.6.0: bytes written, restart, insert rate and CPU; 30 GB of disk; SQLITE_MB=1000
+bench-sqlite: bench-sqlite-rates bench-sqlite-large ## replicated SQLite: both of the following
+
+# Debian's packages: golang-go golang-github-canonical-go-dqlite-dev libdqlite-dev libsqlite3-dev
+DQLITE_SOURCE := $(wildcard /usr/share/gocode/src/github.com/canonical/go-dqlite)
+
+bench-sqlite-rates: ## lookups and inserts compared with plain SQLite, and with dqlite if it is installed; RELEASE=0.7.0 also compares with that release
+	@$(if $(DQLITE_SOURCE),GO111MODULE=off GOPATH=/usr/share/gocode CGO_LDFLAGS_ALLOW='-Wl$(COMMA)-z$(COMMA)now' \
+		go build -tags libsqlite3 -o artifacts/bench/dqlite-node bench/Library/Nodes/dqlite.go)
+	@$(call library_bench,$(RELEASE)) --cases sqlite $(if $(DQLITE_SOURCE),--dqlite artifacts/bench/dqlite-node) $(LIBRARY_BENCH)
+
+bench-sqlite-large: ## examples/sqlite with 1 GB of rows in heaps of 512 MiB, compared with that of 0.6.0: bytes written, restart, insert rate and CPU; 30 GB of disk; SQLITE_MB=1000
 	@dotnet build examples/sqlite -c $(CONFIGURATION) --nologo -v quiet -p:RunAnalyzers=false >/dev/null
 	@releases=$$(.ci/build-released.sh --sqlite) && dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- \
 		sqlite examples/sqlite/bin/$(CONFIGURATION)/net10.0/replicated-sqlite "$$releases/0.6.0-sqlite/replicated-sqlite" $(or $(SQLITE_MB),1000)

@@ -1,4 +1,5 @@
 using DEngine.Bench.Distance;
+using DEngine.Bench.Library.Nodes;
 
 namespace DEngine.Bench.Library;
 
@@ -22,6 +23,12 @@ internal sealed record LibraryCase(string Key, string Title, int InFlight)
         new("distant-2000", $"2,000 in flight, {Distant} ms apart", 2000) { RoundTripMs = Distant, IsChecked = true },
         new("follower-2000", $"2,000 in flight at a follower, {Distant} ms apart", 2000) { RoundTripMs = Distant, IsAtFollower = true },
         new("service-2000", "2,000 in flight, a service, loopback", 2000) { IsService = true },
+        new("sqlite-eventual1", "eventual lookups, 1 caller", 1) { Sql = SqlOperation.EventualLookup },
+        new("sqlite-eventual100", "eventual lookups, 100 callers", 100) { Sql = SqlOperation.EventualLookup },
+        new("sqlite-linearizable1", "linearizable lookups, 1 caller", 1) { Sql = SqlOperation.LinearizableLookup },
+        new("sqlite-linearizable100", "linearizable lookups, 100 callers", 100) { Sql = SqlOperation.LinearizableLookup },
+        new("sqlite-insert1", "inserts, 1 caller", 1) { Sql = SqlOperation.Insert },
+        new("sqlite-insert100", "inserts, 100 callers", 100) { Sql = SqlOperation.Insert },
     ];
 
     /// <summary>The round-trip time that relays add between the nodes, or 0 for no relays.</summary>
@@ -29,10 +36,15 @@ internal sealed record LibraryCase(string Key, string Title, int InFlight)
 
     public bool IsAtFollower { get; private init; }
 
-    public bool IsService { get; private init; }
+    public SqlOperation Sql { get; private init; }
+
+    /// <summary>What a DEngine node replicates.</summary>
+    public NodeKind Kind => Sql != SqlOperation.None ? NodeKind.Database : IsService ? NodeKind.Service : NodeKind.StateMachine;
 
     /// <summary>The number of commands in one proposal of the current build. A release proposes single commands.</summary>
     public int BatchSize { get; private init; } = 1;
+
+    private bool IsService { get; init; }
 
     /// <summary>Whether <c>make bench-check</c> runs the case.</summary>
     private bool IsChecked { get; init; }

@@ -14,8 +14,6 @@ namespace DEngine.Bench.Library;
 /// </summary>
 internal sealed class LibraryCluster : IDisposable
 {
-    private const int NodeCount = 3;
-
     /// <summary>The nodes are idle if together they use less than this share of one core during <see cref="PollInterval"/>.</summary>
     private const double IdleShare = 0.1;
 
@@ -33,12 +31,20 @@ internal sealed class LibraryCluster : IDisposable
         (System, _directory) = (system, Path.Combine(data.FullName, $"{system}"));
         Build build = options.BuildOf(system);
         string[] arguments = [NodeHost.Command, build.Libraries, $"{options.LiveMegabytes}"];
-        for (int node = 1; node <= NodeCount; node++) _processes.Add(Worker.Start(build, arguments, isNode: true, $"node {node} of {system.Title()}"));
+        for (int node = 1; node <= NodeCount; node++)
+        {
+            string name = $"node {node} of {system.Title()}";
+            _processes.Add(system == LibrarySystem.Dqlite
+                ? new ServerProcess(new ProcessStartInfo(options.Dqlite!, [ItemsSql.Schema]), name, answers: true)
+                : Worker.Start(build, arguments, isNode: true, name));
+        }
     }
 
     public LibrarySystem System { get; }
 
     public TimeSpan ProcessorTime => _processes.Aggregate(TimeSpan.Zero, (sum, process) => sum + process.ExactProcessorTime);
+
+    private int NodeCount => System == LibrarySystem.PlainSqlite ? 1 : 3;
 
     /// <summary>Starts a new, empty cluster of the kind that the case needs.</summary>
     public async Task StartAsync(LibraryCase line, CancellationToken cancellationToken)
@@ -46,7 +52,7 @@ internal sealed class LibraryCluster : IDisposable
         string[] addresses = [.. FreePorts.Take(NodeCount).Select(port => $"127.0.0.1:{port}")];
         if (line.RoundTripMs > 0) _relays = [.. addresses.Select(address => new DelayingRelay(address, TimeSpan.FromMilliseconds(line.RoundTripMs)))];
         string[] members = line.RoundTripMs > 0 ? [.. _relays.Select(relay => relay.Endpoint)] : addresses;
-        NodeKind kind = System == LibrarySystem.DotNext ? NodeKind.DotNext : line.IsService ? NodeKind.Service : NodeKind.StateMachine;
+        NodeKind kind = System == LibrarySystem.DotNext ? NodeKind.DotNext : System == LibrarySystem.PlainSqlite ? NodeKind.PlainSqlite : line.Kind;
         _acknowledged = 0;
         await AskAllAsync(node => new NodeOrder(new NodeSetup(kind, node, Path.Combine(_directory, $"{node}"), addresses[node], members)), cancellationToken);
         await LeadAtFirstAsync(cancellationToken);
@@ -65,11 +71,11 @@ internal sealed class LibraryCluster : IDisposable
     }
 
     /// <summary>Runs a load, and returns as soon as its last command is acknowledged.</summary>
-    public async Task<TurnResult> LoadAsync(LibraryCase line, double seconds, CancellationToken cancellationToken)
+    public async Task<TurnResult> LoadAsync(LibraryCase line, double seconds, bool isWarmUp, CancellationToken cancellationToken)
     {
-        var load = new NodeLoad(line.InFlight, System == LibrarySystem.Today ? line.BatchSize : 1, seconds);
+        var load = new NodeLoad(line.InFlight, System == LibrarySystem.Today ? line.BatchSize : 1, seconds, line.Sql, isWarmUp);
         TurnResult turn = (await AskAsync(line.IsAtFollower ? 1 : 0, new NodeOrder(Load: load), cancellationToken)).Turn!;
-        _acknowledged += turn.Commands;
+        if (line.Sql is SqlOperation.None or SqlOperation.Insert) _acknowledged += turn.Commands;
         return turn;
     }
 
@@ -78,7 +84,7 @@ internal sealed class LibraryCluster : IDisposable
     public async Task<TurnResult> TakeTurnAsync(LibraryCase line, double seconds, CancellationToken cancellationToken)
     {
         TimeSpan before = ProcessorTime;
-        TurnResult turn = await LoadAsync(line, seconds, cancellationToken);
+        TurnResult turn = await LoadAsync(line, seconds, isWarmUp: false, cancellationToken);
         await SettleAsync(cancellationToken);
         turn = turn with { CpuSeconds = (ProcessorTime - before).TotalSeconds };
         return (await AskAsync(0, new NodeOrder(), cancellationToken)).IsLeader

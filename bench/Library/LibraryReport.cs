@@ -6,7 +6,7 @@ namespace DEngine.Bench.Library;
 /// <summary>Collects the results of the cases, and prints them as Markdown tables.</summary>
 internal sealed class LibraryReport
 {
-    private static readonly string[] RatioTitles = ["p50, ratio", "p99, ratio", "CPU per command, ratio"];
+    private static readonly string[] RatioTitles = ["p50, ratio", "p99, ratio", "CPU per operation, ratio"];
 
     private readonly List<CaseResult> _results = [];
 
@@ -18,7 +18,7 @@ internal sealed class LibraryReport
     public void Write()
     {
         MarkdownTable.Write(
-            ["case", "system", "commands per second", "p50, ms", "p99, ms", "CPU per command, µs"],
+            ["case", "system", "operations per second", "p50, ms", "p99, ms", "CPU per operation, µs"],
             [
                 .. from result in _results
                    from system in result.Systems
@@ -27,6 +27,8 @@ internal sealed class LibraryReport
             ],
             textColumns: 2);
         WriteRatios("throughput relative to dotNext", LibrarySystem.Today, LibrarySystem.DotNext);
+        WriteRatios("throughput relative to plain SQLite", LibrarySystem.Today, LibrarySystem.PlainSqlite);
+        WriteRatios("throughput relative to dqlite", LibrarySystem.Today, LibrarySystem.Dqlite);
         WriteRatios("throughput relative to the release", LibrarySystem.Today, LibrarySystem.Release);
         WriteRatios("the release's throughput relative to itself", LibrarySystem.Twin, LibrarySystem.Release);
         Console.WriteLine();

@@ -20,7 +20,7 @@ internal sealed class LibraryRun(LibraryOptions options, IReadOnlyList<LibraryCl
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        foreach (LibraryCase[] cases in options.Cases.GroupBy(line => (line.RoundTripMs, line.IsService), (_, group) => group.ToArray()))
+        foreach (LibraryCase[] cases in options.Cases.GroupBy(line => (line.RoundTripMs, line.Kind), (_, group) => group.ToArray()))
         {
             LibraryCluster[] active = [.. clusters.Where(cluster => cases.Any(line => cluster.System.Runs(line)))];
             WriteProgress($"Starting and warming up for {string.Join(", ", cases.Select(line => line.Key))}");
@@ -44,7 +44,7 @@ internal sealed class LibraryRun(LibraryOptions options, IReadOnlyList<LibraryCl
                 await cluster.LeadAtFirstAsync(cancellationToken);
                 double jitBefore = await cluster.GetJitSecondsAsync(cancellationToken), step = Math.Min(left, WarmUpStepSeconds);
                 LibraryCase[] own = [.. cases.Where(line => cluster.System.Runs(line))];
-                foreach (LibraryCase line in own) await cluster.LoadAsync(line, step / own.Length, cancellationToken);
+                foreach (LibraryCase line in own) await cluster.LoadAsync(line, step / own.Length, isWarmUp: true, cancellationToken);
                 if (await cluster.GetJitSecondsAsync(cancellationToken) - jitBefore < QuietJitSeconds * step / WarmUpStepSeconds) cold.Remove(cluster);
             }
         }

@@ -1,7 +1,9 @@
+using DEngine.Bench.Library.Nodes;
+
 namespace DEngine.Bench.Library;
 
 /// <summary>The systems that the benchmark compares. The twin is a second cluster of the release, which shows how much equal clusters differ.</summary>
-internal enum LibrarySystem { Today, Release, Twin, DotNext }
+internal enum LibrarySystem { Today, Release, Twin, DotNext, PlainSqlite, Dqlite }
 
 internal static class LibrarySystemExtensions
 {
@@ -10,13 +12,22 @@ internal static class LibrarySystemExtensions
         LibrarySystem.Today => "DEngine",
         LibrarySystem.Release => "release",
         LibrarySystem.Twin => "release again",
-        _ => "dotNext",
+        LibrarySystem.DotNext => "dotNext",
+        LibrarySystem.PlainSqlite => "plain SQLite",
+        _ => "dqlite",
     };
 
     /// <summary>Returns whether the system runs on the libraries that <c>--release</c> names.</summary>
     public static bool IsRelease(this LibrarySystem system) => system is LibrarySystem.Release or LibrarySystem.Twin;
 
-    /// <summary>dotNext's TCP transport does not forward commands to the leader, and services and batches are features of DEngine.</summary>
-    public static bool Runs(this LibrarySystem system, LibraryCase line) =>
-        system != LibrarySystem.DotNext || line is { IsAtFollower: false, IsService: false, BatchSize: 1 };
+    public static bool Runs(this LibrarySystem system, LibraryCase line) => system switch
+    {
+        // dotNext's TCP transport does not forward commands to the leader, and services and batches are features of DEngine.
+        LibrarySystem.DotNext => line is { IsAtFollower: false, Kind: NodeKind.StateMachine, BatchSize: 1 },
+        LibrarySystem.PlainSqlite => line.Kind == NodeKind.Database,
+
+        // dqlite runs every query at the leader.
+        LibrarySystem.Dqlite => line.Sql is SqlOperation.Insert or SqlOperation.LinearizableLookup,
+        _ => true,
+    };
 }

@@ -3,7 +3,7 @@ using DEngine.Configuration;
 namespace DEngine.Bench.Library.Nodes;
 
 /// <summary>An embedded DEngine node with default settings. It also runs on a release's libraries, so newer API needs a separate method.</summary>
-internal sealed class EngineNode(EmbeddedEngine engine, bool isService) : ICounterNode
+internal sealed class EngineNode(EmbeddedEngine engine, NodeKind kind) : ICounterNode
 {
     private const string Name = "counter";
 
@@ -12,12 +12,18 @@ internal sealed class EngineNode(EmbeddedEngine engine, bool isService) : ICount
 
     public bool IsLeader => engine.IsLeader;
 
-    public long Applied => isService ? engine.StateMachine<CounterService>().Local.State.Count : engine.StateMachine<CounterMachine>().Local.Count;
+    public long Applied => kind switch
+    {
+        NodeKind.Service => engine.StateMachine<CounterService>().Local.State.Count,
+        NodeKind.Database => DatabaseWorkload.CountInserts(engine),
+        _ => engine.StateMachine<CounterMachine>().Local.Count,
+    };
 
     public static async Task<ICounterNode> StartAsync(NodeSetup setup)
     {
-        bool isService = setup.Kind == NodeKind.Service;
-        var services = new EngineServices { StateMachines = { [Name] = isService ? () => new CounterService() : () => new CounterMachine() } };
+        var services = new EngineServices();
+        if (setup.Kind == NodeKind.Database) DatabaseWorkload.AddTo(services, Name);
+        else services.StateMachines[Name] = setup.Kind == NodeKind.Service ? () => new CounterService() : () => new CounterMachine();
         var cluster = new ClusterOptions
         {
             NodeId = (uint)setup.Index + 1,
@@ -28,11 +34,15 @@ internal sealed class EngineNode(EmbeddedEngine engine, bool isService) : ICount
         };
         EmbeddedEngine engine = await EmbeddedEngine.StartAsync(new DEngineOptions { Cluster = cluster }, services);
         await engine.WaitReadyAsync();
-        return new EngineNode(engine, isService);
+        return new EngineNode(engine, setup.Kind);
     }
 
-    public Task ProposeAsync(Caller caller) =>
-        isService ? SendToServiceAsync(caller) : caller.BatchSize > 1 ? ProposeBatchesAsync(caller) : ProposeCommandsAsync(caller);
+    public Task ProposeAsync(Caller caller) => kind switch
+    {
+        NodeKind.Service => SendToServiceAsync(caller),
+        NodeKind.Database => DatabaseWorkload.RunAsync(engine, caller),
+        _ => caller.BatchSize > 1 ? ProposeBatchesAsync(caller) : ProposeCommandsAsync(caller),
+    };
 
     public async Task HandOverAsync()
     {

@@ -32,7 +32,7 @@ internal static class NodeHost
 
         async Task<NodeReply> ExecuteAsync(NodeOrder order)
         {
-            if (order.Start is { } setup) node = await (setup.Kind == NodeKind.DotNext ? DotNextCounterNode.StartAsync(setup) : EngineNode.StartAsync(setup));
+            if (order.Start is { } setup) node = await StartAsync(setup);
             if (order.HandOver) await node!.HandOverAsync();
             TurnResult? turn = order.Load is { } load ? await Caller.RunTurnAsync(node!, load) : null;
             if (order.Stop)
@@ -44,6 +44,13 @@ internal static class NodeHost
             return new NodeReply(node?.IsLeader ?? false, node?.Applied ?? 0, JitInfo.GetCompilationTime().TotalSeconds, turn);
         }
     }
+
+    private static async Task<ICounterNode> StartAsync(NodeSetup setup) => setup.Kind switch
+    {
+        NodeKind.DotNext => await DotNextCounterNode.StartAsync(setup),
+        NodeKind.PlainSqlite => new PlainSqliteNode(setup),
+        _ => await EngineNode.StartAsync(setup),
+    };
 
     /// <summary>Allocates small objects with references, because the cost of a full collection depends on those and not on the number of bytes.</summary>
     private static object[] AllocateMegabyte()

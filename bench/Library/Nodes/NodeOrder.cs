@@ -1,7 +1,7 @@
 namespace DEngine.Bench.Library.Nodes;
 
 /// <summary>What a node replicates.</summary>
-internal enum NodeKind { StateMachine, Service, DotNext }
+internal enum NodeKind { StateMachine, Service, DotNext, Database, PlainSqlite }
 
 /// <summary>The settings of a new node.</summary>
 /// <param name="Kind">What the node replicates.</param>
@@ -15,7 +15,9 @@ internal sealed record NodeSetup(NodeKind Kind, int Index, string Directory, str
 /// <param name="InFlight">The number of commands that are outstanding at any time.</param>
 /// <param name="BatchSize">The number of commands in one proposal.</param>
 /// <param name="Seconds">How long the callers keep proposing.</param>
-internal sealed record NodeLoad(int InFlight, int BatchSize, double Seconds);
+/// <param name="Sql">The operation, if the node has a database.</param>
+/// <param name="IsWarmUp">Whether the turn is not measured.</param>
+internal sealed record NodeLoad(int InFlight, int BatchSize, double Seconds, SqlOperation Sql, bool IsWarmUp);
 
 /// <summary>A request to a <see cref="NodeHost"/>. An empty order only asks for the node's status.</summary>
 /// <param name="Start">Starts a node.</param>
