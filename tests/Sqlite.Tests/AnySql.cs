@@ -30,8 +30,6 @@ internal class AnySql : ReplicatedDatabase
 /// <summary>Drives one replica without a cluster. Its commands share a transaction until <see cref="Publish"/>.</summary>
 internal sealed class Replica(ReplicatedDatabase database) : IDisposable
 {
-    private static readonly DateTimeOffset Now = new(2031, 2, 3, 4, 5, 6, 789, TimeSpan.Zero);
-
     private long _index;
 
     public Replica(params string[] migrations)
@@ -46,6 +44,9 @@ internal sealed class Replica(ReplicatedDatabase database) : IDisposable
 
     /// <summary>The cluster's feature level.</summary>
     public FeatureLevel Level { get; set; } = FeatureLevel.Newest;
+
+    /// <summary>The time of the next entries.</summary>
+    public DateTimeOffset Now { get; set; } = new(2031, 2, 3, 4, 5, 6, 789, TimeSpan.Zero);
 
     public ReplicatedDatabase Database => database;
 

@@ -161,15 +161,15 @@ public sealed partial class CommandTests
     }
 
     [Theory]
-    [InlineData("SELECT @title")]
-    [InlineData("SELECT ?")]
-    [InlineData("SELECT 1; SELECT ?1")]
-    public void The_error_for_a_parameter_without_a_value_shows_the_syntax(string sql)
+    [InlineData("SELECT @title", "new { title }")]
+    [InlineData("SELECT ?", "?1, ?2")]
+    [InlineData("SELECT 1; SELECT ?1", "?1, ?2")]
+    public void The_error_for_a_parameter_without_a_value_shows_the_syntax(string sql, string syntax)
     {
         using var replica = new Replica(Schema);
         ApplyFailedException error = Assert.Throws<ApplyFailedException>(() => replica.Run(sql));
         Assert.Equal(nameof(InvalidOperationException), error.ExceptionType);
-        Assert.Contains("?1, ?2", error.Message, StringComparison.Ordinal);
+        Assert.Contains(syntax, error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

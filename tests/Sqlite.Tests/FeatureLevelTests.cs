@@ -1,3 +1,4 @@
+using System.Text;
 using DEngine.Protocol.Identity;
 using Microsoft.Data.Sqlite;
 
@@ -94,12 +95,84 @@ public sealed class FeatureLevelTests
         const string Schema = "CREATE TABLE t (a, wrapped AS (json_array(a)) STORED); INSERT INTO t VALUES (json('1'))";
         using Replica original = new(Schema) { Level = FeatureLevel.Fifth }, restored = new(Schema);
         original.Run("SELECT 1");
-        Assert.DoesNotContain("application_id", System.Text.Encoding.Latin1.GetString(original.Snapshot()[0]));
+        Assert.DoesNotContain("application_id", Encoding.Latin1.GetString(original.Snapshot()[0]));
         original.Level = FeatureLevel.Sixth;
         original.Reject("SELECT json('{')");
         restored.RestoreFrom(original);
         Assert.Equal(original.Digest(), restored.Digest());
         Assert.Equal("[1]", restored.Run("SELECT wrapped FROM t"));
+    }
+
+    [Theory]
+    [InlineData("SELECT datetime('now')")]
+    [InlineData("SELECT unixepoch('subsec')")]
+    [InlineData("INSERT INTO dated DEFAULT VALUES")]
+    [InlineData("SELECT last_insert_rowid()")]
+    [InlineData("SELECT changes()")]
+    [InlineData("ANALYZE")]
+    public void New_SQL_is_rejected_below_the_new_level(string sql)
+    {
+        using var replica = new Replica("CREATE TABLE dated (at DEFAULT (date('now')))") { Level = FeatureLevel.Fifth };
+        SqlCommandException error = replica.Reject(sql);
+        Assert.Equal(23, error.SqliteErrorCode);
+        Assert.Contains("dengine upgrade", error.InnerException?.Message);
+        replica.Level = FeatureLevel.Sixth;
+        replica.Run(sql);
+    }
+
+    [Theory]
+    [InlineData("SELECT ?")]
+    [InlineData("SELECT ?2")]
+    [InlineData("SELECT ?1, ?2; SELECT ?1, ?3")]
+    public void New_parameters_are_rejected_below_the_new_level(string sql)
+    {
+        using var replica = new Replica(new Arrays()) { Level = FeatureLevel.Fifth };
+        var command = new WithArray(sql, ["a", "b", "c"], IsArrayOfObjects: true);
+        ApplyFailedException error = Assert.Throws<ApplyFailedException>(() => replica.Send(command));
+        Assert.Equal(nameof(InvalidOperationException), error.ExceptionType);
+        Assert.Contains("dengine upgrade", error.Message);
+        replica.Level = FeatureLevel.Sixth;
+        replica.Send(command);
+    }
+
+    [Theory]
+    [InlineData("BEGIN TRANSACTION; CREATE TABLE more (a); COMMIT")]
+    [InlineData("PRAGMA foreign_keys = 0; CREATE TABLE more (a)")]
+    [InlineData("CREATE TABLE more (a); SELECT changes()")]
+    [InlineData("CREATE TABLE more AS SELECT date('now') AS a")]
+    [InlineData("CREATE TABLE more (a); ANALYZE")]
+    public void A_migration_that_failed_under_the_old_rules_fails_again_in_a_replay(string migration)
+    {
+        using Replica original = new(Notes, migration) { Level = FeatureLevel.Fifth }, replayed = new(Notes, migration) { Level = FeatureLevel.Fifth };
+        original.Run("SELECT 1");
+        replayed.RestoreFrom(original);
+        foreach (Replica replica in new[] { original, replayed })
+        {
+            replica.Raise();
+            Assert.Equal(new Rejection(RejectionKind.Sql, 3, "23"), Reply.ReadRejection(replica.Apply(CommandFormat.Migrate)));
+            Assert.Contains("dengine upgrade", replica.Database.Runner.Failures.Find(3)?.Cause.Message);
+
+            // The upgrade alone does not run the migration. A new request does.
+            replica.Level = FeatureLevel.Sixth;
+            replica.Reject("SELECT * FROM more");
+            Assert.Null(Reply.ReadRejection(replica.Apply(CommandFormat.Migrate)));
+            replica.Run("SELECT * FROM more");
+        }
+
+        Assert.Equal(original.Digest(), replayed.Digest());
+    }
+
+    [Fact]
+    public void A_schema_that_the_old_rules_accepted_does_not_block_later_migrations()
+    {
+        const string Schema = "CREATE TABLE t (a DEFAULT (time('now', 'localtime')), b CHECK (b IS NULL OR b < date('now')))";
+        using var replica = new Replica(Schema, "ALTER TABLE t ADD c", "CREATE TABLE u (a DEFAULT (time('now', 'localtime')))") { Level = FeatureLevel.Fifth };
+        replica.Run("INSERT INTO t VALUES (1, NULL)");
+        replica.Level = FeatureLevel.Sixth;
+        Assert.Null(replica.TryMigrate());
+        replica.Run("INSERT INTO t (a) VALUES (2)");
+        Assert.Equal(23, replica.Reject("INSERT INTO t (a, b) VALUES (3, '2000-01-01')").SqliteErrorCode);
+        Assert.Contains("time zone", replica.TryMigrate()?.Message);
     }
 
     private sealed record WithArray(string Sql, string[] Values, bool IsArrayOfObjects) : ICommand<int>;

@@ -28,6 +28,14 @@ public sealed class SchemaRuleTests
     [MemberData(nameof(Unsupported))]
     public void A_problem_is_found_in_any_database(string schema, string reason) => Assert.Contains(reason, Assert.Single(FindProblems(schema)));
 
+    [Theory]
+    [MemberData(nameof(Unsupported))]
+    public void A_migration_that_adds_a_problem_fails(string schema, string reason)
+    {
+        using var replica = new Replica(schema) { Version = 0 };
+        Assert.Contains(reason, replica.TryMigrate()?.Message);
+    }
+
     [Fact]
     public void Every_problem_is_reported_with_its_object() => Assert.Collection(
         FindProblems("""

@@ -11,23 +11,20 @@ public sealed class SqlRuleTests
         CREATE TABLE t (id INTEGER PRIMARY KEY, v);
         CREATE TABLE counted (id INTEGER PRIMARY KEY AUTOINCREMENT, v UNIQUE);
         CREATE TABLE dated (v); CREATE INDEX by_day ON dated (date(v));
-        CREATE TABLE defaulted (v DEFAULT (last_insert_rowid()));
         CREATE VIEW local AS SELECT total_changes();
         """;
 
     public static TheoryData<string> RejectedEverywhere =>
     [
         "BEGIN", "COMMIT", "END", "ROLLBACK", "SAVEPOINT s", "RELEASE command", "INSERT OR /* */ ROLLBACK INTO t VALUES (1, 1)",
-        "ATTACH ':memory:' AS other", "VACUUM", "ANALYZE", "EXPLAIN SELECT * FROM t", "PRAGMA user_version = 9", "/**/ pragma main.data_version",
+        "ATTACH ':memory:' AS other", "VACUUM", "ANALYZE temp", "EXPLAIN SELECT * FROM t", "PRAGMA user_version = 9", "/**/ pragma main.data_version",
         "SELECT * FROM pragma_data_version", "SELECT * FROM pragma_page_count", "SELECT * FROM pragma_database_list",
         "CREATE TEMP TABLE x (a)", "CREATE TABLE temp.x (a)", "CREATE TRIGGER temp.x AFTER INSERT ON t BEGIN SELECT 1; END",
         "CREATE TABLE x (a UNIQUE ON CONFLICT ROLLBACK)", "CREATE TRIGGER x AFTER INSERT ON t BEGIN SELECT RAISE(ROLLBACK, 'no'); END",
         "CREATE VIRTUAL TABLE x USING fts4(a)", "CREATE TABLE x (rowid, _ROWID_, oid)",
         "SELECT * FROM _dengine_receipts", "SELECT count(*) FROM _DENGINE_receipts", "DROP TABLE _dengine_receipts",
-        "SELECT last_insert_rowid()", "SELECT changes()", "SELECT sqlite_version()", "SELECT fts5_source_id()", "SELECT * FROM local",
-        "INSERT INTO defaulted DEFAULT VALUES",
-        "SELECT datetime('now')", "SELECT strftime('%s', 'NOW')", "SELECT unixepoch('subsec')", "SELECT timediff('2020-01-01', 'now')",
-        "SELECT date(CAST('now' || char(0) AS BLOB))", "SELECT datetime(0, 'unixepoch', 'localtime')", "SELECT time('12:00', 'utc')",
+        "PRAGMA optimize", "SELECT sqlite_version()", "SELECT fts5_source_id()", "SELECT * FROM local",
+        "SELECT datetime(0, 'unixepoch', 'localtime')", "SELECT time('12:00', 'utc')",
         "INSERT INTO dated VALUES ('now')",
         "INSERT INTO t VALUES (9223372036854775807, 1), (NULL, 2)", "INSERT INTO t VALUES (1, 1); UPDATE t SET id = 9223372036854775807",
         "INSERT INTO counted VALUES (1, 1); INSERT OR IGNORE INTO counted VALUES (9223372036854775807, 1)",
@@ -43,6 +40,9 @@ public sealed class SqlRuleTests
     [InlineData("CREATE TABLE x (a)")]
     [InlineData("DROP TABLE t")]
     [InlineData("ALTER TABLE t ADD COLUMN w")]
+    [InlineData("BEGIN; COMMIT")]
+    [InlineData("PRAGMA foreign_keys = OFF")]
+    [InlineData("ANALYZE; DELETE FROM sqlite_stat1")]
     [InlineData("SELECT rootpage FROM sqlite_schema")]
     public void A_command_that_would_break_replication_is_rejected(string sql)
     {
@@ -88,6 +88,10 @@ public sealed class SqlRuleTests
     [InlineData("CURRENT_DATE || CURRENT_TIME", "2031-02-0304:05:06")]
     [InlineData("date() || time() || datetime()", "2031-02-0304:05:062031-02-03 04:05:06")]
     [InlineData("datetime(unixepoch(), 'unixepoch') = datetime(julianday() - 0.000005)", "1")]
+    [InlineData("datetime('now') || date('NOW', '+1 day') || strftime('%f', 'now')", "2031-02-03 04:05:062031-02-0406.789")]
+    [InlineData("time('subsec') || time('subsecond', '+1 hour') || time('now', 'subsec')", "04:05:06.78905:05:06.78904:05:06.789")]
+    [InlineData("timediff('now', '2031-02-03') || timediff('now', 'subsec')", "+0000-00-00 04:05:06.789+0000-00-00 00:00:00.000")]
+    [InlineData("date(CAST('now' || char(0) AS BLOB))", "2031-02-03")]
     [InlineData("strftime('%f')", "06.789")]
     [InlineData("datetime(CURRENT_TIMESTAMP, '-1 day', 'start of day')", "2031-02-02 00:00:00")]
     [InlineData("typeof(date('nonsense')) || typeof(date(NULL)) || typeof(strftime('', 0)) || strftime('now', 0)", "nullnulltextnow")]

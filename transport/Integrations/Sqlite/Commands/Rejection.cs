@@ -27,6 +27,9 @@ internal enum RejectionKind
 internal sealed record Rejection(RejectionKind Kind, long Index, string Detail = "")
 {
     private const string MigrationAdvice = " The schema is unchanged. Fix the rows and call MigrateAsync, or add a migration that replaces the failed one.";
+    private const string RejectedMigrationAdvice = " The schema is unchanged. Add a migration that replaces the failed one, without that SQL.";
+
+    private static readonly string NotAllowed = raw.SQLITE_AUTH.ToString(CultureInfo.InvariantCulture);
 
     public static Rejection Of(long index, Exception failure) => failure is SqliteException sql
         ? new(RejectionKind.Sql, index, sql.SqliteExtendedErrorCode.ToString(CultureInfo.InvariantCulture))
@@ -38,7 +41,8 @@ internal sealed record Rejection(RejectionKind Kind, long Index, string Detail =
     {
         string subject = local?.Migration is { } versions ? $"The migration from version {versions.From} to {versions.To}"
             : isMigration ? "The migration" : "The command";
-        string advice = isMigration || local?.Migration is not null ? MigrationAdvice : "";
+        string advice = !isMigration && local?.Migration is null ? ""
+            : Kind == RejectionKind.Sql && Detail == NotAllowed ? RejectedMigrationAdvice : MigrationAdvice;
         Exception? cause = local?.Cause;
         return Kind switch
         {

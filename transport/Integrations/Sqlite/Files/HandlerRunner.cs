@@ -10,29 +10,44 @@ namespace DEngine.Sqlite;
 /// Runs the application's handlers and migrations under the rules for SQL, each in a savepoint of the open transaction. A failure that every node has is
 /// returned, after a rollback to that savepoint. Any other failure is thrown, and the caller must roll the transaction back.
 /// </summary>
-internal sealed class HandlerRunner(SqliteConnection connection, OwnStatements own, DatabaseLimits limits) : IDisposable
+internal sealed class HandlerRunner : IDisposable
 {
-    private readonly StatementCache _statements = new(connection);
-    private readonly WriteRules _rules = new();
-    private readonly SqlFunctions _functions = new();
-    private readonly TimeLimit _timeLimit = new(limits);
+    private readonly SqliteConnection _connection;
+    private readonly OwnStatements _own;
+    private readonly WriteRules _rules;
+    private readonly SqlFunctions _functions;
+    private readonly TimeLimit _timeLimit;
+    private readonly SqlRunner _runner;
+    private readonly LegacySqlRunner _legacyRunner;
     private RuleSet _recordedRules;
     private List<(string Name, string Sql)>? _fullTextTables;
+    private bool? _hasVirtualTables;
     private bool _isFullTextStateLoaded;
+
+    public HandlerRunner(SqliteConnection connection, OwnStatements own, DatabaseLimits limits)
+    {
+        var timeGuard = new CurrentTimeGuard(connection, own);
+        (_connection, _own) = (connection, own);
+        (_rules, _functions, _timeLimit) = (new WriteRules(timeGuard), new SqlFunctions(timeGuard), new TimeLimit(limits));
+        _runner = new SqlRunner(connection, own, _rules, timeGuard, _timeLimit);
+        _legacyRunner = new LegacySqlRunner(connection, own, _rules);
+    }
+
+    private bool HasVirtualTables => _hasVirtualTables ??= SchemaObject.ReadAll(_connection).Exists(static item => item.IsVirtual);
 
     public void Register()
     {
-        _recordedRules = RuleSet.RecordedIn(connection);
-        connection.Configure(raw.SQLITE_DBCONFIG_DEFENSIVE, true);
-        raw.sqlite3_limit(connection.Handle, raw.SQLITE_LIMIT_LENGTH, WriteConnection.MaxValueBytes);
-        _functions.Register(connection);
-        _rules.Register(connection);
-        _timeLimit.Register(connection);
-        RowidLimit.AddTriggers(connection);
+        _recordedRules = RuleSet.RecordedIn(_connection);
+        _connection.Configure(raw.SQLITE_DBCONFIG_DEFENSIVE, true);
+        raw.sqlite3_limit(_connection.Handle, raw.SQLITE_LIMIT_LENGTH, WriteConnection.MaxValueBytes);
+        _functions.Register(_connection);
+        _rules.Register(_connection);
+        _timeLimit.Register(_connection);
+        RowidLimit.AddTriggers(_connection);
 
         // Microsoft.Data.Sqlite retries SQLITE_LOCKED for 30 seconds, but not the extended code that an R*Tree reports. Without extended codes, a ranked
         // search in an outdated FTS5 index would also report plain SQLITE_CORRUPT, after which SQLite does not commit the transaction.
-        connection.Check(raw.sqlite3_extended_result_codes(connection.Handle, 1));
+        _connection.Check(raw.sqlite3_extended_result_codes(_connection.Handle, 1));
     }
 
     public Exception? TryRun(ApplyContext context, Action<DatabaseWriter> handler) => RunInSavepoint(context, SqlScope.Command, handler);
@@ -40,47 +55,59 @@ internal sealed class HandlerRunner(SqliteConnection connection, OwnStatements o
     public Exception? TryMigrate(ApplyContext context, int version, Action<DatabaseWriter> migrate)
     {
         // SQLite authorizes a statement only when it is prepared, so commands and migrations must not share any.
-        _statements.Clear();
+        ClearCaches();
         var rules = RuleSet.Of(context.Level);
-        MigrationChanges? changes = _rules.Changes = rules.ChecksOnlyChanges ? new MigrationChanges(connection) : null;
+        MigrationChanges? changes = _rules.Changes = rules.ChecksOnlyChanges ? new MigrationChanges(_connection) : null;
 
         // With foreign keys enabled, rebuilding a table would delete the rows that reference it. Unlike the pragma, this option works inside a transaction.
-        connection.Configure(raw.SQLITE_DBCONFIG_ENABLE_FKEY, false);
+        _connection.Configure(raw.SQLITE_DBCONFIG_ENABLE_FKEY, false);
         Exception? failure = RunInSavepoint(context, SqlScope.Migration, database =>
         {
+            if (rules.AcceptsOrdinarySql) Statistics.ConnectVirtualTables(_connection);
+            List<SchemaObject>? schemaBefore = rules.VerifiesSchema ? SchemaObject.ReadAll(_connection) : null;
             migrate(database);
             if (database.Failure is not null) return;
+            _runner.VerifyCommitted();
             if (changes is not { IsEmpty: true }) CompleteSchema(changes, rules);
-            connection.Run($"PRAGMA user_version = {version}");
+            if (schemaBefore is not null) SchemaRules.VerifyChanges(_connection, schemaBefore);
+            _connection.Run($"PRAGMA user_version = {version}");
         });
-        connection.Configure(raw.SQLITE_DBCONFIG_ENABLE_FKEY, true);
-        _statements.Clear();
-        (_rules.Changes, _fullTextTables, _isFullTextStateLoaded) = (null, null, false);
+        _connection.Configure(raw.SQLITE_DBCONFIG_ENABLE_FKEY, true);
+        ClearCaches();
+        (_rules.Changes, _fullTextTables, _hasVirtualTables, _isFullTextStateLoaded) = (null, null, null, false);
         return failure;
     }
 
     public void Dispose()
     {
-        _statements.Clear();
+        ClearCaches();
         _functions.Dispose();
+    }
+
+    private void ClearCaches()
+    {
+        _runner.ClearCache();
+        _legacyRunner.ClearCache();
     }
 
     private void CompleteSchema(MigrationChanges? changes, RuleSet rules)
     {
-        if (changes is null) SchemaCheck.VerifyAll(connection);
-        else SchemaCheck.VerifyChanges(connection, changes);
-        FullTextIndexes.Verify(connection, changes, rules);
-        FullTextIndexes.StoreDefaultOptions(connection);
-        RowidLimit.RenewTriggers(connection);
+        if (changes is null) SchemaCheck.VerifyAll(_connection);
+        else SchemaCheck.VerifyChanges(_connection, changes);
+        FullTextIndexes.Verify(_connection, changes, rules);
+        FullTextIndexes.StoreDefaultOptions(_connection);
+        RowidLimit.RenewTriggers(_connection);
     }
 
     [SuppressMessage("Design", "CA1031", Justification = "An exception that every node gets becomes the reply, and the others are rethrown.")]
     private Exception? RunInSavepoint(ApplyContext context, SqlScope scope, Action<DatabaseWriter> handler)
     {
         UseRules(RuleSet.Of(context.Level));
-        own.Run("SAVEPOINT command");
+        _own.Run("SAVEPOINT command");
         _functions.Enter(context);
-        var database = new DatabaseWriter(connection, _statements, _rules, _timeLimit, scope);
+        _runner.Begin();
+        if (_rules.Set.HasChangeCounters) ChangeCounters.Reset(_connection, _own);
+        var database = new DatabaseWriter(_rules.Set.AcceptsOrdinarySql ? _runner : _legacyRunner, _timeLimit, scope);
         Exception? failure = null;
         _timeLimit.Start(scope, _rules.Set);
         try
@@ -95,17 +122,25 @@ internal sealed class HandlerRunner(SqliteConnection connection, OwnStatements o
         database.End();
         _timeLimit.Stop();
         failure = ThrowIfLocal(database.Failure ?? failure);
-        Exception? flushFailure = ThrowIfLocal(FlushVirtualTables());
+        Exception? flushFailure = scope == SqlScope.Migration || HasVirtualTables ? ThrowIfLocal(FlushVirtualTables()) : null;
         failure ??= flushFailure ?? FindDeferredViolation();
 
         // A rollback to the savepoint of the flush changes no data, and makes FTS5 discard what it still holds in memory.
         if (failure is not null || (_rules.Set.LoadsFullTextState && (scope == SqlScope.Migration || _fullTextTables!.Exists(FullTextIndexes.CountsRows))))
         {
-            own.Run(failure is null ? "ROLLBACK TO flush" : "ROLLBACK TO command");
+            _own.Run(failure is null ? "ROLLBACK TO flush" : "ROLLBACK TO command");
             _isFullTextStateLoaded = false;
         }
 
-        own.Run("RELEASE command");
+        bool affectsStatistics = _runner.HasAnalyzed || (scope == SqlScope.Migration && _rules.Set.AcceptsOrdinarySql);
+        if (affectsStatistics && failure is null) Statistics.Store(_connection);
+        _own.Run("RELEASE command");
+        if (affectsStatistics)
+        {
+            Statistics.Reload(_connection);
+            _isFullTextStateLoaded = false;
+        }
+
         return failure;
     }
 
@@ -114,19 +149,19 @@ internal sealed class HandlerRunner(SqliteConnection connection, OwnStatements o
         _rules.Set = rules;
         if (rules.IsCurrent && !_recordedRules.IsCurrent)
         {
-            connection.Run(RuleSet.RecordSql);
+            _connection.Run(RuleSet.RecordSql);
             _recordedRules = rules;
         }
 
         if (!rules.LoadsFullTextState || _isFullTextStateLoaded) return;
-        foreach ((string table, _) in _fullTextTables ??= FullTextIndexes.ReadTables(connection)) FullTextIndexes.LoadState(connection, table);
+        foreach ((string table, _) in _fullTextTables ??= FullTextIndexes.ReadTables(_connection)) FullTextIndexes.LoadState(_connection, table);
         _isFullTextStateLoaded = true;
     }
 
     /// <summary>Halts the replica on a failure of this node, and if SQLite has rolled back the whole transaction, with the batch's earlier commands.</summary>
     private Exception? ThrowIfLocal(Exception? failure)
     {
-        if (failure is null || (SqliteErrors.IsSameOnEveryNode(failure) && raw.sqlite3_get_autocommit(connection.Handle) == 0)) return failure;
+        if (failure is null || (SqliteErrors.IsSameOnEveryNode(failure) && raw.sqlite3_get_autocommit(_connection.Handle) == 0)) return failure;
         ExceptionDispatchInfo.Throw(failure);
         return null;
     }
@@ -139,7 +174,7 @@ internal sealed class HandlerRunner(SqliteConnection connection, OwnStatements o
     {
         try
         {
-            own.Run("SAVEPOINT flush");
+            _own.Run("SAVEPOINT flush");
             return null;
         }
         catch (SqliteException failure)
@@ -151,7 +186,7 @@ internal sealed class HandlerRunner(SqliteConnection connection, OwnStatements o
     /// <summary>SQLite would check deferred foreign keys only at the commit, which depends on how this node batches commands.</summary>
     private SqliteException? FindDeferredViolation()
     {
-        connection.Check(raw.sqlite3_db_status(connection.Handle, raw.SQLITE_DBSTATUS_DEFERRED_FKS, out int violations, out _, 0));
+        _connection.Check(raw.sqlite3_db_status(_connection.Handle, raw.SQLITE_DBSTATUS_DEFERRED_FKS, out int violations, out _, 0));
         return violations == 0 ? null : new SqliteException("A deferred foreign key is violated.", raw.SQLITE_CONSTRAINT, raw.SQLITE_CONSTRAINT_FOREIGNKEY);
     }
 }

@@ -2,7 +2,7 @@ using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite;
 
-/// <summary>The application's prepared statements, by their SQL.</summary>
+/// <summary>The prepared statements of the <see cref="LegacySqlRunner"/>, by their SQL.</summary>
 internal sealed class StatementCache(SqliteConnection connection)
 {
     /// <summary>Bounds the memory of a handler that builds a different SQL string for each command.</summary>
@@ -13,7 +13,7 @@ internal sealed class StatementCache(SqliteConnection connection)
     public SqliteCommand Get(string sql)
     {
         if (_commands.TryGetValue(sql, out SqliteCommand? command)) return command;
-        SqlText.Verify(sql);
+        SqlText.VerifyLegacy(sql);
         if (_commands.Count == Capacity) Clear();
         return _commands[sql] = new SqliteCommand(sql, connection);
     }

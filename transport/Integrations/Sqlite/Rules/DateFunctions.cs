@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using DEngine.Core.StateMachine;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
@@ -17,11 +18,7 @@ internal enum DateArgument
 /// Evaluates SQLite's date functions without this node's clock and time zone. A connection cannot call a built-in function that it has replaced, so the
 /// arguments are checked and then passed to a second, in-memory connection.
 /// </summary>
-/// <remarks>
-/// 'now' is rejected instead of replaced, because it can also arrive as data. A function cannot tell whether it is computing an index entry or a generated
-/// column, which must have the same value at any later time.
-/// </remarks>
-internal sealed class DateFunctions : IDisposable
+internal sealed class DateFunctions(CurrentTimeGuard timeGuard) : IDisposable
 {
     public const string TimeZoneMessage = "The modifiers 'localtime' and 'utc' depend on the node's time zone. Store dates in UTC.";
 
@@ -38,6 +35,10 @@ internal sealed class DateFunctions : IDisposable
         ("datetime", 0, "datetime"), ("julianday", 0, "julianday"), ("unixepoch", 0, "unixepoch"), ("strftime", 1, "strftime"),
     ];
 
+    private static readonly string LegacyNowMessage =
+        "The time values 'now' and 'subsec' read the node's clock. Use CURRENT_TIMESTAMP, or pass context.UtcNow as a parameter."
+        + RuleSet.AfterUpgrade("they mean the command's time");
+
     private readonly Dictionary<(string Name, int Arguments), sqlite3_stmt> _statements = [];
     private SqliteConnection? _connection;
 
@@ -48,34 +49,48 @@ internal sealed class DateFunctions : IDisposable
         _ => !Names.Contains(function) ? DateArgument.Other : position == 0 ? DateArgument.Time : DateArgument.Modifier,
     };
 
+    public static bool IsCurrentTime(ReadOnlySpan<byte> text) => IsAnyOf(text, CurrentTimeValues);
+
     /// <summary>Calls a built-in function, and sets its result.</summary>
     /// <param name="name">The name of the built-in function.</param>
     /// <param name="result">Receives the result.</param>
     /// <param name="arguments">The arguments of the call.</param>
-    /// <param name="now">The time to append to the arguments, if any.</param>
-    public void Evaluate(string name, sqlite3_context result, sqlite3_value[] arguments, DateTimeOffset? now = null)
+    /// <param name="entry">Provides the current time.</param>
+    /// <param name="appendsNow">Whether to append the current time to the arguments.</param>
+    public void Evaluate(string name, sqlite3_context result, sqlite3_value[] arguments, ApplyContext entry, bool appendsNow = false)
     {
+        // The time value 'subsec' means 'now' with the modifier 'subsec'.
+        bool appendsSubsec = false;
+        for (int i = 0; i < arguments.Length; i++)
+        {
+            ReadOnlySpan<byte> text = TextOf(arguments[i]);
+            DateArgument role = RoleOf(name, i);
+            if (role == DateArgument.Modifier && IsAnyOf(text, TimeZoneModifiers)) throw WriteRules.Reject(TimeZoneMessage);
+            if (role != DateArgument.Time || !IsCurrentTime(text)) continue;
+            if (!timeGuard.AllowsNow) throw WriteRules.Reject(RuleSet.Of(entry.Level).AcceptsOrdinarySql ? RepeatableMessage : LegacyNowMessage);
+            timeGuard.OnNowUsed(name);
+            appendsSubsec = name != "timediff" && !IsAnyOf(text, "now");
+        }
+
         SqliteConnection connection = _connection ??= Connections.Open(":memory:", SqliteOpenMode.Memory);
-        int count = arguments.Length + (now is null ? 0 : 1);
+        int count = arguments.Length + (appendsNow || appendsSubsec ? 1 : 0);
         if (!_statements.TryGetValue((name, count), out sqlite3_stmt? call))
             _statements[(name, count)] = call = connection.Prepare($"SELECT {name}({string.Join(", ", Enumerable.Repeat("?", count))})");
 
-        int timePosition = name == "strftime" ? 1 : 0;
         for (int i = 0; i < arguments.Length; i++)
         {
-            int type = raw.sqlite3_value_type(arguments[i]);
-            ReadOnlySpan<byte> bytes = type is raw.SQLITE_TEXT or raw.SQLITE_BLOB ? raw.sqlite3_value_blob(arguments[i]) : default;
-            if (i >= timePosition) Verify(bytes, isModifier: i > timePosition && name != "timediff");
-            connection.Check(type switch
+            ReadOnlySpan<byte> text = TextOf(arguments[i]);
+            connection.Check(raw.sqlite3_value_type(arguments[i]) switch
             {
                 raw.SQLITE_INTEGER => raw.sqlite3_bind_int64(call, i + 1, raw.sqlite3_value_int64(arguments[i])),
                 raw.SQLITE_FLOAT => raw.sqlite3_bind_double(call, i + 1, raw.sqlite3_value_double(arguments[i])),
                 raw.SQLITE_NULL => raw.sqlite3_bind_null(call, i + 1),
-                _ => raw.sqlite3_bind_text(call, i + 1, bytes),
+                _ when IsCurrentTime(text) && RoleOf(name, i) == DateArgument.Time => raw.sqlite3_bind_text(call, i + 1, Format(entry.UtcNow)),
+                _ => raw.sqlite3_bind_text(call, i + 1, text),
             });
         }
 
-        if (now is { } time) connection.Check(raw.sqlite3_bind_text(call, count, time.ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture)));
+        if (count > arguments.Length) connection.Check(raw.sqlite3_bind_text(call, count, appendsNow ? Format(entry.UtcNow) : "subsec"));
         if (raw.sqlite3_step(call) == raw.SQLITE_ROW) CopyResult(call, result);
         connection.Check(raw.sqlite3_reset(call));
     }
@@ -86,14 +101,21 @@ internal sealed class DateFunctions : IDisposable
         _connection?.Dispose();
     }
 
-    private static void Verify(ReadOnlySpan<byte> text, bool isModifier)
+    private static string Format(DateTimeOffset time) => time.ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture);
+
+    private static ReadOnlySpan<byte> TextOf(sqlite3_value value) =>
+        raw.sqlite3_value_type(value) is raw.SQLITE_TEXT or raw.SQLITE_BLOB ? raw.sqlite3_value_blob(value) : default;
+
+    private static bool IsAnyOf(ReadOnlySpan<byte> text, params ReadOnlySpan<string> words)
     {
         // SQLite reads the argument only up to a NUL character.
         if (text.IndexOf((byte)0) is >= 0 and var end) text = text[..end];
-        if (isModifier && (Ascii.EqualsIgnoreCase(text, "localtime") || Ascii.EqualsIgnoreCase(text, "utc")))
-            throw WriteRules.Reject(TimeZoneMessage);
-        if (!isModifier && (Ascii.EqualsIgnoreCase(text, "now") || Ascii.EqualsIgnoreCase(text, "subsec") || Ascii.EqualsIgnoreCase(text, "subsecond")))
-            throw WriteRules.Reject("The time values 'now' and 'subsec' read the node's clock. Use CURRENT_TIMESTAMP, or pass context.UtcNow as a parameter.");
+        foreach (string word in words)
+        {
+            if (Ascii.EqualsIgnoreCase(text, word)) return true;
+        }
+
+        return false;
     }
 
     private static void CopyResult(sqlite3_stmt call, sqlite3_context result)

@@ -17,11 +17,11 @@ internal static class RowidLimit
 
     private static readonly string FindCounterSql = $"SELECT 1 FROM sqlite_sequence WHERE CAST(seq AS INTEGER) > {Max}";
 
-    /// <summary>Called after each statement of a migration, which may have set an AUTOINCREMENT counter.</summary>
+    /// <summary>Called after each statement of a migration that may have set an AUTOINCREMENT counter.</summary>
     /// <exception cref="SqliteException">The migration must be rolled back.</exception>
-    public static void VerifyCounters(StatementCache statements)
+    public static void VerifyCounters(OwnStatements own)
     {
-        if (statements.Get(FindCounterSql).ExecuteScalar() is not null) throw WriteRules.Reject(Message);
+        if (own.SelectNumber(FindCounterSql) != 0) throw WriteRules.Reject(Message);
     }
 
     /// <summary>

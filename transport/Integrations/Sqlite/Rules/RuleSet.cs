@@ -17,8 +17,17 @@ internal readonly record struct RuleSet(bool IsCurrent)
 
     private const string ApplicationId = "1145372680";
 
-    /// <summary>Gets whether an array that C# has expanded into more arguments than the SQL uses fails the command.</summary>
-    public bool RejectsExpandedArrays => IsCurrent;
+    /// <summary>
+    /// Gets whether SQL runs in the <see cref="SqlRunner"/> instead of the <see cref="LegacySqlRunner"/>. That adds bare and named parameters, lists, 'now',
+    /// ANALYZE and the scripts of tools. It rejects an array that C# has expanded into more arguments than the SQL uses.
+    /// </summary>
+    public bool AcceptsOrdinarySql => IsCurrent;
+
+    /// <summary>Gets whether last_insert_rowid() and changes() work, and start at 0 in each command.</summary>
+    public bool HasChangeCounters => IsCurrent;
+
+    /// <summary>Gets whether a migration fails if it adds something that <see cref="SchemaRules"/> finds, instead of the commands that use it.</summary>
+    public bool VerifiesSchema => IsCurrent;
 
     /// <summary>Gets whether a reply that JSON would change fails the command.</summary>
     public bool VerifiesReplies => IsCurrent;
@@ -35,8 +44,11 @@ internal readonly record struct RuleSet(bool IsCurrent)
     /// <summary>Gets whether snapshots contain the values of stored generated columns, instead of computing them again.</summary>
     public bool SnapshotsStoredColumns => IsCurrent;
 
-    /// <summary>Gets the advice to append to an error that only the old rules cause.</summary>
-    public string UpgradeAdvice => IsCurrent ? "" : " After `dengine upgrade`, a migration checks only the tables that it changes.";
+    /// <summary>Gets the advice to append to a failed check of a table that the migration may not have changed.</summary>
+    public string UpgradeAdvice => IsCurrent ? "" : AfterUpgrade("a migration checks only the tables that it changes");
+
+    /// <summary>Returns a sentence to append to an error that only the old rules cause.</summary>
+    public static string AfterUpgrade(string change) => $" After `dengine upgrade`, {change}.";
 
     /// <summary>A context that a test has created has no level.</summary>
     public static RuleSet Of(FeatureLevel level) => new(level >= FeatureLevel.Sixth || level == FeatureLevel.None);

@@ -9,7 +9,7 @@ namespace DEngine.Sqlite;
 /// <summary>
 /// Replaces the SQL functions whose results would differ between nodes. Unlike the authorizer, a replacement also applies to column defaults.
 /// </summary>
-internal sealed class SqlFunctions : IDisposable
+internal sealed class SqlFunctions(CurrentTimeGuard timeGuard) : IDisposable
 {
     /// <summary>The functions that depend on the connection's history or on the build of SQLite, each with its number of arguments.</summary>
     private static readonly (string Name, int Arguments, string Advice)[] Rejected =
@@ -19,7 +19,7 @@ internal sealed class SqlFunctions : IDisposable
         ("sqlite_compileoption_used", 1, ""), ("sqlite_offset", 1, ""), ("fts3_tokenizer", 1, ""), ("fts3_tokenizer", 2, ""),
     ];
 
-    private readonly DateFunctions _dates = new();
+    private readonly DateFunctions _dates = new(timeGuard);
     private ApplyContext _context;
     private DeterministicRandom _random;
     private bool _isSeeded;
@@ -37,18 +37,18 @@ internal sealed class SqlFunctions : IDisposable
     {
         foreach ((string name, int arguments, _) in Rejected)
             Add(connection, name, arguments, (_, _) => throw WriteRules.Reject(FindViolation(name, arguments)!));
-        Add(connection, "last_insert_rowid", 0, (_, _) => throw WriteRules.Reject("last_insert_rowid() can differ between nodes. Use RETURNING."));
-        Add(connection, "changes", 0, (_, _) => throw WriteRules.Reject("changes() can differ between nodes. Use the result of Execute."));
+        Add(connection, "last_insert_rowid", 0, (result, _) => ReturnCounter(result, "last_insert_rowid", raw.sqlite3_last_insert_rowid(connection.Handle)));
+        Add(connection, "changes", 0, (result, _) => ReturnCounter(result, "changes", raw.sqlite3_changes(connection.Handle)));
         Add(connection, RowidLimit.Function, 0, (_, _) => throw WriteRules.Reject(RowidLimit.Message));
         Add(connection, "random", 0, (result, _) => raw.sqlite3_result_int64(result, NextInteger()));
         Add(connection, "randomblob", 1, RandomBlob);
 
         foreach (string name in DateFunctions.Names)
-            Add(connection, name, -1, (result, arguments) => _dates.Evaluate(name, result, arguments), raw.SQLITE_DETERMINISTIC);
+            Add(connection, name, -1, (result, arguments) => _dates.Evaluate(name, result, arguments, _context), raw.SQLITE_DETERMINISTIC);
 
         // These are not declared deterministic, so SQLite rejects them in indexes and generated columns. It prefers them to the variadic forms above.
         foreach ((string name, int count, string builtIn) in DateFunctions.CurrentTimeForms)
-            Add(connection, name, count, (result, arguments) => _dates.Evaluate(builtIn, result, arguments, _context.UtcNow));
+            Add(connection, name, count, (result, arguments) => _dates.Evaluate(builtIn, result, arguments, _context, appendsNow: true));
     }
 
     public void Dispose() => _dates.Dispose();
@@ -71,6 +71,13 @@ internal sealed class SqlFunctions : IDisposable
                 raw.sqlite3_result_error_code(result, code);
             }
         }
+    }
+
+    private void ReturnCounter(sqlite3_context result, string name, long value)
+    {
+        if (!RuleSet.Of(_context.Level).HasChangeCounters)
+            throw WriteRules.Reject($"{name}() can differ between nodes. Use RETURNING, or the result of Execute.{RuleSet.AfterUpgrade("it works")}");
+        raw.sqlite3_result_int64(result, value);
     }
 
     /// <summary>Like SQLite, this never returns the smallest integer, on which abs() would overflow.</summary>

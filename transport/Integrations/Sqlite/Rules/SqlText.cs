@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Globalization;
 using System.Text.RegularExpressions;
 using SQLitePCL;
 
@@ -8,42 +6,28 @@ namespace DEngine.Sqlite;
 /// <summary>Examines the application's SQL before SQLite prepares it.</summary>
 internal static partial class SqlText
 {
-    public const string ListAdvice = "For a list, write IN (SELECT value FROM json_each(?1)), and pass the list as JSON text.";
-
     public const string RollbackMessage = "ROLLBACK is not allowed, because commands share a transaction. Use ABORT, which rolls back the whole command.";
 
-    private static readonly SearchValues<char> QuoteOrCommentStart = SearchValues.Create("'\"`[-/");
-
-    /// <summary>Rejects the SQL that SQLite's authorizer does not see, or cannot tell from SQLite's own statements.</summary>
-    public static void Verify(string sql)
+    /// <summary>SQLite ends a statement at a NUL character, and Microsoft.Data.Sqlite would then loop forever on the rest.</summary>
+    public static void RejectNul(string sql)
     {
-        // SQLite ends a statement at a NUL character, and Microsoft.Data.Sqlite would then loop forever on the rest.
         if (sql.Contains('\0', StringComparison.Ordinal)) throw WriteRules.Reject("The SQL contains a NUL character. Pass such text as a parameter.");
-
-        string code = QuotedOrComment().Replace(sql, " ");
-        if (Rollback().IsMatch(code)) throw WriteRules.Reject(RollbackMessage);
-        if (LocalStatement().Match(code) is { Success: true } match)
-            throw WriteRules.Reject($"{match.Groups[1].Value.ToUpperInvariant()} is not allowed, because its effect or result can differ between nodes.");
     }
 
-    /// <summary>
-    /// Rejects an array that C# has expanded into more arguments than the SQL uses, as in <c>Execute("... IN (?1)", names)</c>, because only its first
-    /// elements would count. An array of objects cannot be told from separate arguments, so it is rejected only in that pattern.
-    /// </summary>
-    public static void VerifyArguments(string sql, object?[] arguments)
+    /// <summary>Rejects what release 0.7.0 rejects before SQLite sees it. <see cref="StatementClassifier"/> does this for the current rules.</summary>
+    public static void VerifyLegacy(string sql)
     {
-        if (arguments.Length < 2) return;
-
-        // The usual statement uses its last argument before any quoted text or comment, which takes no parsing to see.
-        ReadOnlySpan<char> start = sql.AsSpan().IndexOfAny(QuoteOrCommentStart) is >= 0 and var end ? sql.AsSpan(0, end) : sql;
-        if (start.Contains(string.Create(CultureInfo.InvariantCulture, $"?{arguments.Length}"), StringComparison.Ordinal)) return;
-        string code = Blank(sql);
-        int used = Parameter().Matches(code).Select(NumberOf).DefaultIfEmpty().Max();
-        if (used < arguments.Length && (arguments.GetType() != typeof(object[]) || SingleItemList().Matches(code).Any(match => NumberOf(match) == used)))
-            throw new ArgumentException(
-                $"The SQL uses {used} of {arguments.Length} arguments, because C# passes each element of an array as a separate argument. {ListAdvice}");
-
-        static int NumberOf(Match match) => int.TryParse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture, out int number) ? number : int.MaxValue;
+        RejectNul(sql);
+        string code = QuotedOrComment().Replace(sql, " ");
+        if (Rollback().IsMatch(code)) throw WriteRules.Reject(RollbackMessage);
+        if (LocalStatement().Match(code) is not { Success: true } match) return;
+        string keyword = match.Groups[1].Value.ToUpperInvariant();
+        throw WriteRules.Reject($"{keyword} is not allowed, because its effect or result can differ between nodes." + keyword switch
+        {
+            "ANALYZE" => RuleSet.AfterUpgrade("it works"),
+            "PRAGMA" => RuleSet.AfterUpgrade("a migration can contain PRAGMA foreign_keys"),
+            _ => "",
+        });
     }
 
     /// <param name="sql">The SQL, whose quoted text and comments are ignored.</param>
@@ -63,6 +47,7 @@ internal static partial class SqlText
             : statement;
     }
 
+    /// <summary>Splits a migration as release 0.7.0 does. <see cref="SqlTokenizer"/> does this for the current rules.</summary>
     public static IEnumerable<string> SplitStatements(string sql)
     {
         string code = Blank(sql);
@@ -80,12 +65,6 @@ internal static partial class SqlText
 
     /// <summary>Replaces quoted text and comments with spaces.</summary>
     private static string Blank(string sql) => QuotedOrComment().Replace(sql, static match => new string(' ', match.Length));
-
-    [GeneratedRegex(@"\?([0-9]+)")]
-    private static partial Regex Parameter();
-
-    [GeneratedRegex(@"\bIN\s*\(\s*\?([0-9]+)\s*\)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex SingleItemList();
 
     [GeneratedRegex(
         @"^[\s;]*CREATE\s+(?:(?:UNIQUE|VIRTUAL)\s+)?(?:TABLE|VIEW|INDEX|TRIGGER)\s*"

@@ -1,0 +1,34 @@
+using System.Globalization;
+using SQLitePCL;
+
+namespace DEngine.Sqlite;
+
+/// <summary>Binds the common types of value, in the forms that Microsoft.Data.Sqlite documents for them.</summary>
+internal static class ValueBinder
+{
+    /// <returns>SQLite's result code, or null if the value is left to Microsoft.Data.Sqlite, which converts or rejects it.</returns>
+    public static int? TryBind(sqlite3_stmt statement, int index, object? value) => value switch
+    {
+        string text => raw.sqlite3_bind_text(statement, index, text),
+        long number => raw.sqlite3_bind_int64(statement, index, number),
+        int number => raw.sqlite3_bind_int64(statement, index, number),
+        null or DBNull => raw.sqlite3_bind_null(statement, index),
+        bool flag => raw.sqlite3_bind_int64(statement, index, flag ? 1 : 0),
+        double number when !double.IsNaN(number) => raw.sqlite3_bind_double(statement, index, number),
+
+        // The runtime also lets an sbyte[] pass as a byte[].
+        byte[] bytes when bytes.GetType() == typeof(byte[]) => raw.sqlite3_bind_blob(statement, index, bytes),
+        Guid id => raw.sqlite3_bind_text(statement, index, id.ToString().ToUpperInvariant()),
+        DateTime time => BindFormatted(statement, index, time, "yyyy-MM-dd HH:mm:ss.FFFFFFF"),
+        DateTimeOffset time => BindFormatted(statement, index, time, "yyyy-MM-dd HH:mm:ss.FFFFFFFzzz"),
+        decimal number => BindFormatted(statement, index, number, "0.0###########################"),
+        _ => null,
+    };
+
+    private static int? BindFormatted<T>(sqlite3_stmt statement, int index, T value, string format)
+        where T : IUtf8SpanFormattable
+    {
+        Span<byte> text = stackalloc byte[64];
+        return value.TryFormat(text, out int length, format, CultureInfo.InvariantCulture) ? raw.sqlite3_bind_text(statement, index, text[..length]) : null;
+    }
+}

@@ -1,0 +1,36 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
+
+namespace DEngine.Sqlite;
+
+/// <summary>Resets last_insert_rowid() and changes(), so that each command finds them as on a new connection.</summary>
+internal static class ChangeCounters
+{
+    private const string Library = "e_sqlite3";
+
+    private static readonly bool IsBundledLibrary = raw.GetNativeLibraryName() == Library;
+
+    public static void Reset(SqliteConnection connection, OwnStatements own)
+    {
+        const string Table = WriteConnection.ReceiptTable;
+        if (IsBundledLibrary)
+        {
+            SetLastInsertRowid(connection.Handle!.DangerousGetHandle(), 0);
+        }
+        else
+        {
+            // The application has chosen another build of SQLite. This is slower, and has the same effect. No receipt has the number 0.
+            own.Run($"INSERT INTO {Table} VALUES (0, x'')");
+            own.Run($"DELETE FROM {Table} WHERE number = 0");
+        }
+
+        if (raw.sqlite3_changes(connection.Handle) != 0) own.Run($"DELETE FROM {Table} WHERE 0");
+    }
+
+    /// <summary>SQLitePCLRaw does not expose this function.</summary>
+    [DllImport(Library, EntryPoint = "sqlite3_set_last_insert_rowid", ExactSpelling = true, CallingConvention = CallingConvention.Cdecl)]
+    [SuppressMessage("Interoperability", "SYSLIB1054", Justification = "The arguments need no marshalling, and LibraryImport would require unsafe code.")]
+    private static extern void SetLastInsertRowid(nint connection, long rowid);
+}

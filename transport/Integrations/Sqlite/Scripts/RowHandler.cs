@@ -1,0 +1,47 @@
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
+
+namespace DEngine.Sqlite;
+
+/// <summary>Receives the rows of the statements of one call.</summary>
+internal abstract class RowHandler
+{
+    /// <summary>Gets whether the rows must come from a reader. Otherwise, they can come through either method.</summary>
+    public virtual bool NeedsReader => true;
+
+    public abstract void Read(SqliteDataReader row);
+
+    public virtual void Read(sqlite3_stmt row) => throw new NotSupportedException("This handler needs a reader.");
+
+    /// <summary>Converts every row.</summary>
+    internal sealed class All<T>(Func<SqliteDataReader, T> map) : RowHandler
+    {
+        public List<T> Rows { get; } = [];
+
+        public override void Read(SqliteDataReader row) => Rows.Add(map(row));
+    }
+
+    /// <summary>Keeps the first column of the first row. It reads integers, such as the ID from RETURNING, without a reader.</summary>
+    internal sealed class Scalar<T> : RowHandler
+    {
+        private bool _hasRow;
+
+        public T? Value { get; private set; }
+
+        public override bool NeedsReader => typeof(T) != typeof(long) && typeof(T) != typeof(int);
+
+        public override void Read(SqliteDataReader row)
+        {
+            if (!_hasRow && !row.IsDBNull(0)) Value = row.GetFieldValue<T>(0);
+            _hasRow = true;
+        }
+
+        public override void Read(sqlite3_stmt row)
+        {
+            if (_hasRow) return;
+            long number = raw.sqlite3_column_int64(row, 0);
+            Value = typeof(T) == typeof(long) ? (T)(object)number : (T)(object)checked((int)number);
+            _hasRow = true;
+        }
+    }
+}

@@ -1,0 +1,144 @@
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
+
+namespace DEngine.Sqlite;
+
+/// <summary>Runs the application's SQL under the current rules, one statement at a time, and caches the prepared statements.</summary>
+internal sealed class SqlRunner(SqliteConnection connection, OwnStatements own, WriteRules rules, CurrentTimeGuard timeGuard, TimeLimit timeLimit) : ISqlRunner
+{
+    /// <summary>Bounds the memory of a handler that builds a different SQL string for each command.</summary>
+    private const int MaxCachedScripts = 256;
+
+    /// <summary>A longer script, such as a dump, is not cached, and frees each statement when it has run.</summary>
+    private const int MaxCachedStatements = 32;
+
+    private readonly Dictionary<string, SqlScript> _scripts = new(StringComparer.Ordinal);
+    private readonly ParameterValues _values = new();
+    private bool _isInScriptTransaction;
+
+    /// <summary>Gets whether ANALYZE has run since <see cref="Begin"/>, even if it has failed.</summary>
+    public bool HasAnalyzed { get; private set; }
+
+    /// <summary>Called at the start of each command and migration.</summary>
+    public void Begin() => HasAnalyzed = _isInScriptTransaction = false;
+
+    public int Run(string sql, object?[] arguments, RowHandler? rows, SqlScope scope)
+    {
+        bool isCached = _scripts.TryGetValue(sql, out SqlScript? script);
+        if (script is null)
+        {
+            script = new SqlScript(sql, scope);
+            isCached = TryCache(sql, script);
+        }
+
+        object? namedValues = script.MatchArguments(arguments);
+        int changes = 0;
+        for (int i = 0; i < script.Statements.Count; i++)
+        {
+            if (i > 0) timeLimit.ThrowIfExceeded();
+            ScriptStatement statement = script.Statements[i];
+            try
+            {
+                _values.Load(statement.Parameters, arguments, namedValues);
+                changes += RunStatement(statement, rows, scope);
+            }
+            finally
+            {
+                _values.Clear();
+                if (!isCached) statement.Release();
+            }
+        }
+
+        return changes;
+    }
+
+    /// <summary>Rejects a script that was cut off, which plain SQLite would not commit either.</summary>
+    public void VerifyCommitted()
+    {
+        if (_isInScriptTransaction) throw WriteRules.Reject("The migration has a BEGIN without a COMMIT. Check that the script is complete.");
+    }
+
+    /// <summary>Call it when the scope or the schema changes, because SQLite authorizes a statement only when it is prepared.</summary>
+    public void ClearCache()
+    {
+        foreach (ScriptStatement statement in _scripts.Values.SelectMany(static script => script.Statements)) statement.Release();
+        _scripts.Clear();
+        timeGuard.ForgetSchema();
+    }
+
+    private bool TryCache(string sql, SqlScript script)
+    {
+        if (script.Statements.Count > MaxCachedStatements || script.Statements.Any(static statement => statement.Kind != StatementKind.Data)) return false;
+        if (_scripts.Count == MaxCachedScripts) ClearCache();
+        _scripts.Add(sql, script);
+        return true;
+    }
+
+    private int RunStatement(ScriptStatement statement, RowHandler? rows, SqlScope scope)
+    {
+        switch (statement.Kind)
+        {
+            case StatementKind.Begin or StatementKind.Commit:
+                if (_isInScriptTransaction == (statement.Kind == StatementKind.Begin))
+                    throw WriteRules.Reject(_isInScriptTransaction ? "The migration has a BEGIN inside another." : "The migration has a COMMIT without a BEGIN.");
+                _isInScriptTransaction = !_isInScriptTransaction;
+                return 0;
+            case StatementKind.Redundant:
+                return 0;
+            case StatementKind.Analyze:
+                if (!HasAnalyzed) Statistics.ConnectVirtualTables(connection);
+                HasAnalyzed = true;
+                RunUnderRules(statement, rows, SqlScope.Analysis);
+                return 0;
+            case StatementKind.Schema or StatementKind.Recompute:
+                RunUnderRules(statement, rows, scope);
+                ClearCache();
+                if (rules.TakeNeedForTriggers()) RowidLimit.AddTriggers(connection);
+                return 0;
+            default:
+                PreparedStatement prepared = RunUnderRules(statement, rows, scope);
+                if (scope == SqlScope.Migration && prepared.WrittenTables.Contains("sqlite_sequence")) RowidLimit.VerifyCounters(own);
+                return prepared.IsReadOnly ? 0 : raw.sqlite3_changes(connection.Handle);
+        }
+    }
+
+    private PreparedStatement RunUnderRules(ScriptStatement statement, RowHandler? rows, SqlScope scope)
+    {
+        try
+        {
+            PreparedStatement prepared = statement.Prepared is { } cached && _values.ListLengths.SequenceEqual(cached.ListLengths)
+                ? cached
+                : Prepare(statement, scope);
+            rules.Enter(scope);
+            timeGuard.Enter(prepared.TimeExpressions, allowsNow: statement.Kind != StatementKind.Recompute);
+            prepared.Run(_values.Values, rows);
+            if (rules.Violation is { } violation) throw WriteRules.Reject(violation);
+            rules.Enter(SqlScope.Package);
+            timeGuard.VerifyWrittenRows();
+            return prepared;
+        }
+        catch (SqliteException failure)
+        {
+            if (rules.Translate(failure) is { } translated) throw translated;
+            throw;
+        }
+        finally
+        {
+            timeGuard.Exit();
+            rules.Enter(SqlScope.Package);
+        }
+    }
+
+    private PreparedStatement Prepare(ScriptStatement statement, SqlScope scope)
+    {
+        statement.Release();
+        string sql = statement.Render(_values.ListLengths);
+        rules.Changes?.OnStatement(sql);
+        rules.Enter(scope);
+        PreparedStatement prepared = statement.Prepared = new PreparedStatement(connection, sql, _values.ListLengths.ToArray());
+        prepared.WrittenTables = [.. rules.WrittenTables];
+        rules.Enter(SqlScope.Package);
+        if (statement.Kind == StatementKind.Data) prepared.TimeExpressions = timeGuard.FindExpressions(prepared.WrittenTables);
+        return prepared;
+    }
+}
