@@ -36,6 +36,12 @@ internal sealed class ImportedStore : IDisposable
     /// <summary>Users, roles and whether logins are required.</summary>
     public AccessState Access { get; set; } = AccessState.Blank;
 
+    /// <summary>The state machines that the backup contains in addition to the store.</summary>
+    public IReadOnlyList<ImportedMachine> Machines { get; init; } = [];
+
+    /// <summary>The feature level that the backup's content requires.</summary>
+    public FeatureLevel Level { get; init; } = FeatureLevel.Second;
+
     /// <summary>The leases that keys name. <see cref="AddLease"/> is due for each.</summary>
     public IEnumerable<long> LeasesInUse => _leasedKeys.Keys;
 
@@ -74,8 +80,9 @@ internal sealed class ImportedStore : IDisposable
         var sessions = new SessionTable(new SessionOptions());
         using var capture = new SnapshotCapture(
             new LogPosition(Term: 1, Index: index), membership: null, sessions.Capture(),
-            new StoreCapture(_engine.Freeze(index), KeyValueStore.PieceBytes), applied: _engine.Digest, _engine.Digest, TimeSpan.Zero)
-        { Level = FeatureLevel.Second, Access = AccessSection.Write(Access, sessions) };
+            new ImportedMachines(new StoreCapture(_engine.Freeze(index), KeyValueStore.PieceBytes), Machines, index),
+            applied: _engine.Digest, _engine.Digest, TimeSpan.Zero)
+        { Level = Level, Access = AccessSection.Write(Access, sessions) };
         var writer = new BackupWriter(capture);
         while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
     }
