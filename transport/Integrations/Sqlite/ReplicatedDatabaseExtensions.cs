@@ -91,6 +91,25 @@ public static class ReplicatedDatabaseExtensions
         return Reply.ReadVersion((await database.ProposeCheckedAsync(CommandFormat.Migrate, isMigration: true, cancellationToken).ConfigureAwait(false)).Span);
     }
 
+    /// <summary>
+    /// Writes a consistent copy of the database to an ordinary SQLite file on this node's machine, while the cluster keeps running. The file appears only when
+    /// it is complete, and only its owner can read it. See docs/guides/sqlite-import.md.
+    /// </summary>
+    /// <param name="database">The replicated database.</param>
+    /// <param name="path">The path of the new file. Its directory must exist, and needs twice the size of the database free.</param>
+    /// <param name="consistency">How up to date the copy must be. By default, it contains every command that completed before this call.</param>
+    /// <param name="cancellationToken">Cancels the export, which then leaves nothing behind.</param>
+    /// <exception cref="IOException">The file already exists, or cannot be written.</exception>
+    /// <exception cref="StateMachineHaltedException">The replica on this node has halted.</exception>
+    public static Task ExportAsync(
+        this IReplicated<ReplicatedDatabase> database, string path, ReadConsistency consistency = ReadConsistency.Linearizable,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(database);
+        ArgumentException.ThrowIfNullOrEmpty(path);
+        return DatabaseExport.RunAsync(database, Path.GetFullPath(path), consistency, cancellationToken);
+    }
+
     private static void VerifyQuery<TResult>(IReplicated<ReplicatedDatabase> database, Delegate query)
     {
         ArgumentNullException.ThrowIfNull(database);
