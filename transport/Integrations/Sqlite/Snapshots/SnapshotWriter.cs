@@ -149,11 +149,18 @@ internal sealed class SnapshotWriter : IStateCapture
     private IEnumerable<RecordKind> WriteRows(SqliteConnection connection, TableLayout table, bool withStoredColumns = false)
     {
         yield return Statement(table.InsertSql(withStoredColumns));
+        bool isUtf16 = connection.Select("PRAGMA encoding", static row => row.GetString(0)) is not ["UTF-8"];
         using sqlite3_stmt rows = connection.Prepare(table.SelectSql(withStoredColumns));
         int result, columns = raw.sqlite3_column_count(rows);
         while ((result = raw.sqlite3_step(rows)) == raw.SQLITE_ROW)
         {
-            for (int column = 0; column < columns; column++) SnapshotFormat.WriteValue(_writer, rows, column);
+            for (int column = 0; column < columns; column++)
+            {
+                // Only an imported file can be in UTF-16. Asking for the length makes SQLite convert the text to UTF-8.
+                if (isUtf16 && raw.sqlite3_column_type(rows, column) == raw.SQLITE_TEXT) raw.sqlite3_column_bytes(rows, column);
+                SnapshotFormat.WriteValue(_writer, rows, column);
+            }
+
             yield return RecordKind.Row;
         }
 

@@ -1,0 +1,96 @@
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Identity;
+using Microsoft.Data.Sqlite;
+
+namespace DEngine.Sqlite;
+
+/// <summary>
+/// Compares an imported file with the schema that the application's migrations create, because those migrations never run on it. Only names are compared, since
+/// the same schema can be written in many ways. The file may have further objects.
+/// </summary>
+internal sealed class SchemaMatch(ImportTarget target, SqliteConnection file)
+{
+    private const string VersionOption = $"{nameof(SqliteImportSource)}.{nameof(SqliteImportSource.Version)}";
+
+    private readonly HashSet<string> _present = new(ReadObjects(file).Select(static item => item.Name), StringComparer.OrdinalIgnoreCase);
+
+    /// <param name="warn">Receives the findings that do not prevent the import.</param>
+    public List<string> FindProblems(Action<string> warn)
+    {
+        int version = target.Version;
+        if (FindMissing(version, out Exception? failure) is not { } missing)
+        {
+            // A migration may rely on rows that the file has.
+            warn($"The file's schema was not checked, because the migrations up to version {version} fail on an empty database: {failure!.Message}");
+            return [];
+        }
+
+        if (missing.Exists(static item => item.IsRequired))
+        {
+            int earlier = Enumerable.Range(1, version - 1).Reverse().FirstOrDefault(Matches);
+            return [$"The file lacks {List(missing)}, which version {version} of the database \"{target.Name}\" has. " + (earlier > 0
+                ? $"The file matches version {earlier}. Set {VersionOption} to that, and raise the version after the import."
+                : "Check that it is the right file. If so, add what it lacks, or make the first migration create the file's schema.")];
+        }
+
+        // The schema does not show whether a migration that changes only rows has run. An export has its version here, but other files can have any number.
+        long stated = file.SelectNumber("PRAGMA user_version");
+        if (target.Source.Version is null && stated > 0 && stated < version && Matches((int)stated))
+        {
+            return [$"The file matches both version {stated}, which is its user_version, and the latest version, {version}. "
+                + $"Set {VersionOption} to the last migration that the file already contains."];
+        }
+
+        if (missing.Count > 0) warn($"The file lacks {List(missing)}, so queries can be slow. Add a migration with CREATE INDEX IF NOT EXISTS.");
+        return [];
+    }
+
+    private static string List(List<Part> objects) => string.Join(", ", objects.Select(static item => item.Name));
+
+    private static List<Part> ReadObjects(SqliteConnection connection)
+    {
+        const string Sql = $"""
+            SELECT type, name, tbl_name, type = 'table' AND rootpage > 0, type <> 'index' OR sql LIKE 'CREATE UNIQUE%' FROM sqlite_schema
+            WHERE name NOT LIKE 'sqlite\_%' ESCAPE '\' AND name <> '{WriteConnection.ReceiptTable}' ORDER BY rowid
+            """;
+        List<Part> objects = [];
+        foreach ((string type, string name, string table, bool hasColumns, bool isRequired) in connection.Select(
+            Sql, static row => (row.GetString(0), row.GetString(1), row.GetString(2), row.GetBoolean(3), row.GetBoolean(4))))
+        {
+            objects.Add(new Part($"the {type} {name}", name == table ? null : $"the table {table}", isRequired));
+            if (!hasColumns) continue;
+            objects.AddRange(connection.Pragma("table_xinfo", name, row => new Part($"the column {name}.{row.GetString(1)}", $"the table {name}", true)));
+        }
+
+        return objects;
+    }
+
+    private bool Matches(int version) => FindMissing(version, out _)?.Exists(static item => item.IsRequired) == false;
+
+    /// <returns>The objects of a version that the file lacks, without the parts of missing tables, or null if the migrations fail.</returns>
+    private List<Part>? FindMissing(int version, out Exception? failure)
+    {
+        using ReplicatedDatabase database = target.Create();
+        DatabaseFile empty = database.Files.Current;
+        var context = new ApplyContext(Index: 1)
+        {
+            Level = FeatureLevel.Newest,
+            Version = version,
+            UtcNow = TimeProvider.System.GetUtcNow(),
+            Scope = new CommandScope(service: null).Begin(ServiceData.Blank),
+        };
+        failure = database.Runner.Migrate(empty.Writer, context)?.Cause;
+        if (failure is not null) return null;
+        empty.Writer.Commit();
+        using SqliteConnection expected = Connections.Open(empty.Directory.DatabasePath, SqliteOpenMode.ReadOnly);
+        List<Part> missing = ReadObjects(expected).FindAll(item => !_present.Contains(item.Name));
+        HashSet<string?> names = new(missing.Select(static item => item.Name), StringComparer.OrdinalIgnoreCase);
+        return missing.FindAll(item => !names.Contains(item.Table));
+    }
+
+    /// <param name="Name">The kind and the name, as in "the column orders.note".</param>
+    /// <param name="Table">The same for the table that it belongs to, or null if there is none.</param>
+    /// <param name="IsRequired">False for an index that is not unique.</param>
+    private sealed record Part(string Name, string? Table, bool IsRequired);
+}
