@@ -17,21 +17,17 @@ if (app.RunDEngineRecovery(args)) return;
 IReplicated<Shop> shop = app.Services.GetRequiredService<IReplicated<Shop>>();
 app.UseDEngineErrors();
 app.MapShop(shop);
+if (builder.Configuration["export-to"] is { } exportPath) app.MapExport(shop, exportPath);
 
 try
 {
+    if (builder.Configuration["import"] is { } file) Console.WriteLine($"Imported {await app.ImportSqliteAsync(file)} rows from {file}.");
     await app.StartAsync();
-    if (builder.Configuration["import"] is { } file)
-    {
-        await app.Services.GetRequiredService<EmbeddedEngine>().WaitReadyAsync(app.Lifetime.ApplicationStopping);
-        Console.WriteLine($"Imported {await Import.RunAsync(shop, file, app.Lifetime.ApplicationStopping)} rows from {file}.");
-    }
-
     await app.WaitForShutdownAsync();
 }
 catch (OperationCanceledException)
 {
-    // Ctrl+C was pressed during startup or the import.
+    // Ctrl+C was pressed during startup.
 }
 catch (IOException failure)
 {

@@ -16,6 +16,26 @@ internal static class Routes
         app.MapPost("/query", (Query query, CancellationToken aborted) => QueryAsync(shop, query, aborted));
     }
 
+    /// <summary>The operator chooses the path, and the response has no data. A client can therefore neither read the rows nor write another file.</summary>
+    public static void MapExport(this WebApplication app, IReplicated<Shop> shop, string path)
+    {
+        var oneAtATime = new SemaphoreSlim(1);
+        app.MapPost("/export", async (CancellationToken aborted) =>
+        {
+            await oneAtATime.WaitAsync(aborted);
+            try
+            {
+                if (File.Exists(path)) return Results.Conflict(new { error = "The last export is still there. Move it away first." });
+                await shop.ExportAsync(path, cancellationToken: aborted);
+                return Results.NoContent();
+            }
+            finally
+            {
+                oneAtATime.Release();
+            }
+        });
+    }
+
     private static async Task<IResult> SendAsync<TReply>(IReplicated<Shop> shop, ICommand<TReply> command, CancellationToken aborted)
     {
         try

@@ -29,7 +29,7 @@ internal class Shop : ReplicatedDatabase
         AddCommand<Restock, long>(Handle);
         AddCommand<PlaceOrder, long>(Handle);
         AddCommand<CancelOrder, int>(Handle).Shrinks();
-        AddCommand<ImportRows, int>(Import.Handle);
+        AddCommand<ImportRows, int>(ImportRows.Handle);
     }
 
     private static long Handle(DatabaseWriter db, Restock restock, DatabaseContext context)
