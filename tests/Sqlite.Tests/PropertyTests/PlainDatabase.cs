@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite.Tests.PropertyTests;
@@ -7,13 +8,22 @@ internal sealed class PlainDatabase : IDisposable
 {
     private readonly SqliteConnection _connection = new("Data Source=:memory:;Foreign Keys=True");
 
-    public PlainDatabase() => _connection.Open();
+    public PlainDatabase()
+    {
+        _connection.Open();
+        _connection.CreateFunction("clock", () => Now.ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture));
+        Read("CREATE TEMP TABLE counters (a)");
+    }
+
+    /// <summary>The time that replaces 'now'.</summary>
+    public DateTimeOffset Now { get; set; }
 
     /// <returns>The rows, or null if the command has failed.</returns>
     public string? Run(string sql)
     {
         try
         {
+            ActAsNewConnection();
             using SqliteTransaction transaction = _connection.BeginTransaction();
             string rows = Read(sql);
             transaction.Commit();
@@ -37,6 +47,7 @@ internal sealed class PlainDatabase : IDisposable
         Read("PRAGMA foreign_keys = OFF");
         try
         {
+            ActAsNewConnection();
             using SqliteTransaction transaction = _connection.BeginTransaction();
             Read(sql);
             foreach (string table in Tables()) Read($"SELECT * FROM {table}");
@@ -60,13 +71,20 @@ internal sealed class PlainDatabase : IDisposable
     {
         string name = table[1..^1].Replace("\"\"", "\"").Replace("'", "''");
         string columns = Read($"SELECT group_concat('quote(' || name || ')') FROM pragma_table_xinfo('{name}')");
-        return Run($"SELECT rowid FROM {table}") is null ? $"SELECT {columns} FROM {table} ORDER BY a" : $"SELECT rowid, {columns} FROM {table} ORDER BY 1";
+        string key = name == "events" ? "id" : "a";
+        return Run($"SELECT rowid FROM {table}") is null
+            ? $"SELECT {columns} FROM {table} ORDER BY {key}"
+            : $"SELECT rowid, {columns} FROM {table} ORDER BY 1";
     }));
 
     public void Dispose() => _connection.Dispose();
 
-    private string[] Tables() => Read("SELECT printf('\"%w\"', name) FROM pragma_table_list WHERE type = 'table' AND name NOT LIKE 'sqlite%' ORDER BY 1")
+    private string[] Tables() => Read(
+        "SELECT printf('\"%w\"', name) FROM pragma_table_list WHERE schema = 'main' AND type = 'table' AND name NOT LIKE 'sqlite%' ORDER BY 1")
         .Split(';', StringSplitOptions.RemoveEmptyEntries);
+
+    /// <summary>Resets last_insert_rowid() and changes(), and loads the stored statistics.</summary>
+    private void ActAsNewConnection() => Read("REPLACE INTO counters (rowid) VALUES (0); DELETE FROM counters WHERE 0; PRAGMA writable_schema = RESET");
 
     private bool IsSearchOutdated()
     {
@@ -84,7 +102,7 @@ internal sealed class PlainDatabase : IDisposable
     private string Read(string sql)
     {
         using SqliteCommand command = _connection.CreateCommand();
-        command.CommandText = sql;
+        command.CommandText = sql.Replace("'now'", "clock()", StringComparison.Ordinal);
         using SqliteDataReader reader = command.ExecuteReader();
         List<string> rows = [];
         do

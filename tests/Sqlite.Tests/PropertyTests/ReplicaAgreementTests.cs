@@ -30,11 +30,11 @@ public sealed class ReplicaAgreementTests : IDisposable
         Assert.InRange(succeeded, seeds * Steps / 4, seeds * Steps * 9 / 10);
     }
 
-    private static string? TryRun(Replica replica, string sql)
+    private static string? TryRun(Replica replica, ICommand<string> command)
     {
         try
         {
-            return replica.Run(sql);
+            return replica.Send(command);
         }
         catch (SqlCommandException)
         {
@@ -54,16 +54,23 @@ public sealed class ReplicaAgreementTests : IDisposable
         int succeeded = 0;
         for (int step = 0; step < Steps; step++)
         {
+            plain.Now = continuous.Now.AddHours(7.001);
+            foreach (Replica replica in replicas) replica.Now = plain.Now;
             if (continuous.Version == 0 || generator.Chance(0.25))
             {
-                migration = continuous.Version == 0 ? generator.Schema() : generator.Migration();
+                (string sql, migration) = continuous.Version == 0 && generator.Schema() is var schema ? (schema, schema) : generator.Migration();
                 history.Add($"migration: {migration}");
                 Exception?[] failures = Array.ConvertAll(replicas, replica => replica.TryMigrate());
                 history.Add($"    {failures[0]?.Message}");
-                bool isMigrated = plain.Migrate(migration, hasSucceeded: failures[0] is null);
+                bool isMigrated = plain.Migrate(sql, hasSucceeded: failures[0] is null);
                 Assert.All(failures, failure => Assert.Equal(isMigrated, failure is null));
                 if (continuous.Version == 0) continue;
                 succeeded += isMigrated ? 1 : 0;
+            }
+            else if (generator.Chance(0.2))
+            {
+                ParameterizedSql command = generator.CommandWithParameters();
+                succeeded += Compare(command.WithLiterals(), command) ? 1 : 0;
             }
             else
             {
@@ -84,11 +91,11 @@ public sealed class ReplicaAgreementTests : IDisposable
 
         Replica Create() => new(new ScriptedDatabase(() => migration)) { Version = 0 };
 
-        bool Compare(string sql)
+        bool Compare(string sql, ICommand<string>? command = null)
         {
-            history.Add(sql);
+            history.Add(command?.ToString() ?? sql);
             string? expected = plain.Run(sql);
-            Assert.All(replicas, replica => Assert.Equal(expected, TryRun(replica, sql)));
+            Assert.All(replicas, replica => Assert.Equal(expected, TryRun(replica, command ?? new Sql(sql))));
             return expected is not null;
         }
     }
@@ -98,6 +105,7 @@ public sealed class ReplicaAgreementTests : IDisposable
         public ScriptedDatabase(Func<string> migration)
         {
             for (int version = 1; version <= Steps; version++) AddMigration(version, (db, _) => db.Execute(migration()));
+            AddCommand<ParameterizedSql, string>((db, command, _) => command.Run(db));
         }
     }
 }

@@ -8,8 +8,13 @@ internal sealed class SqlGenerator(int seed)
     private static readonly string[] Values =
     [
         "NULL", "0", "1", "2", "3", "1.0", "2.5", "-0.0", "1e18", "9007199254740993", "'1'", "'2.0'", "'tea'", "'TEA'", "'green tea'", "''", "x'31'",
-        "json('1')", "json('[2]')", "TRUE",
+        "json('1')", "json('[2]')", "TRUE", "datetime('now')", "last_insert_rowid()",
     ];
+
+    private static readonly string[] Literals = ["NULL", "1", "2", "3", "4", "1.0", "2.5", "'1'", "'tea'", "''", "x'31'"];
+
+    /// <summary>The reference replaces the lowercase 'now' with its clock. The uppercase one is data, which plain SQLite rejects where it matters.</summary>
+    private static readonly string[] Times = ["date('now')", "datetime('now', '-1 day')", "julianday('now')", "'2030-01-01'", "'NOW'"];
 
     private static readonly string[] Expressions =
         ["b", "b / 2", "typeof(b) || quote(c)", "json_array(CAST(b AS TEXT))", "json_quote(iif(typeof(c) = 'blob', 0, c))"];
@@ -26,18 +31,42 @@ internal sealed class SqlGenerator(int seed)
 
     private string Key => Pick("1", "2", "3", "4", Value);
 
+    private string Parameter => $"{{{Pick(Literals)}}}";
+
+    private string ListParameter => $"{{({string.Join(',', Enumerable.Range(0, _random.Next(4)).Select(_ => Pick(Literals)))})}}";
+
     public bool Chance(double probability) => _random.NextDouble() < probability;
 
     public string Schema() =>
-        string.Join("; ", _tables.Select(CreateTable)) + $"; {CreateSearch()}; CREATE VIRTUAL TABLE boxes USING rtree(id, low, high)";
+        string.Join("; ", _tables.Select(CreateTable)) + $"; {CreateSearch()}; CREATE VIRTUAL TABLE boxes USING rtree(id, low, high); {CreateEvents()}; {CreateTasks()}";
 
-    public string Migration() => string.Join("; ", Enumerable.Range(0, _random.Next(1, 4)).Select(_ => Chance(0.35) ? Write() : SchemaChange(Table)));
+    /// <summary>Returns the statements of a migration, and the same statements as a tool would write them.</summary>
+    public (string Sql, string Script) Migration()
+    {
+        string[] parts = [.. Enumerable.Range(0, _random.Next(1, 4)).Select(_ => Chance(0.35) ? Pick(Write(), Write(), Event(), Counters()) : SchemaChange(Table))];
+        return (string.Join("; ", parts), string.Concat(parts.Select(part => Pick(
+            $"{part};", $"BEGIN TRANSACTION;\r\n{part};\r\nCOMMIT;\r\n", $"PRAGMA foreign_keys = 0; BEGIN; {part}; END; PRAGMA foreign_keys = 1; -- ;\n"))));
+    }
 
-    public string Command() => string.Join("; ", Enumerable.Range(0, _random.Next(1, 3)).Select(_ => _random.Next(10) switch
+    public ParameterizedSql CommandWithParameters() => new(
+        string.Join("; ", Enumerable.Range(0, _random.Next(1, 4)).Select(_ => Pick(
+            $"INSERT OR REPLACE INTO {Table} (a, b, c) VALUES ({Parameter}, {Parameter}, {Parameter}){Pick("", "", " RETURNING quote(c)")}",
+            $"UPDATE {Table} SET c = {Parameter} WHERE a IN {ListParameter}{Pick("", "", "; SELECT changes()")}",
+            $"SELECT count(*), quote({Parameter}) FROM {Table} WHERE a NOT IN {ListParameter} OR b = {Parameter}"))),
+        Pick("?", "?N", "@", "$", ":"));
+
+    public string Command() => string.Join("; ", Enumerable.Range(0, _random.Next(1, 4)).Select(_ => _random.Next(17) switch
     {
         < 6 => Write(),
         < 8 => FullText(),
         < 9 => $"INSERT OR REPLACE INTO boxes VALUES ({Pick("NULL", "1", "2")}, {_random.Next(9)}, 9) RETURNING low",
+        < 11 => Event(),
+        < 13 => Counters(),
+        < 14 => Pick("ANALYZE", $"ANALYZE {Table}", "ANALYZE tasks", "ANALYZE; SELECT json('x')"),
+        < 15 => $"UPDATE tasks SET {Pick("owner = 0, state = id % 9", "state = 0, owner = id % 9")}",
+
+        // The order of these rows shows which index was used.
+        < 16 => "SELECT id FROM tasks WHERE owner = 0 AND state = 0",
         _ => $"SELECT quote(a), quote(b) FROM {Table} WHERE {Column} >= {Value} LIMIT 3",
     }));
 
@@ -56,10 +85,29 @@ internal sealed class SqlGenerator(int seed)
         return $"CREATE TABLE {name} ({generated}b {Pick(Types)} {constraint}, a {key}, c {Pick(Types)} DEFAULT ({Value})) {suffix}";
     }
 
+    private string CreateEvents() =>
+        $"CREATE TABLE events (id INTEGER PRIMARY KEY, at DEFAULT ({Pick(Times[..3])}) {Pick("", "CHECK (date(at) IS NOT 0)")}, seen"
+        + $"{Pick("", ", day AS (date(at))", ", day AS (date(at)) STORED")}) {Pick("", "WITHOUT ROWID")}; "
+        + "CREATE TRIGGER touch AFTER UPDATE OF at ON events BEGIN UPDATE events SET seen = strftime('%d %f', 'now') WHERE id = new.id; END";
+
+    private static string CreateTasks() => """
+        CREATE TABLE tasks (id INTEGER PRIMARY KEY, owner, state); CREATE INDEX by_owner ON tasks (owner, id DESC); CREATE INDEX by_state ON tasks (state, id);
+        WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 90) INSERT INTO tasks SELECT i, i % 9, 0 FROM n
+        """;
+
+    private string Event() => Pick(
+        $"INSERT INTO events (id) VALUES ({_random.Next(20)}) RETURNING at",
+        $"INSERT INTO events (id, at) VALUES ({_random.Next(20)}, {Pick(Times)})",
+        $"UPDATE events SET at = {Pick(Times)} WHERE id % 3 = {_random.Next(3)}",
+        "SELECT id, quote(at), quote(seen) FROM events WHERE at < datetime('now', '-1 hour') ORDER BY id");
+
+    private string Counters() => Pick(
+        "SELECT last_insert_rowid(), changes()", $"INSERT OR REPLACE INTO {Table} (a, b, c) VALUES ({Key}, changes(), last_insert_rowid()) RETURNING quote(b)");
+
     private string CreateSearch() =>
         $"CREATE VIRTUAL TABLE search USING fts5(c{Pick("", "", ", content = ''", ", content = '', contentless_delete = 1", $", content = {_tables[0]}")})";
 
-    private string SchemaChange(string table) => _random.Next(14) switch
+    private string SchemaChange(string table) => _random.Next(18) switch
     {
         0 => $"DROP TABLE {table}; {CreateTable(table)}",
         1 => $"{CreateTable("next")}; INSERT OR IGNORE INTO next (a, b, c) SELECT a, b, c FROM {table}; DROP TABLE {table}; "
@@ -75,6 +123,11 @@ internal sealed class SqlGenerator(int seed)
         10 => $"ALTER TABLE {table} RENAME TO away; {Pick("DELETE FROM away", "UPDATE away SET b = 77", "SELECT 1")}; ALTER TABLE away RENAME TO {table}",
         11 => $"DROP TABLE search; {CreateSearch()}; INSERT INTO search (search) VALUES ('{Pick("rebuild", "optimize")}')",
         12 => FullText(),
+        13 => Pick("ANALYZE", $"ANALYZE {table}"),
+        14 => "ANALYZE sqlite_schema; DELETE FROM sqlite_stat1 WHERE tbl = 'tasks'"
+            + Pick("", "; INSERT INTO sqlite_stat1 VALUES ('tasks', 'by_owner', '90 2 1'), ('tasks', 'by_state', '90 90 1')"),
+        15 => Pick("CREATE INDEX by_day ON events (date(at))", "DROP INDEX IF EXISTS by_day", $"DROP TABLE events; {CreateEvents()}"),
+        16 => Pick($"DROP TABLE tasks; {CreateTasks()}", "ALTER TABLE tasks RENAME TO away; ANALYZE; ALTER TABLE away RENAME TO tasks"),
         _ => "SELECT 1",
     };
 
