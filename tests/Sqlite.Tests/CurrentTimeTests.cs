@@ -55,6 +55,16 @@ public sealed class CurrentTimeTests
     }
 
     [Fact]
+    public void A_foreign_key_cannot_carry_now_into_an_index()
+    {
+        using var replica = new Replica("""
+            CREATE TABLE days (day PRIMARY KEY); CREATE TABLE t (day REFERENCES days ON UPDATE CASCADE); CREATE INDEX i ON t (date(day));
+            INSERT INTO days VALUES ('2030-01-01'); INSERT INTO t SELECT day FROM days
+            """);
+        Assert.Contains("not even as data", replica.Reject("UPDATE days SET day = 'now'").InnerException?.Message);
+    }
+
+    [Fact]
     public void A_cached_statement_gets_the_time_of_each_command()
     {
         using var replica = new Replica("CREATE TABLE t (at DEFAULT (date('now')))");

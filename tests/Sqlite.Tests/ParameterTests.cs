@@ -31,7 +31,8 @@ public sealed class ParameterTests : IDisposable
         object[] sources =
         [
             new { id = 1, name = "tea", unused = new object() }, new Item(1, "tea"), new HidingItem(), (object)expando,
-            new Dictionary<string, object?> { ["@id"] = 1, ["NAME"] = "tea", ["unused"] = null }, new Dictionary<string, string> { ["id"] = "1", ["name"] = "tea" },
+            new Dictionary<string, object?> { ["@id"] = 1, ["NAME"] = "tea", ["unused"] = null },
+            new Dictionary<string, string> { ["id"] = "1", ["name"] = "tea" },
         ];
         Assert.All(sources, source => Assert.Equal("1,tea;tea,1", Select("SELECT @id, $name; SELECT :Name, @id", source)));
         Assert.Equal("1,2,1", Select("SELECT @a, @A, @b IS NULL", new { a = 1, A = 2, b = (string?)null }));
@@ -71,7 +72,8 @@ public sealed class ParameterTests : IDisposable
             ("SELECT 1 IN @ids", [new { ids = "1, 2" }], "needs a list"),
             ("SELECT ?", [double.NaN], "NaN"),
         ];
-        Assert.All(cases, test => Assert.Contains(test.Advice, Assert.Throws<ApplyFailedException>(() => Run(db => db.Execute(test.Sql, test.Arguments))).Message));
+        Assert.All(cases, test =>
+            Assert.Contains(test.Advice, Assert.Throws<ApplyFailedException>(() => Run(db => db.Execute(test.Sql, test.Arguments))).Message));
     }
 
     [Fact]
@@ -80,7 +82,8 @@ public sealed class ParameterTests : IDisposable
         var time = new DateTime(2031, 2, 3, 4, 5, 6, DateTimeKind.Utc);
         object?[] values =
         [
-            null, DBNull.Value, "", "a\0b\u00e9\ud800", long.MinValue, -1, true, false, 1.0, -0.0, double.PositiveInfinity, 0.1f, Array.Empty<byte>(), new byte[] { 0, 1 },
+            null, DBNull.Value, "", "a\0b\u00e9\ud800", long.MinValue, -1, true, false, 1.0, -0.0, double.PositiveInfinity, 0.1f,
+            Array.Empty<byte>(), new byte[] { 0, 1 },
             Guid.Parse("0f8fad5b-d9cb-469f-a165-70867728950e"), time, time.AddTicks(120), DateTime.MinValue, new DateTimeOffset(time),
             new DateTimeOffset(time.AddTicks(1)).ToOffset(TimeSpan.FromMinutes(-210)), 0m, 1.50m, decimal.MinValue, 1e-28m, 'x', (byte)1, ulong.MaxValue,
             DayOfWeek.Friday, DateOnly.FromDateTime(time), TimeOnly.FromDateTime(time), TimeSpan.FromHours(25),

@@ -97,7 +97,11 @@ public sealed class ScriptTests
         {
             migrationBuilder.CreateTable(
                 "Blogs",
-                table => new { Id = table.Column<int>("INTEGER").Annotation("Sqlite:Autoincrement", true), Name = table.Column<string>("TEXT", nullable: true) },
+                table => new
+                {
+                    Id = table.Column<int>("INTEGER").Annotation("Sqlite:Autoincrement", true),
+                    Name = table.Column<string>("TEXT", nullable: true),
+                },
                 constraints: table => table.PrimaryKey("PK_Blogs", blog => blog.Id));
             migrationBuilder.CreateTable(
                 "Posts",

@@ -26,7 +26,8 @@ public sealed class StatisticsTests
     [InlineData("ANALYZE", "DELETE FROM sqlite_stat1; ANALYZE sqlite_schema; SELECT json('{')", ByOwner)]
     [InlineData("ANALYZE", "ALTER TABLE tasks RENAME TO away; ALTER TABLE away RENAME TO tasks", ByOwner)]
     [InlineData("ANALYZE", "DROP TABLE boxes; DROP TABLE search; DROP TABLE tasks;" + Schema, ByFlag)]
-    [InlineData("SELECT 1", "ANALYZE sqlite_schema; INSERT INTO sqlite_stat1 VALUES ('tasks', 'by_owner', '200 2 1'), ('tasks', 'by_flag', '200 200 1')", ByOwner)]
+    [InlineData(
+        "SELECT 1", "ANALYZE sqlite_schema; INSERT INTO sqlite_stat1 VALUES ('tasks', 'by_owner', '200 2 1'), ('tasks', 'by_flag', '200 200 1')", ByOwner)]
     public void A_continuous_and_a_restored_replica_use_the_same_plan(string command, string migration, string expected)
     {
         using Replica continuous = new(Schema, migration), restored = new(Schema, migration);

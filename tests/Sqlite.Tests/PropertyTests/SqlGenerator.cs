@@ -38,12 +38,14 @@ internal sealed class SqlGenerator(int seed)
     public bool Chance(double probability) => _random.NextDouble() < probability;
 
     public string Schema() =>
-        string.Join("; ", _tables.Select(CreateTable)) + $"; {CreateSearch()}; CREATE VIRTUAL TABLE boxes USING rtree(id, low, high); {CreateEvents()}; {CreateTasks()}";
+        string.Join("; ", _tables.Select(CreateTable)) + $"; {CreateSearch()}; CREATE VIRTUAL TABLE boxes USING rtree(id, low, high); "
+        + $"{CreateEvents()}; {CreateTasks()}";
 
     /// <summary>Returns the statements of a migration, and the same statements as a tool would write them.</summary>
     public (string Sql, string Script) Migration()
     {
-        string[] parts = [.. Enumerable.Range(0, _random.Next(1, 4)).Select(_ => Chance(0.35) ? Pick(Write(), Write(), Event(), Counters()) : SchemaChange(Table))];
+        string[] parts =
+            [.. Enumerable.Range(0, _random.Next(1, 4)).Select(_ => Chance(0.35) ? Pick(Write(), Write(), Event(), Counters()) : SchemaChange(Table))];
         return (string.Join("; ", parts), string.Concat(parts.Select(part => Pick(
             $"{part};", $"BEGIN TRANSACTION;\r\n{part};\r\nCOMMIT;\r\n", $"PRAGMA foreign_keys = 0; BEGIN; {part}; END; PRAGMA foreign_keys = 1; -- ;\n"))));
     }

@@ -12,8 +12,8 @@ internal sealed record TimeExpressions(string[] Functions, string SelectSql, boo
     /// <returns>Null if the table has no such expression.</returns>
     public static TimeExpressions? Read(SqliteConnection connection, string table)
     {
-        List<FunctionCall> calls =
-            [.. SchemaObject.ReadAll(connection, table).SelectMany(static item => item.FindCalls()).Where(static call => call.IsRepeatable && call.Times.Any())];
+        List<FunctionCall> calls = [.. SchemaObject.ReadAll(connection, table).SelectMany(static item => item.FindCalls())
+            .Where(static call => call.IsRepeatable && call.Times.Any())];
         if (calls.Count == 0) return null;
         IEnumerable<string> times = calls.SelectMany(static call => call.Times).Select(static time => time[0].Sql[time[0].Start..time[^1].End]);
         string? rowid = TableLayout.Read(connection, table).Rowid;

@@ -80,7 +80,7 @@ internal sealed class SqlRunner(SqliteConnection connection, OwnStatements own, 
         {
             case StatementKind.Begin or StatementKind.Commit:
                 if (_isInScriptTransaction == (statement.Kind == StatementKind.Begin))
-                    throw WriteRules.Reject(_isInScriptTransaction ? "The migration has a BEGIN inside another." : "The migration has a COMMIT without a BEGIN.");
+                    throw WriteRules.Reject($"The migration has a {(_isInScriptTransaction ? "BEGIN inside another" : "COMMIT without a BEGIN")}.");
                 _isInScriptTransaction = !_isInScriptTransaction;
                 return 0;
             case StatementKind.Redundant:
