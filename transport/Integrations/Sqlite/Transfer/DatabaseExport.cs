@@ -42,7 +42,8 @@ internal static class DatabaseExport
                 },
                 cancellationToken).ConfigureAwait(false);
             await Task.Factory.StartNew(
-                () => Write(captured, path, cancellationToken), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
+                () => Write(captured, path, cancellationToken), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                .ConfigureAwait(false);
         }
         finally
         {
