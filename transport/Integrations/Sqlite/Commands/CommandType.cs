@@ -15,6 +15,10 @@ internal sealed class CommandType(
 {
     private readonly List<(int Version, Func<object, bool> Applies)> _requirements = [];
 
+    /// <summary>The most common replies need no check, unless the application has its own converter for them.</summary>
+    private readonly bool _isReplyAlwaysIntact = (replyContract.Type == typeof(long) || replyContract.Type == typeof(int) || replyContract.Type == typeof(bool))
+        && replyContract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
+
     public bool Shrinks { get; set; }
 
     public bool HasRequirements => _requirements.Count > 0;
@@ -58,7 +62,7 @@ internal sealed class CommandType(
     {
         object? reply = handler(database, command, context);
         byte[] json = JsonSerializer.SerializeToUtf8Bytes(reply, replyContract);
-        if (!RuleSet.Of(level).VerifiesReplies) return json;
+        if (!RuleSet.Of(level).VerifiesReplies || _isReplyAlwaysIntact) return json;
 
         // The comparison enumerates a lazy sequence again, which must not run its SQL a second time.
         database.End();
