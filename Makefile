@@ -152,7 +152,6 @@ bench-services: ## a service's commands compared with puts, 100,000 timers, and 
 
 bench-sqlite: bench-sqlite-rates bench-sqlite-large ## replicated SQLite: both of the following
 
-# Debian's packages: golang-go golang-github-canonical-go-dqlite-dev libdqlite-dev libsqlite3-dev
 DQLITE_SOURCE := $(wildcard /usr/share/gocode/src/github.com/canonical/go-dqlite)
 
 bench-sqlite-rates: ## lookups and inserts compared with plain SQLite, and with dqlite if it is installed; RELEASE=0.7.0 also compares with that release
