@@ -83,8 +83,9 @@ internal sealed class PlainDatabase : IDisposable
         "SELECT printf('\"%w\"', name) FROM pragma_table_list WHERE schema = 'main' AND type = 'table' AND name NOT LIKE 'sqlite%' ORDER BY 1")
         .Split(';', StringSplitOptions.RemoveEmptyEntries);
 
-    /// <summary>Resets last_insert_rowid() and changes(), and loads the stored statistics.</summary>
-    private void ActAsNewConnection() => Read("REPLACE INTO counters (rowid) VALUES (0); DELETE FROM counters WHERE 0; PRAGMA writable_schema = RESET");
+    /// <summary>Resets last_insert_rowid() and changes(), and loads the statistics that every build of SQLite has.</summary>
+    private void ActAsNewConnection() => Read(
+        "DROP TABLE IF EXISTS sqlite_stat4; REPLACE INTO counters (rowid) VALUES (0); DELETE FROM counters WHERE 0; PRAGMA writable_schema = RESET");
 
     private bool IsSearchOutdated()
     {
