@@ -26,9 +26,9 @@ internal readonly record struct SlowdownTraffic(Senders Senders, int BatchSize)
         (Senders.One, 1) => (896, TimeSpan.FromMilliseconds(5)),
         (Senders.All, 1) => (768, TimeSpan.FromMilliseconds(6)),
         (_, 1) => (1408, TimeSpan.FromMilliseconds(3)),
-        (Senders.One, _) => (2048, TimeSpan.FromMilliseconds(2)),
-        (Senders.All, _) => (1755, TimeSpan.FromMilliseconds(2)),
-        _ => (3218, TimeSpan.FromMilliseconds(1)),
+        (Senders.One, _) => (1920, TimeSpan.FromMilliseconds(2)),
+        (Senders.All, _) => (1644, TimeSpan.FromMilliseconds(2)),
+        _ => (3016, TimeSpan.FromMilliseconds(1)),
     };
 
     /// <summary>The kinds of load take turns, so that a short sweep has them all.</summary>

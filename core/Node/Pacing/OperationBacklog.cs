@@ -32,10 +32,10 @@ internal sealed class OperationBacklog(
 
     /// <summary>
     /// The most commands that batches can have in the largest window, and in the windows of all state machines together. A smaller window holds
-    /// proportionally fewer. Batches get more than single commands because they exist to send more per round trip. 2,048 commands that suddenly take 2 ms
-    /// each are applied in 4.1 s.
+    /// proportionally fewer. Batches get more than single commands because they exist to send more per round trip. 1,920 commands that suddenly take 2 ms
+    /// each are applied in 3.84 s. Busy nodes also delay the commit and the reply by up to four passes of one batch each, which makes 4.86 s.
     /// </summary>
-    private const int BatchedCommandsMax = 2048;
+    private const int BatchedCommandsMax = 1920;
 
     /// <summary>At the measured cost, the windows of all members together take at most a timeout divided by this number to apply.</summary>
     private const int TimeoutDivisor = 4;
