@@ -1,6 +1,7 @@
 using System.Buffers;
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Identity;
@@ -110,6 +111,25 @@ public sealed class DurableReplicaTests : IDisposable
 
         // One directory is open, and the last checkpoint references the other.
         Assert.Equal(2, ListDirectories().List().Count);
+    }
+
+    [Fact]
+    public void The_files_still_open_from_the_older_checkpoint_in_case_the_newer_one_is_corrupted()
+    {
+        DurableState files = _replica.Code!.Durable!;
+        StateReference older = SaveAndPublish();
+        SaveAndPublish();
+        files.Open(older, isAdopted: false);
+        Assert.True(files.Replay!.IsAhead);
+
+        StateReference SaveAndPublish()
+        {
+            StateReference saved = files.Reference(bytes: 0);
+            files.OnSaved(saved, isReferenced: true);
+            files.Record(default, replies: 0, reply: []);
+            files.TryPublish(appliedIndex: 0);
+            return saved;
+        }
     }
 
     [Fact]
