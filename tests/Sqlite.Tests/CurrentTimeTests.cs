@@ -40,6 +40,16 @@ public sealed class CurrentTimeTests
         Assert.Equal("", replica.CheckIntegrity());
     }
 
+    [Fact]
+    public void A_row_that_a_partial_index_excludes_need_not_have_a_time_value()
+    {
+        using var replica = new Replica("""
+            CREATE TABLE t (doc, at, seen DEFAULT (date('now'))); CREATE INDEX i ON t (date(doc ->> 'at')) WHERE json_valid(doc); CREATE INDEX j ON t (date(at))
+            """);
+        Assert.Equal("2031-02-03", replica.Run("INSERT INTO t (doc) VALUES ('plain text') RETURNING seen"));
+        Assert.Contains("not even as data", replica.Reject("INSERT INTO t (doc, at) VALUES ('plain text', 'now')").InnerException?.Message);
+    }
+
     [Theory]
     [InlineData("CREATE INDEX i ON t (date(at))")]
     [InlineData("CREATE UNIQUE INDEX i ON t (at) WHERE date(at) > 0")]

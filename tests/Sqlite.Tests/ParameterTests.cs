@@ -107,6 +107,14 @@ public sealed class ParameterTests : IDisposable
         Assert.Equal(8, Run(db => db.Execute("UPDATE t SET v = ? RETURNING id; SELECT 1; DELETE FROM t WHERE id > ?; ANALYZE", 1, 4)));
     }
 
+    [Fact]
+    public void A_list_that_would_block_the_node_is_rejected_immediately()
+    {
+        const string Sql = "SELECT count(*) FROM t WHERE id IN @ids";
+        Assert.Equal("3", Select(Sql, new { ids = Enumerable.Range(1, 5000) }));
+        Assert.Contains("json_each", Assert.Throws<ApplyFailedException>(() => Select(Sql, new { ids = Enumerable.Range(1, 30_000) })).Message);
+    }
+
     private string Select(string sql, params object?[] arguments) => Run(db => string.Join(';', db.Query(sql, AnySql.Format, arguments)));
 
     private T Run<T>(Func<DatabaseWriter, T> handler)

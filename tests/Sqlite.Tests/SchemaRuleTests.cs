@@ -12,6 +12,13 @@ public sealed class SchemaRuleTests
         { "CREATE TABLE t (a CHECK (a <= date('now')))", "'now'" },
         { "CREATE TABLE t (a, age AS (timediff(a, 'now')))", "'now'" },
         { "CREATE TABLE t (a); CREATE INDEX i ON t (a) WHERE a > \"unixepoch\"('subsec')", "'now'" },
+        { "CREATE TABLE t (a CHECK (a >= date()))", "date() means 'now'" },
+        { "CREATE TABLE t (a); CREATE TRIGGER r AFTER DELETE ON t BEGIN SELECT 1 FROM main.sqlite_schema; END", "cannot read" },
+        { "CREATE TABLE t (a); CREATE TRIGGER r AFTER DELETE ON t BEGIN SELECT 1 FROM pragma_index_list('t'); END", "pragma_index_list" },
+        {
+            "CREATE TABLE t (a INTEGER PRIMARY KEY AUTOINCREMENT); CREATE TRIGGER r AFTER DELETE ON t BEGIN UPDATE sqlite_sequence SET seq = 0; END",
+            "internal tables"
+        },
         { "CREATE TABLE t (a DEFAULT (sqlite_version()))", "sqlite_version" },
         { "CREATE TABLE t (a DEFAULT (uuid()))", "uuid" },
         { "CREATE TABLE t (a); CREATE TRIGGER r AFTER UPDATE OF a ON t BEGIN SELECT notify(); END", "notify" },
@@ -36,6 +43,13 @@ public sealed class SchemaRuleTests
         Assert.Contains(reason, replica.TryMigrate()?.Message);
     }
 
+    /// <summary>A migration cannot create these, but plain SQLite can. A replica could no longer read its schema.</summary>
+    [Theory]
+    [InlineData("CREATE TABLE t (a); CREATE INDEX live ON t (a) WHERE a > unixepoch()")]
+    [InlineData("CREATE TABLE t (a, age AS (strftime('%s') - a))")]
+    public void A_date_function_without_a_time_is_found_in_an_imported_schema(string schema) =>
+        Assert.Contains("means 'now'", Assert.Single(FindProblems(schema)));
+
     [Fact]
     public void Every_problem_is_reported_with_its_object() => Assert.Collection(
         FindProblems("""
@@ -52,6 +66,9 @@ public sealed class SchemaRuleTests
         CREATE VIEW local AS SELECT datetime(at, 'localtime'), custom(at) FROM time;
         CREATE VIRTUAL TABLE search USING fts5(note, content = time); CREATE VIRTUAL TABLE boxes USING rtree(id, low, high);
         CREATE TRIGGER r AFTER INSERT ON time BEGIN INSERT INTO search (rowid, note) VALUES (last_insert_rowid(), 'rollback'); DELETE FROM later; END;
+        CREATE TRIGGER s AFTER UPDATE ON time BEGIN
+            INSERT INTO boxes SELECT key, 0, 1 FROM json_each(new.note); INSERT INTO search (note) SELECT seq FROM sqlite_sequence;
+        END;
         ANALYZE; VACUUM
         """));
 

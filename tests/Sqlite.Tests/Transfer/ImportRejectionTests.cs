@@ -98,11 +98,13 @@ public sealed class ImportRejectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Migrations_that_need_the_file_s_rows_do_not_prevent_the_import()
+    public async Task Migrations_that_fail_on_an_empty_database_prevent_the_import_unless_the_version_is_given()
     {
         _folder.Databases["db"] = ["CREATE TABLE a (x NOT NULL)", "INSERT INTO a SELECT max(x) FROM a"];
-        await _folder.ImportAsync(_folder.Create("CREATE TABLE a (x NOT NULL)"));
-        Assert.Contains(_folder.Log.LinesOf("DEngine.Sqlite"), line => line.Contains("schema was not checked", StringComparison.Ordinal));
+        string path = _folder.Create("CREATE TABLE a (x NOT NULL)");
+        await AssertRejectedAsync(path, "Fix the migration");
+        await _folder.ImportAsync([new(path) { Version = 2 }]);
+        Assert.Contains(_folder.Log.LinesOf("DEngine.Sqlite"), line => line.Contains("schema cannot be checked", StringComparison.Ordinal));
     }
 
     private async Task AssertRejectedAsync(string path, string reason) =>

@@ -27,7 +27,7 @@ internal enum RejectionKind
 internal sealed record Rejection(RejectionKind Kind, long Index, string Detail = "")
 {
     private const string MigrationAdvice = " The schema is unchanged. Fix the rows and call MigrateAsync, or add a migration that replaces the failed one.";
-    private const string RejectedMigrationAdvice = " The schema is unchanged. Add a migration that replaces the failed one, without that SQL.";
+    private const string RejectedMigrationAdvice = " The schema is unchanged. The inner exception says what is not supported.";
 
     private static readonly string NotAllowed = raw.SQLITE_AUTH.ToString(CultureInfo.InvariantCulture);
 

@@ -13,6 +13,8 @@ internal static class ValueBinder
         long number => raw.sqlite3_bind_int64(statement, index, number),
         int number => raw.sqlite3_bind_int64(statement, index, number),
         null or DBNull => raw.sqlite3_bind_null(statement, index),
+        Enum member when member.GetTypeCode() == TypeCode.Int32 =>
+            raw.sqlite3_bind_int64(statement, index, Convert.ToInt64(member, CultureInfo.InvariantCulture)),
         bool flag => raw.sqlite3_bind_int64(statement, index, flag ? 1 : 0),
         double number when !double.IsNaN(number) => raw.sqlite3_bind_double(statement, index, number),
 

@@ -30,7 +30,7 @@ internal sealed class CurrentTimeGuard(SqliteConnection connection, OwnStatement
         if (_rowids is not null) _calledFunctions.Add(function);
     }
 
-    /// <summary>SQLite does not report the rows of a WITHOUT ROWID table.</summary>
+    /// <summary>Records an inserted or updated row. SQLite does not report the rows of a WITHOUT ROWID table.</summary>
     public void OnRowWritten(long rowid) => _rowids?.Add(rowid);
 
     /// <exception cref="SqliteException">The command must be rolled back.</exception>
@@ -39,7 +39,8 @@ internal sealed class CurrentTimeGuard(SqliteConnection connection, OwnStatement
         AllowsNow = false;
         foreach (TimeExpressions table in _expressions)
         {
-            if (_calledFunctions.Overlaps(table.Functions)) table.Verify(connection, own.Get(table.SelectSql), _rowids!);
+            if (!_calledFunctions.Overlaps(table.Functions)) continue;
+            foreach (string select in table.Selects) table.Verify(connection, own.Get(select), _rowids!);
         }
     }
 

@@ -1,4 +1,5 @@
 using Microsoft.Data.Sqlite;
+using SQLitePCL;
 
 namespace DEngine.Sqlite;
 
@@ -37,13 +38,16 @@ internal static class SchemaRules
         {
             if (failed.Contains(item.Table) || (item.Type == "table" && copy.Pragma("table_xinfo", item.Name, static _ => true).Count > 0)) continue;
             if (item.IsVirtual && WriteRules.FindModuleViolation(ModuleOf(item)) is { } violation) problems.Add(Describe(item, violation));
-            else if (FindError(() => copy.Run(item.Sql)) is not { } error) created.Add(item);
+            else if (FindError(() => Create(copy, item)) is not { } error) created.Add(item);
             else Fail(item, error);
         }
 
+        using var own = new OwnStatements(copy);
+        var rules = new WriteRules(new CurrentTimeGuard(copy, own)) { Set = new RuleSet(IsCurrent: true) };
+        rules.Register(copy);
         HashSet<string> withTriggers = new(created.Where(static item => item.Type == "trigger").Select(static item => item.Table), failed.Comparer);
         foreach (SchemaObject item in created.Where(item => item.Type == "table" || (item.Type == "view" && withTriggers.Contains(item.Name))))
-            problems.AddRange(FindInUse(copy, item).Select(problem => Describe(item, problem)));
+            problems.AddRange(FindInUse(copy, rules, item).Select(problem => Describe(item, problem)));
         return [.. problems.Distinct()];
 
         void Fail(SchemaObject item, string error)
@@ -53,6 +57,13 @@ internal static class SchemaRules
         }
     }
 
+    /// <summary>Runs only the first statement, as SQLite does when it reads a schema. An imported file can contain more.</summary>
+    private static void Create(SqliteConnection copy, SchemaObject item)
+    {
+        using sqlite3_stmt create = copy.Prepare(item.Sql);
+        copy.Run(create);
+    }
+
     private static IEnumerable<string> FindInText(SchemaObject item)
     {
         if (item.Type == "view") yield break;
@@ -60,9 +71,10 @@ internal static class SchemaRules
         foreach (SqlToken token in SqlTokenizer.Read(item.Sql))
         {
             if (token.Is("ROLLBACK")) yield return SqlText.RollbackMessage;
+
+            // Compiling a trigger does not reveal these: the copy has no receipts, and a pragma is authorized only when it runs.
             if (item.Type == "trigger" && (previous.Is("FROM") || previous.Is("JOIN"))
-                && (token.IsName("sqlite_schema", "sqlite_master", WriteConnection.ReceiptTable)
-                    || token.IsName("pragma_table_info", "pragma_table_xinfo", "pragma_table_list", "pragma_user_version")))
+                && (token.IsName(WriteConnection.ReceiptTable) || token.Value.StartsWith("pragma_", StringComparison.OrdinalIgnoreCase)))
                 yield return $"A command cannot read {token.Value}.";
             previous = token;
         }
@@ -71,34 +83,53 @@ internal static class SchemaRules
         {
             if (SqlFunctions.FindViolation(call.Name, call.Arguments.Count) is { } violation) yield return violation;
             if (call.Modifiers.Any(static modifier => IsLiteral(modifier, DateFunctions.TimeZoneModifiers))) yield return DateFunctions.TimeZoneMessage;
-            if (call.IsRepeatable && call.Times.Any(static time => IsLiteral(time, DateFunctions.CurrentTimeValues)))
-                yield return DateFunctions.RepeatableMessage;
+            if (!call.IsRepeatable) continue;
+            if (call.Times.Any(static time => IsLiteral(time, DateFunctions.CurrentTimeValues))) yield return DateFunctions.RepeatableMessage;
+            if (Array.Exists(DateFunctions.CurrentTimeForms, form => form.Name == call.Name && form.Arguments == call.Arguments.Count))
+                yield return $"Without a time value, {call.Name}() means 'now'. {DateFunctions.RepeatableMessage}";
         }
     }
 
     /// <summary>SQLite compiles a table's defaults and triggers only as part of a statement that writes the table.</summary>
-    private static IEnumerable<string> FindInUse(SqliteConnection copy, SchemaObject table)
+    private static IEnumerable<string> FindInUse(SqliteConnection copy, WriteRules rules, SchemaObject table)
     {
         string name = Connections.Quote(table.Name);
         if (table.IsVirtual) return Missing([FindError(() => copy.Run($"SELECT * FROM {name}('a')"))]);
-        List<string?> errors = [FindError(() => Compile($"INSERT INTO {name} DEFAULT VALUES")), FindError(CompileUpdate), FindError(CompileDelete)];
-        if (table.Type == "view") return Missing(errors);
+        List<string> violations = [];
+        List<string?> errors =
+        [
+            FindError(() => CompileCommand($"INSERT INTO {name} DEFAULT VALUES")), FindError(CompileUpdate),
+            FindError(() => CompileCommand($"DELETE FROM {name}")),
+        ];
+        if (table.Type == "view") return Missing(errors).Concat(violations);
 
         string?[] otherErrors =
         [
             FindError(() => Compile(TableLayout.Read(copy, table.Name).SelectSql(withStoredColumns: true))),
             FindError(() => Compile($"PRAGMA foreign_key_check({name})")),
         ];
-        return Missing(errors).Concat(otherErrors.OfType<string>());
+        return Missing(errors).Concat(violations).Concat(otherErrors.OfType<string>());
 
         void Compile(string sql) => copy.Prepare(sql).Dispose();
 
-        void CompileDelete() => Compile($"DELETE FROM {name}");
+        void CompileCommand(string sql)
+        {
+            rules.Enter(SqlScope.Command);
+            try
+            {
+                Compile(sql);
+            }
+            finally
+            {
+                if (rules.Violation is { } violation) violations.Add($"One of its triggers is rejected. {violation}");
+                rules.Enter(SqlScope.Package);
+            }
+        }
 
         void CompileUpdate()
         {
             List<string?> columns = copy.Pragma("table_xinfo", table.Name, static row => row.GetBoolean(6) ? null : Connections.Quote(row.GetString(1)));
-            Compile($"UPDATE {name} SET {string.Join(", ", columns.OfType<string>().Select(static column => $"{column} = {column}"))}");
+            CompileCommand($"UPDATE {name} SET {string.Join(", ", columns.OfType<string>().Select(static column => $"{column} = {column}"))}");
         }
 
         static IEnumerable<string> Missing(List<string?> errors) => errors.OfType<string>().Where(IsMissingFeature).Select(Advise);

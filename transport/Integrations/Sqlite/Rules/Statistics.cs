@@ -10,7 +10,8 @@ namespace DEngine.Sqlite;
 internal static class Statistics
 {
     /// <summary>
-    /// Call it before the statistics can change. An R*Tree reads its estimate when a connection first uses it, which only some replicas have done by then.
+    /// Opens every virtual table. Call it before the statistics can change: an R*Tree reads its estimate when a connection first uses it, which only some
+    /// replicas would have done by then.
     /// </summary>
     public static void ConnectVirtualTables(SqliteConnection connection)
     {

@@ -5,9 +5,9 @@ namespace DEngine.Sqlite;
 
 /// <summary>The time values that the indexes, generated columns and checks of one table pass to date functions.</summary>
 /// <param name="Functions">The names of those functions.</param>
-/// <param name="SelectSql">Selects the time values, either of the row with the rowid ?1, or of all rows if the table has no rowids.</param>
+/// <param name="Selects">For each time value, a statement that selects it, either from the row with the rowid ?1, or from all rows.</param>
 /// <param name="HasRowids">False for a WITHOUT ROWID table.</param>
-internal sealed record TimeExpressions(string[] Functions, string SelectSql, bool HasRowids)
+internal sealed record TimeExpressions(string[] Functions, string[] Selects, bool HasRowids)
 {
     /// <returns>Null if the table has no such expression.</returns>
     public static TimeExpressions? Read(SqliteConnection connection, string table)
@@ -19,13 +19,13 @@ internal sealed record TimeExpressions(string[] Functions, string SelectSql, boo
         string? rowid = TableLayout.Read(connection, table).Rowid;
         return new(
             [.. calls.Select(static call => call.Name).Distinct()],
-            $"SELECT {string.Join(", ", times.Distinct())} FROM main.{Connections.Quote(table)}{(rowid is null ? "" : $" WHERE {rowid} = ?1")}",
+            [.. times.Distinct().Select(time => $"SELECT {time} FROM main.{Connections.Quote(table)}{(rowid is null ? "" : $" WHERE {rowid} = ?1")}")],
             rowid is not null);
     }
 
     /// <summary>Rejects the statement that has written the rows if one of their time values is 'now'.</summary>
     /// <param name="connection">The write connection.</param>
-    /// <param name="select">The prepared form of <see cref="SelectSql"/>.</param>
+    /// <param name="select">The prepared form of one of the <see cref="Selects"/>.</param>
     /// <param name="rowids">Includes the rowids of all rows that the statement has inserted or updated.</param>
     public void Verify(SqliteConnection connection, sqlite3_stmt select, List<long> rowids)
     {
@@ -42,15 +42,13 @@ internal sealed record TimeExpressions(string[] Functions, string SelectSql, boo
         }
     }
 
-    private static void VerifyRows(SqliteConnection connection, sqlite3_stmt select)
+    private void VerifyRows(SqliteConnection connection, sqlite3_stmt select)
     {
         bool isFound = false;
-        while (!isFound && raw.sqlite3_step(select) == raw.SQLITE_ROW)
-        {
-            for (int i = raw.sqlite3_column_count(select) - 1; i >= 0; i--) isFound |= DateFunctions.IsCurrentTime(raw.sqlite3_column_blob(select, i));
-        }
+        while (!isFound && raw.sqlite3_step(select) == raw.SQLITE_ROW) isFound = DateFunctions.IsCurrentTime(raw.sqlite3_column_blob(select, 0));
 
-        connection.Check(raw.sqlite3_reset(select));
+        // A value that cannot be computed has not reached a date function. A partial index or a CASE can exclude such a row. A scan must be complete.
+        if (raw.sqlite3_reset(select) is var result && !(HasRowids && result == raw.SQLITE_ERROR)) connection.Check(result);
         if (isFound) throw WriteRules.Reject(DateFunctions.RepeatableMessage);
     }
 }

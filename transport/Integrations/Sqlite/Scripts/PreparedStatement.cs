@@ -10,6 +10,9 @@ namespace DEngine.Sqlite;
 /// </summary>
 internal sealed class PreparedStatement : IDisposable
 {
+    /// <summary>Microsoft.Data.Sqlite binds values in quadratic time. This many take about 70 ms, and SQLite's maximum would cause an election.</summary>
+    private const int MaxListValuesForCommand = 5000;
+
     private readonly SqliteConnection _connection;
     private readonly string _sql;
     private readonly sqlite3_stmt _statement;
@@ -79,6 +82,10 @@ internal sealed class PreparedStatement : IDisposable
 
     private void RunCommand(ReadOnlySpan<object?> values, RowHandler? rows)
     {
+        if (ListLengths.Sum() > MaxListValuesForCommand)
+            throw new InvalidOperationException(
+                $"The lists of this statement have more than {MaxListValuesForCommand} values. "
+                + "Write IN (SELECT value FROM json_each(@ids)), and pass JSON text.");
         SqliteParameterCollection parameters = (_command ??= new SqliteCommand(_sql, _connection)).Parameters;
         for (int i = 0; i < values.Length; i++)
         {

@@ -58,7 +58,7 @@ internal sealed class SqlRunner(SqliteConnection connection, OwnStatements own, 
         if (_isInScriptTransaction) throw WriteRules.Reject("The migration has a BEGIN without a COMMIT. Check that the script is complete.");
     }
 
-    /// <summary>Call it when the scope or the schema changes, because SQLite authorizes a statement only when it is prepared.</summary>
+    /// <summary>Frees the prepared statements. Call it when the scope or the schema changes, because SQLite authorizes them only once.</summary>
     public void ClearCache()
     {
         foreach (ScriptStatement statement in _scripts.Values.SelectMany(static script => script.Statements)) statement.Release();

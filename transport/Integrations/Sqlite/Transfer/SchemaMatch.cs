@@ -21,8 +21,11 @@ internal sealed class SchemaMatch(ImportTarget target, SqliteConnection file)
         int version = target.Version;
         if (FindMissing(version, out Exception? failure) is not { } missing)
         {
-            // A migration may rely on rows that the file has.
-            warn($"The file's schema was not checked, because the migrations up to version {version} fail on an empty database: {failure!.Message}");
+            // A migration may rely on rows that the file has, so an explicit version overrides the check.
+            string problem = $"The file's schema cannot be checked, because the migrations up to version {version} fail on an empty database: "
+                + failure!.Message;
+            if (target.Source.Version is null) return [$"{problem} Fix the migration. If it needs the file's rows, set {VersionOption} to skip the check."];
+            warn(problem);
             return [];
         }
 
