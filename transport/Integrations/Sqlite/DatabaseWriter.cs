@@ -18,7 +18,6 @@ namespace DEngine;
 /// </para>
 /// <para>Values can have the types that Microsoft.Data.Sqlite accepts, and are stored as it stores them.</para>
 /// </remarks>
-/// <example><code>db.Execute("UPDATE items SET done = @done WHERE id IN @ids", new { done = true, ids });</code></example>
 public sealed class DatabaseWriter
 {
     private readonly ISqlRunner _runner;
