@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Json;
+using DEngine.Protocol.Identity;
 using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite;
@@ -72,10 +73,12 @@ internal sealed class CommandRunner(CommandTable commands)
             return;
         }
 
+        // The closure captures the level instead of the entry, which is a large struct.
+        (DatabaseContext handlerContext, FeatureLevel level) = (new DatabaseContext(context, writer.SchemaVersion), context.Level);
         byte[] result = [];
         Exception? failure = writer.TryRun(context, type.Shrinks, database =>
         {
-            result = type.Run(database, command, new DatabaseContext(context, writer.SchemaVersion), context.Level);
+            result = type.Run(database, command, handlerContext, level);
             if (result.Length > Reply.MaxResultBytes)
                 throw new NotSupportedException($"The reply has {result.Length} bytes as JSON, and must be smaller than 32 KiB. Read the rest with a query.");
         });

@@ -96,14 +96,13 @@ internal sealed class WriteConnection : IDisposable
     /// <param name="shrinks">The application declares that the command makes the database no larger, so it may use the space reserved for deletions.</param>
     /// <param name="handler">Runs the SQL.</param>
     /// <returns>The failure that has rolled the command back on every node, or null if it was applied.</returns>
-    public Exception? TryRun(ApplyContext context, bool shrinks, Action<DatabaseWriter> handler) =>
-        Apply(context.Index, shrinks, () => _handlers.TryRun(context, handler));
+    public Exception? TryRun(in ApplyContext context, bool shrinks, Action<DatabaseWriter> handler) => Apply(context, shrinks, handler, newVersion: null);
 
     /// <summary>Runs migrations atomically, and sets the schema's version.</summary>
     /// <returns>The failure that has rolled the migrations back on every node, or null if they were applied.</returns>
     public Exception? TryMigrate(ApplyContext context, int version, Action<DatabaseWriter> migrate)
     {
-        Exception? failure = Apply(context.Index, shrinks: false, () => _handlers.TryMigrate(context, version, migrate));
+        Exception? failure = Apply(context, shrinks: false, migrate, version);
         if (failure is null) SchemaVersion = version;
         return failure;
     }
@@ -153,17 +152,24 @@ internal sealed class WriteConnection : IDisposable
         _connection.Dispose();
     }
 
-    private Exception? Apply(long index, bool shrinks, Func<Exception?> run) => Locally(
-        () =>
+    /// <summary>Runs a command, or migrations if there is a new version. Unlike <see cref="Locally"/>, it allocates no closure.</summary>
+    private Exception? Apply(in ApplyContext context, bool shrinks, Action<DatabaseWriter> handler, int? newVersion)
+    {
+        try
         {
-            _failedAttempt.ThrowIfUnchanged(index);
+            _failedAttempt.ThrowIfUnchanged(context.Index);
             Begin();
-            _lastIndex = index;
-            Exception? failure = run();
+            _lastIndex = context.Index;
+            Exception? failure = newVersion is { } version ? _handlers.TryMigrate(context, version, handler) : _handlers.TryRun(context, handler);
             if (_checksEachCommand) Space.VerifyCommand(CurrentBytes, mayUseReserve: shrinks);
             return failure;
-        },
-        index);
+        }
+        catch (Exception failure)
+        {
+            RollBackAfter(failure, context.Index);
+            throw;
+        }
+    }
 
     /// <summary>Adds a last change to the open transaction, or to a new one, and commits it.</summary>
     private void Write(Action change, bool requestsTruncation = false) => Locally(() =>
@@ -218,28 +224,35 @@ internal sealed class WriteConnection : IDisposable
         }
     }
 
-    /// <param name="work">Uses the connection.</param>
-    /// <param name="index">The entry that is being applied, or 0 if there is none.</param>
-    private T Locally<T>(Func<T> work, long index = 0)
+    private T Locally<T>(Func<T> work)
     {
         try
         {
             return work();
         }
-        catch (SqliteException failure)
+        catch (Exception failure)
         {
-            IOException local = SqliteErrors.ToLocalFailure(failure, _directory.DatabasePath);
-            string directory = _directory.Path;
-            if (local is DiskFullException && !Space.IsCauseOf(failure))
-                (local, directory) = (SqliteErrors.TemporaryDirectoryFull(failure), Volumes.TemporaryDirectory);
-            RollBack();
-            if (local is DiskFullException full) _failedAttempt.Record(index, full, directory);
-            throw local;
-        }
-        catch
-        {
-            RollBack();
+            RollBackAfter(failure, index: 0);
             throw;
         }
+    }
+
+    /// <summary>Rolls the transaction back. For an error of SQLite, it then throws the exception that tells the engine how to recover.</summary>
+    /// <param name="failure">The exception that was caught.</param>
+    /// <param name="index">The entry that is being applied, or 0 if there is none.</param>
+    private void RollBackAfter(Exception failure, long index)
+    {
+        if (failure is not SqliteException sql)
+        {
+            RollBack();
+            return;
+        }
+
+        IOException local = SqliteErrors.ToLocalFailure(sql, _directory.DatabasePath);
+        string directory = _directory.Path;
+        if (local is DiskFullException && !Space.IsCauseOf(sql)) (local, directory) = (SqliteErrors.TemporaryDirectoryFull(sql), Volumes.TemporaryDirectory);
+        RollBack();
+        if (local is DiskFullException full) _failedAttempt.Record(index, full, directory);
+        throw local;
     }
 }
