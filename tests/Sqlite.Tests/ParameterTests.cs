@@ -11,6 +11,8 @@ public sealed class ParameterTests : IDisposable
 
     public ParameterTests() => _replica = new Replica(_handlers);
 
+    private enum Small : byte { None, Two = 2 }
+
     public void Dispose() => _replica.Dispose();
 
     [Theory]
@@ -45,7 +47,7 @@ public sealed class ParameterTests : IDisposable
         (object? Ids, string Expected)[] cases =
         [
             (new[] { 1, 3 }, "1;3;1"), (new List<long> { 2, 3 }, "2;3;1"), (Enumerable.Range(2, 2000), "2;3;1"), (new[] { DayOfWeek.Tuesday }, "2;2"),
-            (Array.Empty<string>(), "3"), (null, "3"), (new HashSet<string> { "1" }, "1;2"),
+            (Array.Empty<string>(), "3"), (null, "3"), (new[] { Small.Two }, "2;2"), (new HashSet<string> { "1" }, "1;2"),
         ];
         Assert.All(cases, test => Assert.Equal(test.Expected, Select(Sql, new { low = 0, ids = test.Ids, high = 9 })));
         Assert.Equal("1,1", Select("SELECT x'01' IN @blobs, x'01' = @blob", new { blobs = new List<byte[]> { new byte[] { 1 } }, blob = new byte[] { 1 } }));
@@ -105,6 +107,18 @@ public sealed class ParameterTests : IDisposable
         Assert.Equal((0, null), Run(db => (db.ExecuteScalar<int>("SELECT NULL"), db.ExecuteScalar<long?>("SELECT NULL"))));
         Assert.Throws<ApplyFailedException>(() => Run(db => db.ExecuteScalar<int>("SELECT 1 << 40")));
         Assert.Equal(8, Run(db => db.Execute("UPDATE t SET v = ? RETURNING id; SELECT 1; DELETE FROM t WHERE id > ?; ANALYZE", 1, 4)));
+    }
+
+    [Fact]
+    public void A_scalar_can_be_an_enum_that_is_stored_as_a_number_or_a_name()
+    {
+        Assert.Equal(Small.Two, Run(db => db.ExecuteScalar<Small?>("SELECT 2")));
+        Assert.Equal(Small.Two, Run(db => db.ExecuteScalar<Small>("SELECT 'two'")));
+        Assert.Null(Run(db => db.ExecuteScalar<Small?>("SELECT NULL")));
+        Assert.Throws<ApplyFailedException>(() => Run(db => db.ExecuteScalar<Small>("SELECT 'three'")));
+
+        _replica.Level = Protocol.Identity.FeatureLevel.Fifth;
+        Assert.Equal("InvalidCastException", Assert.Throws<ApplyFailedException>(() => Run(db => db.ExecuteScalar<Small?>("SELECT 2"))).ExceptionType);
     }
 
     [Fact]

@@ -21,12 +21,14 @@ namespace DEngine;
 public sealed class DatabaseWriter
 {
     private readonly ISqlRunner _runner;
+    private readonly RuleSet _rules;
     private readonly TimeLimit _timeLimit;
     private readonly SqlScope _scope;
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private bool _isRunning, _hasEnded;
 
-    internal DatabaseWriter(ISqlRunner runner, TimeLimit timeLimit, SqlScope scope) => (_runner, _timeLimit, _scope) = (runner, timeLimit, scope);
+    internal DatabaseWriter(ISqlRunner runner, RuleSet rules, TimeLimit timeLimit, SqlScope scope) =>
+        (_runner, _rules, _timeLimit, _scope) = (runner, rules, timeLimit, scope);
 
     /// <summary>The first exception that a statement threw. A failed statement may have left partial changes, so it cannot be ignored.</summary>
     internal Exception? Failure { get; private set; }
@@ -46,7 +48,7 @@ public sealed class DatabaseWriter
     /// <inheritdoc cref="Execute" path="/param"/>
     public T? ExecuteScalar<T>(string sql, params object?[] parameters)
     {
-        var first = new RowHandler.Scalar<T>();
+        var first = new RowHandler.Scalar<T>(_rules);
         Run(sql, parameters, first);
         return first.Value;
     }

@@ -107,7 +107,7 @@ internal sealed class HandlerRunner : IDisposable
         _functions.Enter(context);
         _runner.Begin();
         if (_rules.Set.HasChangeCounters) ChangeCounters.Reset(_connection, _own);
-        var database = new DatabaseWriter(_rules.Set.AcceptsOrdinarySql ? _runner : _legacyRunner, _timeLimit, scope);
+        var database = new DatabaseWriter(_rules.Set.AcceptsOrdinarySql ? _runner : _legacyRunner, _rules.Set, _timeLimit, scope);
         Exception? failure = null;
         _timeLimit.Start(scope, _rules.Set);
         try

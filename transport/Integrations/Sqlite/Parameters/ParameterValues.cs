@@ -33,7 +33,8 @@ internal sealed class ParameterValues
         _listLengths.Clear();
     }
 
-    private static bool IsList(object? value) => value is IEnumerable and not (string or byte[]);
+    /// <summary>The pattern <c>is byte[]</c> would also match an array of an enum that is based on byte.</summary>
+    private static bool IsList(object? value) => value is IEnumerable and not string && value.GetType() != typeof(byte[]);
 
     private void AddValue(string name, object? value) => _values.Add(!IsList(value) ? value
         : throw new InvalidOperationException($"The value of {name} is a list, which can be used only as IN {name}, without parentheses."));

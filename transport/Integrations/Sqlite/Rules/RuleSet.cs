@@ -29,6 +29,9 @@ internal readonly record struct RuleSet(bool IsCurrent)
     /// <summary>Gets whether a migration fails if it adds something that <see cref="SchemaRules"/> finds, instead of the commands that use it.</summary>
     public bool VerifiesSchema => IsCurrent;
 
+    /// <summary>Gets whether a scalar can be a nullable enum, or the name of an enum's member.</summary>
+    public bool ConvertsEnums => IsCurrent;
+
     /// <summary>Gets whether a reply that JSON would change fails the command.</summary>
     public bool VerifiesReplies => IsCurrent;
 

@@ -22,8 +22,10 @@ internal abstract class RowHandler
     }
 
     /// <summary>Keeps the first column of the first row. It reads integers, such as the ID from RETURNING, without a reader.</summary>
-    internal sealed class Scalar<T> : RowHandler
+    internal sealed class Scalar<T>(RuleSet rules) : RowHandler
     {
+        private static readonly Type? EnumType = (Nullable.GetUnderlyingType(typeof(T)) ?? typeof(T)) is { IsEnum: true } type ? type : null;
+
         private bool _hasRow;
 
         public T? Value { get; private set; }
@@ -32,7 +34,7 @@ internal abstract class RowHandler
 
         public override void Read(SqliteDataReader row)
         {
-            if (!_hasRow && !row.IsDBNull(0)) Value = row.GetFieldValue<T>(0);
+            if (!_hasRow && !row.IsDBNull(0)) Value = EnumType is not null && rules.ConvertsEnums ? (T)ReadEnum(row, EnumType) : row.GetFieldValue<T>(0);
             _hasRow = true;
         }
 
@@ -43,5 +45,9 @@ internal abstract class RowHandler
             Value = typeof(T) == typeof(long) ? (T)(object)number : (T)(object)checked((int)number);
             _hasRow = true;
         }
+
+        /// <summary>Microsoft.Data.Sqlite would read the name of a member as 0, and cannot return a nullable enum.</summary>
+        private static object ReadEnum(SqliteDataReader row, Type type) =>
+            row.GetValue(0) is string name ? Enum.Parse(type, name, ignoreCase: true) : Enum.ToObject(type, row.GetInt64(0));
     }
 }
