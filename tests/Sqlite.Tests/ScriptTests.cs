@@ -7,8 +7,9 @@ namespace DEngine.Sqlite.Tests;
 /// <summary>The scripts that tools generate run as migrations.</summary>
 public sealed class ScriptTests
 {
-    /// <summary>Has the statements that the sqlite3 shell writes, including those of a build with STAT4.</summary>
+    /// <summary>Has the statements that the sqlite3 shell writes, also in a build with STAT4, and two pragmas that people add.</summary>
     private const string Dump = """
+        PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
         PRAGMA foreign_keys=OFF;
         BEGIN TRANSACTION;
         CREATE TABLE child(parent REFERENCES parent, note);

@@ -16,8 +16,9 @@ internal static class StatementClassifier
         SqlToken first = tokens[0];
         if (first.Is("PRAGMA") || first.Is("EXPLAIN") || first.Is("VACUUM"))
         {
+            string name = first.Is("PRAGMA") && tokens is [_, var pragma, ..] ? $"PRAGMA {pragma.Value}" : first.Value.ToUpperInvariant();
             string advice = Skip(ref tokens, "PRAGMA", "optimize") ? " Use ANALYZE instead of PRAGMA optimize." : "";
-            throw WriteRules.Reject($"{first.Value.ToUpperInvariant()} is not allowed, because its effect or result can differ between nodes.{advice}");
+            throw WriteRules.Reject($"{name} is not allowed, because its effect or result can differ between nodes.{advice}");
         }
 
         if (first.Is("ANALYZE")) return StatementKind.Analyze;
@@ -41,9 +42,11 @@ internal static class StatementClassifier
         if (Skip(ref tokens, "COMMIT") || Skip(ref tokens, "END")) return IsEndOfTransactionStatement(tokens) ? StatementKind.Commit : null;
 
         // A migration checks foreign keys at its end. A dump makes the schema writable for sqlite_sequence, and for virtual tables, which are rejected below.
+        // Many schema scripts choose a journal and its durability, which the node manages itself.
         if (Skip(ref tokens, "PRAGMA"))
         {
-            return tokens is [var pragma, var assignment, _, .. var rest] && pragma.IsName("foreign_keys", "defer_foreign_keys", "writable_schema")
+            return tokens is [var pragma, var assignment, _, .. var rest]
+                && pragma.IsName("foreign_keys", "defer_foreign_keys", "writable_schema", "journal_mode", "synchronous")
                 && (assignment.Is('=') ? rest.IsEmpty : assignment.Is('(') && rest is [var last] && last.Is(')'))
                 ? StatementKind.Redundant
                 : null;
