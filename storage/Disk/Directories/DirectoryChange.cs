@@ -40,7 +40,7 @@ internal sealed class DirectoryChange : IDisposable
     public static string Describe(ChangeKind unfinished, string directory) => unfinished switch
     {
         ChangeKind.Restore => $"A restore into {directory} did not finish, so the directory does not contain a complete backup. Run 'dengine snapshot restore' "
-            + $"again, or repeat the SQLite import. To abandon the restore, run 'dengine reset --data-dir {directory} --yes'.",
+            + $"again. If that was a SQLite import, run the import again instead. To abandon the restore, run 'dengine reset --data-dir {directory} --yes'.",
         ChangeKind.Recover => $"'dengine recover' was interrupted while it was replacing the files in {directory}. No data is lost. Run the command again.",
         ChangeKind.Reset => $"'dengine reset' was interrupted while it was emptying {directory}. Run 'dengine reset --data-dir {directory} --yes' again.",
         _ => throw new ArgumentOutOfRangeException(nameof(unfinished)),

@@ -1,6 +1,6 @@
 namespace DEngine.Sqlite.Tests.PropertyTests;
 
-/// <summary>Generates migrations and commands over a few names, without tracking the schema. Many of them fail, which every replica must agree on too.</summary>
+/// <summary>Generates migrations and commands over a few names, without tracking the schema. Every replica must also agree on the many failures.</summary>
 internal sealed class SqlGenerator(int seed)
 {
     private static readonly string[] Types = ["", "INT", "TEXT", "REAL", "NUMERIC", "BLOB", "TEXT COLLATE NOCASE"];

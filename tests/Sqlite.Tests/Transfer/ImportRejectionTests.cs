@@ -44,7 +44,7 @@ public sealed class ImportRejectionTests : IDisposable
         SqliteImportException rejection = await _folder.RejectAsync(_folder.PathOf("app.db"));
         string[] reasons =
         [
-            "lacks the column parents.name, the table absent, which", "children violates its foreign key to parents in 2 of",
+            "lacks the column parents.name and the table absent, which", "children violates its foreign key to parents in 2 of",
             "CHECK constraint failed in stock", "hashes has the rowid", "counter of the table counted", "videos has a row of 65 MiB", "shoe_size", "slug",
             "module fts4", "module vec0", "outdated does not match its content", "_DEngine_Receipts has a name that is reserved",
         ];

@@ -162,7 +162,7 @@ public sealed class ImportTests : IDisposable
         _folder.Databases["db"] =
             [$"{Notes}; INSERT INTO notes VALUES (9, random())", "ALTER TABLE notes ADD COLUMN done DEFAULT 0", "UPDATE notes SET done = 1"];
         string source = _folder.Create($"{Notes}; INSERT INTO notes VALUES (1, 'tea')");
-        Assert.Matches(@"lacks the column notes\.done, .* matches version 1\.", (await _folder.RejectAsync(source)).Message);
+        Assert.Matches(@"lacks the column notes\.done.* matches version 1\.", (await _folder.RejectAsync(source)).Message);
 
         await _folder.ImportAsync([new(source) { Version = 1 }]);
         await using EmbeddedTestCluster cluster = await _folder.StartAsync();
@@ -286,7 +286,7 @@ public sealed class ImportTests : IDisposable
 
         _folder.Log.OnLine = _ => { };
         Directory.Move(killed, data);
-        Assert.Contains("repeat the SQLite import", (await Assert.ThrowsAnyAsync<IOException>(() => _folder.StartAsync())).Message, StringComparison.Ordinal);
+        Assert.Contains("run the import again", (await Assert.ThrowsAnyAsync<IOException>(() => _folder.StartAsync())).Message, StringComparison.Ordinal);
         await _folder.ImportAsync(source);
         Assert.Equal("first", await StartAndReadAsync("SELECT * FROM a"));
     }

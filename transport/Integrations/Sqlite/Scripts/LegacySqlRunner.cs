@@ -56,6 +56,8 @@ internal sealed class LegacySqlRunner(SqliteConnection connection, OwnStatements
         {
             _statements.Remove(sql);
             if (failure is SqliteException error && rules.Translate(error) is { } translated) throw translated;
+            if (failure is SqliteException { SqliteErrorCode: raw.SQLITE_ERROR } && failure.Message.Contains("near \"@", StringComparison.Ordinal))
+                throw new SqliteException(failure.Message + RuleSet.AfterUpgrade("IN @ids works"), raw.SQLITE_ERROR, raw.SQLITE_ERROR);
 
             // Microsoft.Data.Sqlite has no exception type for a missing parameter, and its message does not say which syntax works here.
             if (failure is InvalidOperationException && failure.Message.StartsWith("Must add values", StringComparison.Ordinal))

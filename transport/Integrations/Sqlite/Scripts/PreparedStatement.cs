@@ -100,7 +100,9 @@ internal sealed class PreparedStatement : IDisposable
         }
         catch (InvalidOperationException failure) when (failure.Message.StartsWith("No mapping exists", StringComparison.Ordinal))
         {
-            throw new InvalidOperationException($"{failure.Message} To take values from an object, name the parameters. {NamedValues.ListAdvice}", failure);
+            throw new InvalidOperationException(
+                $"{failure.Message} Convert the value to text or a number. If it holds the values of several parameters, name the parameters. "
+                + NamedValues.ListAdvice, failure);
         }
 
         for (int i = 0; i < values.Length; i++) parameters[i].Value = null;

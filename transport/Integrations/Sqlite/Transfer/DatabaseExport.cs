@@ -1,4 +1,5 @@
 using System.Buffers;
+using DEngine.Core.Persistence;
 using DEngine.Protocol.Messages;
 using DEngine.Storage.Disk;
 using Microsoft.Data.Sqlite;
@@ -44,6 +45,11 @@ internal static class DatabaseExport
             await Task.Factory.StartNew(
                 () => Write(captured, path, cancellationToken), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
                 .ConfigureAwait(false);
+        }
+        catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
+        {
+            throw new DiskFullException(
+                $"Nothing was exported, because the disk is full. The volume of {path} needs twice the size of the database free.", full);
         }
         finally
         {

@@ -49,7 +49,7 @@ internal sealed class SchemaMatch(ImportTarget target, SqliteConnection file)
         return [];
     }
 
-    private static string List(List<Part> objects) => string.Join(", ", objects.Select(static item => item.Name));
+    private static string List(List<Part> objects) => string.Join(" and ", objects.Select(static item => item.Name));
 
     private static List<Part> ReadObjects(SqliteConnection connection)
     {
