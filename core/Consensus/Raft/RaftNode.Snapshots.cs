@@ -135,6 +135,10 @@ public sealed partial class RaftNode
         }
         else if (last.Index <= CommitIndex && !RepairsState(last))
         {
+            // Like an empty append, the chunk proves that the logs match up to its position. The leader sends nothing more to a node that it believes to be
+            // current, so a recovering node may get no other proof.
+            if (Log.Contains(last)) OnMatched(last.Index);
+
             // The snapshot would roll this node back (K3, BUGS S3). The leader checks that its own log has this node's committed position (Y6).
             Acknowledge(from, _state.Committed);
         }

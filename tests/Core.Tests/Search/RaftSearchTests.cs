@@ -27,6 +27,9 @@ public sealed class RaftSearchTests(ITestOutputHelper output)
         if (runs >= UsualRuns) Assert.DoesNotContain(counts, count => count.Runs < 3);
     }
 
+    [Fact]
+    public void A_recovery_ends_if_the_snapshot_arrives_while_the_node_knows_no_leader() => Assert.Null(RaftSearch.Run(31658, out _));
+
     private static int Setting(string name, int usual) => Environment.GetEnvironmentVariable(name) switch
     {
         null or "" => usual,
