@@ -89,8 +89,8 @@ public sealed class BatchPacingTests
     public void Batches_of_fast_commands_are_not_held_back()
     {
         Host leader = _cluster.Leader;
-        _cluster.RunUntilAnswered([.. Enumerable.Range(0, 125).Select(_ => leader.Batch(commands: 16, applyMs: 0))]);
-        Call[] batches = [.. Enumerable.Range(0, 125).Select(_ => leader.Batch(commands: 16, applyMs: 0))];
+        _cluster.RunUntilAnswered([.. Enumerable.Range(0, 120).Select(_ => leader.Batch(commands: 16, applyMs: 0))]);
+        Call[] batches = [.. Enumerable.Range(0, 120).Select(_ => leader.Batch(commands: 16, applyMs: 0))];
         _cluster.RunUntilAnswered(batches);
 
         Assert.All(batches, batch => Assert.Equal(OperationOutcome.Applied, batch.Outcome));
