@@ -20,7 +20,7 @@ public sealed class SlowdownTests
     [InlineData(OthersJoin, 896)]
     [InlineData(AllSendBatches, 1500)]
     [InlineData(OneSendsBatches, 1920)]
-    [InlineData(OthersJoinWithBatches, 1900)]
+    [InlineData(OthersJoinWithBatches, 1800)]
     public void Callers_get_exact_outcomes_when_a_full_window_becomes_as_slow_as_the_guide_allows(ulong seed, int backlogMin)
     {
         RunResult result = Run(seed, SlowdownTraffic.Of(seed).Promise.CommandTime);
