@@ -13,7 +13,9 @@ public static class DEngineSqliteHostExtensions
     /// <param name="host">The host to which <c>AddDEngineSqlite</c> has added a database. It must not have been started.</param>
     /// <param name="path">The path of the file. If it has a <c>-wal</c> or <c>-journal</c> file, that must be next to it.</param>
     /// <param name="cancellationToken">Cancels the import, which then leaves nothing behind.</param>
-    /// <inheritdoc cref="ImportSqliteAsync(IHost, IReadOnlyList{SqliteImportSource}, CancellationToken)"/>
+    /// <returns>The number of imported rows.</returns>
+    /// <exception cref="SqliteImportException">The file cannot be imported. The exception lists every reason.</exception>
+    /// <exception cref="IOException">The node already has data or is not a voter of a new cluster, or its disk is full or has failed.</exception>
     /// <example>
     /// <code>
     /// using DEngine;
