@@ -17,6 +17,11 @@ internal static class DatabaseCommand
 
     public static byte[] Migrate { get; } = Write(MigrateName, "{}"u8);
 
+    /// <summary>
+    /// Returns whether a command changes the schema, and can therefore take long. The name of such a command starts with <see cref="MigrateName"/>.
+    /// </summary>
+    public static bool IsMigration(ReadOnlySpan<byte> command) => command.StartsWith(Migrate.AsSpan(0, MigrateName.Length));
+
     public static byte[] Write(string name, ReadOnlySpan<byte> json)
     {
         byte[] command = [.. Encoding.ASCII.GetBytes(name), (byte)' ', .. json, (byte)' ', .. new byte[ChecksumLength]];

@@ -1,11 +1,12 @@
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Messages;
+using DEngine.StateMachines;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace DEngine.DependencyInjection;
 
 /// <summary>The handle that is injected: may be resolved before the engine has started, and is of use from then on.</summary>
-internal sealed class HostedReplicated<TMachine>(EngineHost host, string? name, long fence = 0) : IReplicated<TMachine>
+internal sealed class HostedReplicated<TMachine>(EngineHost host, string? name, long fence = 0) : IReplicated<TMachine>, IBlockingReads<TMachine>
     where TMachine : class, IStateMachine
 {
     public TMachine Local => Started.Local;
@@ -27,6 +28,8 @@ internal sealed class HostedReplicated<TMachine>(EngineHost host, string? name, 
 
     public ValueTask<TResult> ReadAsync<TResult>(ReadConsistency? consistency, Func<TMachine, TResult> query, CancellationToken cancellationToken = default) =>
         Started.ReadAsync(consistency, query, cancellationToken);
+
+    public TResult Read<TResult>(ReadConsistency? consistency, Func<TMachine, TResult> query) => ((IBlockingReads<TMachine>)Started).Read(consistency, query);
 
     public IAsyncEnumerable<StateMachineEvent> WatchAsync(CancellationToken cancellationToken = default) => Started.WatchAsync(cancellationToken);
 }

@@ -11,7 +11,7 @@ namespace DEngine.StateMachines;
 
 internal sealed class Replicated<TMachine>(
     StoreService service, MachineReader reader, ReleasedRefusals released, MigrationWait migrations, HostedMachine hosted, RequestContext context,
-    int commandBytesMax) : IReplicated<TMachine>
+    int commandBytesMax) : IReplicated<TMachine>, IBlockingReads<TMachine>
     where TMachine : class, IStateMachine
 {
     private readonly ReplyForm<ReadOnlyMemory<byte>> _reply = new MachineReplies(hosted, released).Form;
@@ -31,7 +31,7 @@ internal sealed class Replicated<TMachine>(
         hosted.Prefix.CopyTo(buffer.Span);
         command.Span.CopyTo(buffer.Span[hosted.Prefix.Length..]);
         ReplyForm<ReadOnlyMemory<byte>> form = HandlerFlow.Machine is { } sender ? _reply with { Sender = sender } : _reply;
-        if (command.Span.SequenceEqual(DatabaseCommand.Migrate) && hosted.Machine is IDatabaseStateMachine)
+        if (DatabaseCommand.IsMigration(command.Span) && hosted.Machine is IDatabaseStateMachine)
             return migrations.ExecuteAsync(context, buffer, form, migrations.NewDeadline(), cancellationToken);
         return service.ExecuteAsync(context, buffer, form, cancellationToken);
     }
@@ -39,14 +39,23 @@ internal sealed class Replicated<TMachine>(
     public ValueTask<IReadOnlyList<ReadOnlyMemory<byte>>> ProposeBatchAsync(
         IReadOnlyList<ReadOnlyMemory<byte>> commands, CancellationToken cancellationToken = default) => _batches.ProposeAsync(commands, cancellationToken);
 
-    public async ValueTask<TResult> ReadAsync<TResult>(
-        ReadConsistency? consistency, Func<TMachine, TResult> query, CancellationToken cancellationToken = default)
+    public ValueTask<TResult> ReadAsync<TResult>(ReadConsistency? consistency, Func<TMachine, TResult> query, CancellationToken cancellationToken = default) =>
+        ReadAsync(consistency, query, blocks: false, cancellationToken);
+
+    public TResult Read<TResult>(ReadConsistency? consistency, Func<TMachine, TResult> query) =>
+        ReadAsync(consistency, query, blocks: true, CancellationToken.None).AsTask().GetAwaiter().GetResult();
+
+    public IAsyncEnumerable<StateMachineEvent> WatchAsync(CancellationToken cancellationToken = default) => hosted.Watch(cancellationToken);
+
+    private async ValueTask<TResult> ReadAsync<TResult>(
+        ReadConsistency? consistency, Func<TMachine, TResult> query, bool blocks, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(query);
         (TimeSpan startedAt, Exception? failure) = (service.Now, null);
         try
         {
-            _ = await service.ConfirmAsync(service.Reads.Of(consistency), cancellationToken).ConfigureAwait(false);
+            Call<bool> confirmation = service.ConfirmAsync(service.Reads.Of(consistency), cancellationToken);
+            _ = blocks ? confirmation.GetResult() : await confirmation.ConfigureAwait(false);
             return await reader.ReadPublishedAsync(hosted, () => query(Local), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error) when (error is DEngineException or OperationCanceledException)
@@ -59,6 +68,4 @@ internal sealed class Replicated<TMachine>(
             service.Count(context, StoreMethods.Embedded.MachineQuery, failure, startedAt);
         }
     }
-
-    public IAsyncEnumerable<StateMachineEvent> WatchAsync(CancellationToken cancellationToken = default) => hosted.Watch(cancellationToken);
 }
