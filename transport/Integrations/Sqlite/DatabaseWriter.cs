@@ -1,5 +1,7 @@
+using DEngine.Protocol.Primitives;
 using DEngine.Sqlite;
 using Microsoft.Data.Sqlite;
+using SQLitePCL;
 
 namespace DEngine;
 
@@ -20,6 +22,7 @@ namespace DEngine;
 /// </remarks>
 public sealed class DatabaseWriter
 {
+    private readonly SqliteConnection _connection;
     private readonly ISqlRunner _runner;
     private readonly RuleSet _rules;
     private readonly TimeLimit _timeLimit;
@@ -27,8 +30,8 @@ public sealed class DatabaseWriter
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private bool _isRunning, _hasEnded;
 
-    internal DatabaseWriter(ISqlRunner runner, RuleSet rules, TimeLimit timeLimit, SqlScope scope) =>
-        (_runner, _rules, _timeLimit, _scope) = (runner, rules, timeLimit, scope);
+    internal DatabaseWriter(SqliteConnection connection, ISqlRunner runner, RuleSet rules, TimeLimit timeLimit, SqlScope scope) =>
+        (_connection, _runner, _rules, _timeLimit, _scope) = (connection, runner, rules, timeLimit, scope);
 
     /// <summary>The first exception that a statement threw. A failed statement may have left partial changes, so it cannot be ignored.</summary>
     internal Exception? Failure { get; private set; }
@@ -67,7 +70,14 @@ public sealed class DatabaseWriter
 
     internal void End() => _hasEnded = true;
 
-    private int Run(string sql, object?[]? parameters, RowHandler? rows)
+    /// <summary>Turns foreign keys and their actions on or off for the rest of a migration, which starts with them off.</summary>
+    internal void EnforceForeignKeys(bool isEnforced)
+    {
+        Invariant.Holds(_scope == SqlScope.Migration, "a command always enforces foreign keys", _scope, isEnforced);
+        _connection.Configure(raw.SQLITE_DBCONFIG_ENABLE_FKEY, isEnforced);
+    }
+
+    internal int Run(string sql, object?[]? parameters, RowHandler? rows)
     {
         ArgumentNullException.ThrowIfNull(sql);
         WasUsedAfterEnd |= _hasEnded;

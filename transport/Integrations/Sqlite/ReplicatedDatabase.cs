@@ -56,11 +56,11 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
     /// </summary>
     protected long MaxWalBytes
     {
-        get => Files.Limits.MaxWalBytes;
+        get => Files.Settings.MaxWalBytes;
         init
         {
             ArgumentOutOfRangeException.ThrowIfLessThan(value, 1 << 20);
-            Files.Limits.MaxWalBytes = value;
+            Files.Settings.MaxWalBytes = value;
         }
     }
 
@@ -70,11 +70,11 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
     /// </summary>
     protected TimeSpan CommandTimeout
     {
-        get => Files.Limits.CommandTimeout;
+        get => Files.Settings.CommandTimeout;
         init
         {
             ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(value, TimeSpan.Zero);
-            Files.Limits.CommandTimeout = value;
+            Files.Settings.CommandTimeout = value;
         }
     }
 
@@ -83,11 +83,11 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
     /// </summary>
     protected TimeSpan MigrationTimeout
     {
-        get => Files.Limits.MigrationTimeout;
+        get => Files.Settings.MigrationTimeout;
         init
         {
             ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(value, TimeSpan.Zero);
-            Files.Limits.MigrationTimeout = value;
+            Files.Settings.MigrationTimeout = value;
         }
     }
 

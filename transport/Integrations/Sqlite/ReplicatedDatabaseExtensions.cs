@@ -26,7 +26,7 @@ public static class ReplicatedDatabaseExtensions
         ArgumentNullException.ThrowIfNull(database);
         ArgumentNullException.ThrowIfNull(command);
         CommandTable commands = database.Local.Commands;
-        ReadOnlyMemory<byte> result = await database.ProposeCheckedAsync(commands.Write(command), isMigration: false, cancellationToken).ConfigureAwait(false);
+        ReadOnlyMemory<byte> result = await database.ProposeCheckedAsync(commands.Write(command), blocks: false, cancellationToken).ConfigureAwait(false);
         return commands.ReadReply<TReply>(result.Span);
     }
 
@@ -88,7 +88,7 @@ public static class ReplicatedDatabaseExtensions
     public static async ValueTask<int> MigrateAsync(this IReplicated<ReplicatedDatabase> database, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(database);
-        return Reply.ReadVersion((await database.ProposeCheckedAsync(CommandFormat.Migrate, isMigration: true, cancellationToken).ConfigureAwait(false)).Span);
+        return Reply.ReadVersion((await database.ProposeCheckedAsync(CommandFormat.Migrate, blocks: false, cancellationToken).ConfigureAwait(false)).Span);
     }
 
     /// <summary>
@@ -121,25 +121,4 @@ public static class ReplicatedDatabaseExtensions
 
     private static bool IsTask(Type type) =>
         type.IsAssignableTo(typeof(Task)) || type == typeof(ValueTask) || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ValueTask<>));
-
-    private static async ValueTask<ReadOnlyMemory<byte>> ProposeCheckedAsync(
-        this IReplicated<ReplicatedDatabase> database, byte[] command, bool isMigration, CancellationToken cancellationToken)
-    {
-        ReadOnlyMemory<byte> reply = await database.ProposeBytesAsync(command, cancellationToken).ConfigureAwait(false);
-        if (Reply.ReadRejection(reply.Span) is not { } rejection) return Reply.ResultOf(reply);
-
-        RecentFailures failures = database.Local.Runner.Failures;
-        LocalFailure? local = failures.Find(rejection.Index);
-        try
-        {
-            // A follower can receive the reply before it has run the command itself.
-            local ??= await database.ReadAsync(Consistency.Linearizable, _ => failures.Find(rejection.Index), cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception error) when (error is DEngineException or OperationCanceledException)
-        {
-            // The outcome is known, and only its details are missing.
-        }
-
-        throw rejection.ToException(local, isMigration);
-    }
 }

@@ -76,14 +76,16 @@ internal sealed class CommandRunner(CommandTable commands)
         // The closure captures the level instead of the entry, which is a large struct.
         (DatabaseContext handlerContext, FeatureLevel level) = (new DatabaseContext(context, writer.SchemaVersion), context.Level);
         byte[] result = [];
-        Exception? failure = writer.TryRun(context, type.Shrinks, database =>
+        Exception? failure = type.ChangesSchema ? writer.TryMigrate(context, writer.SchemaVersion, Handle) : writer.TryRun(context, type.Shrinks, Handle);
+        if (failure is null) Reply.WriteResult(reply, result);
+        else Reject(context.Index, new LocalFailure(failure), reply);
+
+        void Handle(DatabaseWriter database)
         {
             result = type.Run(database, command, handlerContext, level);
             if (result.Length > Reply.MaxResultBytes)
                 throw new NotSupportedException($"The reply has {result.Length} bytes as JSON, and must be smaller than 32 KiB. Read the rest with a query.");
-        });
-        if (failure is null) Reply.WriteResult(reply, result);
-        else Reject(context.Index, new LocalFailure(failure), reply);
+        }
     }
 
     private void Reject(long index, LocalFailure failure, IBufferWriter<byte> reply)

@@ -19,11 +19,14 @@ internal sealed class CommandTable(JsonSerializerOptions? json)
             throw new NotSupportedException(
                 $"\"{name}\" is not a valid command name. Give the type a [MessageName] of 1 to 64 letters, digits, '_', '-' and '.'.");
 
-        var type = new CommandType(name, _commandJson.GetTypeInfo(typeof(TCommand)), _replyJson.GetTypeInfo(typeof(TReply)),
+        var type = new JsonCommandType(name, _commandJson.GetTypeInfo(typeof(TCommand)), _replyJson.GetTypeInfo(typeof(TReply)),
             (database, command, context) => handler(database, (TCommand)command, context));
         if (!_byName.TryAdd(name, type)) throw new ArgumentException($"A command with the name \"{name}\" is already registered.", nameof(handler));
         return _byType[typeof(TCommand)] = type;
     }
+
+    /// <summary>Adds a type of command that a DEngine package defines. Its name starts with '$', which no name of the application can.</summary>
+    public void AddBuiltIn<TCommand>(CommandType type) => _byName.Add(type.Name, _byType[typeof(TCommand)] = type);
 
     public CommandType? Find(string name) => _byName.GetValueOrDefault(name);
 

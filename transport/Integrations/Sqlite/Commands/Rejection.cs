@@ -16,6 +16,9 @@ internal enum RejectionKind
     /// <summary>The command requires a migration that has failed. The detail is its version.</summary>
     Version = 'V',
 
+    /// <summary>The command threw a <see cref="RowCountException"/>. The detail is its step.</summary>
+    RowCount = 'C',
+
     /// <summary>The bytes are not a command.</summary>
     Malformed = 'M',
 }
@@ -31,9 +34,12 @@ internal sealed record Rejection(RejectionKind Kind, long Index, string Detail =
 
     private static readonly string NotAllowed = raw.SQLITE_AUTH.ToString(CultureInfo.InvariantCulture);
 
-    public static Rejection Of(long index, Exception failure) => failure is SqliteException sql
-        ? new(RejectionKind.Sql, index, sql.SqliteExtendedErrorCode.ToString(CultureInfo.InvariantCulture))
-        : new(RejectionKind.Exception, index, failure.GetType().Name);
+    public static Rejection Of(long index, Exception failure) => failure switch
+    {
+        SqliteException sql => new(RejectionKind.Sql, index, sql.SqliteExtendedErrorCode.ToString(CultureInfo.InvariantCulture)),
+        RowCountException conflict => new(RejectionKind.RowCount, index, conflict.Step.ToString(CultureInfo.InvariantCulture)),
+        _ => new(RejectionKind.Exception, index, failure.GetType().Name),
+    };
 
     /// <param name="local">What this node knows about the failure, or null if it has not run the command.</param>
     /// <param name="isMigration">Whether the caller asked for a migration. The first command of a cluster runs one too.</param>
@@ -52,6 +58,7 @@ internal sealed record Rejection(RejectionKind Kind, long Index, string Detail =
                 ExceptionType = Detail,
                 ExceptionMessage = cause?.Message,
             },
+            RejectionKind.RowCount => new RowCountException(int.Parse(Detail, CultureInfo.InvariantCulture)),
             RejectionKind.Version => new InvalidRequestException(
                 $"The command requires version {Detail} of the schema, but the migration has failed. Call MigrateAsync, which retries it and reports the "
                 + "cause."),

@@ -14,15 +14,15 @@ internal sealed class DatabaseFile : IDisposable
     private bool _isDisposed, _hasAdvisedRebuild;
 
     /// <param name="directory">Holds a complete database. This object becomes its first user.</param>
-    /// <param name="limits">The application's limits.</param>
+    /// <param name="settings">The application's settings.</param>
     /// <param name="warnings">Receives the warnings about the files.</param>
     /// <param name="failedAttempt">The last write that did not fit, which outlives this object.</param>
-    public DatabaseFile(DatabaseDirectory directory, DatabaseLimits limits, DatabaseWarnings warnings, FailedAttempt failedAttempt)
+    public DatabaseFile(DatabaseDirectory directory, DatabaseSettings settings, DatabaseWarnings warnings, FailedAttempt failedAttempt)
     {
         (Directory, _warnings, Pool) = (directory, warnings, new ConnectionPool(directory));
         if (!File.Exists(directory.DatabasePath)) throw new StorageDamagedException($"The database {directory.DatabasePath} is missing.");
-        _truncator = new WalTruncator(directory, Readers, limits.MaxWalBytes, Fail, warnings);
-        Writer = new WriteConnection(directory, limits, _truncator, failedAttempt);
+        _truncator = new WalTruncator(directory, Readers, settings.MaxWalBytes, Fail, warnings);
+        Writer = new WriteConnection(directory, settings, _truncator, failedAttempt);
     }
 
     public DatabaseDirectory Directory { get; }

@@ -1,11 +1,16 @@
+using Microsoft.Data.Sqlite;
+
 namespace DEngine.Sqlite;
 
-/// <summary>The limits that a <see cref="ReplicatedDatabase"/> can set in its constructor. They concern only this node, so nodes may differ in them.</summary>
-internal sealed class DatabaseLimits
+/// <summary>What a <see cref="ReplicatedDatabase"/> can set in its constructor. The limits concern only this node, so nodes may differ in them.</summary>
+internal sealed class DatabaseSettings
 {
     public long MaxWalBytes { get; set; } = 256 << 20;
 
     public TimeSpan CommandTimeout { get; set; } = TimeSpan.FromSeconds(15);
 
     public TimeSpan MigrationTimeout { get; set; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>Gets or sets what registers further SQL functions for commands. The schema cannot use them, because a restore does not have them.</summary>
+    public Action<SqliteConnection>? AddFunctions { get; set; }
 }

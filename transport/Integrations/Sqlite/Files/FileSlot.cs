@@ -12,7 +12,7 @@ internal sealed class FileSlot : IDisposable
     /// <summary>The check of the database that the node has found at startup, or null if it has found none.</summary>
     private IntegrityCheck? _integrityCheck;
 
-    public DatabaseLimits Limits { get; } = new();
+    public DatabaseSettings Settings { get; } = new();
 
     public DatabaseWarnings Warnings { get; } = new();
 
@@ -44,7 +44,7 @@ internal sealed class FileSlot : IDisposable
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         _file?.Dispose();
-        return _file = new DatabaseFile(directory, Limits, Warnings, _failedAttempt);
+        return _file = new DatabaseFile(directory, Settings, Warnings, _failedAttempt);
     }
 
     /// <summary>

@@ -19,16 +19,17 @@ internal sealed class HandlerRunner : IDisposable
     private readonly TimeLimit _timeLimit;
     private readonly SqlRunner _runner;
     private readonly LegacySqlRunner _legacyRunner;
+    private readonly Action<SqliteConnection>? _addFunctions;
     private RuleSet _recordedRules;
     private List<(string Name, string Sql)>? _fullTextTables;
     private bool? _hasVirtualTables;
     private bool _isFullTextStateLoaded;
 
-    public HandlerRunner(SqliteConnection connection, OwnStatements own, DatabaseLimits limits)
+    public HandlerRunner(SqliteConnection connection, OwnStatements own, DatabaseSettings settings)
     {
         var timeGuard = new CurrentTimeGuard(connection, own);
-        (_connection, _own) = (connection, own);
-        (_rules, _functions, _timeLimit) = (new WriteRules(timeGuard), new SqlFunctions(timeGuard), new TimeLimit(limits));
+        (_connection, _own, _addFunctions) = (connection, own, settings.AddFunctions);
+        (_rules, _functions, _timeLimit) = (new WriteRules(timeGuard), new SqlFunctions(timeGuard), new TimeLimit(settings));
         _runner = new SqlRunner(connection, own, _rules, timeGuard, _timeLimit);
         _legacyRunner = new LegacySqlRunner(connection, own, _rules);
     }
@@ -41,6 +42,7 @@ internal sealed class HandlerRunner : IDisposable
         _connection.Configure(raw.SQLITE_DBCONFIG_DEFENSIVE, true);
         raw.sqlite3_limit(_connection.Handle, raw.SQLITE_LIMIT_LENGTH, WriteConnection.MaxValueBytes);
         _functions.Register(_connection);
+        _addFunctions?.Invoke(_connection);
         _rules.Register(_connection);
         _timeLimit.Register(_connection);
         RowidLimit.AddTriggers(_connection);
@@ -107,7 +109,7 @@ internal sealed class HandlerRunner : IDisposable
         _functions.Enter(context);
         _runner.Begin();
         if (_rules.Set.HasChangeCounters) ChangeCounters.Reset(_connection, _own);
-        var database = new DatabaseWriter(_rules.Set.AcceptsOrdinarySql ? _runner : _legacyRunner, _rules.Set, _timeLimit, scope);
+        var database = new DatabaseWriter(_connection, _rules.Set.AcceptsOrdinarySql ? _runner : _legacyRunner, _rules.Set, _timeLimit, scope);
         Exception? failure = null;
         _timeLimit.Start(scope, _rules.Set);
         try

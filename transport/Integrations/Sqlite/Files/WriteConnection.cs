@@ -31,7 +31,7 @@ internal sealed class WriteConnection : IDisposable
     private bool _isInTransaction, _checksEachCommand;
     private long _deletedBefore, _lastIndex;
 
-    public WriteConnection(DatabaseDirectory directory, DatabaseLimits limits, WalTruncator truncator, FailedAttempt failedAttempt)
+    public WriteConnection(DatabaseDirectory directory, DatabaseSettings settings, WalTruncator truncator, FailedAttempt failedAttempt)
     {
         (_directory, _truncator, _failedAttempt) = (directory, truncator, failedAttempt);
         string path = directory.DatabasePath;
@@ -45,7 +45,7 @@ internal sealed class WriteConnection : IDisposable
         }
 
         _own = new OwnStatements(_connection);
-        _handlers = new HandlerRunner(_connection, _own, limits);
+        _handlers = new HandlerRunner(_connection, _own, settings);
         Space = new SpaceGuard(_connection, directory);
         try
         {

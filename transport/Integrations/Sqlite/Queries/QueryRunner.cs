@@ -41,14 +41,12 @@ internal static class QueryRunner
 
                 if (obstacle is not null)
                 {
-                    await (timeout ??= new QueryTimeout(cancellationToken)).WaitForAsync(obstacle).ConfigureAwait(false);
+                    await (timeout ??= new QueryTimeout(cancellationToken)).WaitForAsync(obstacle, blocks: false).ConfigureAwait(false);
                 }
                 else if (connection is null)
                 {
-                    // This node has no schema. If a linearizable read shows that it is not just lagging, the cluster is new, and a first command creates it.
                     slot.Dispose();
-                    if (consistency == Consistency.Linearizable) await database.MigrateAsync(cancellationToken).ConfigureAwait(false);
-                    consistency = Consistency.Linearizable;
+                    consistency = await CreateSchemaAsync(database, consistency, blocks: false, cancellationToken).ConfigureAwait(false);
                 }
             }
 
@@ -63,6 +61,56 @@ internal static class QueryRunner
         }
     }
 
+    /// <summary>
+    /// Opens a connection for a caller that runs SQL on its own thread, and disposes of the connection. It takes no slot, because it needs no query thread.
+    /// </summary>
+    public static async ValueTask<QueryConnection> OpenAsync(
+        IReplicated<ReplicatedDatabase> database, ReadConsistency consistency, bool blocks, CancellationToken cancellationToken)
+    {
+        for (QueryTimeout? timeout = null; ;)
+        {
+            QueryConnection? connection = null;
+            DatabaseFile? file = await database.ReadAsync(consistency, FindFile, blocks, cancellationToken).ConfigureAwait(false);
+            if (file is not null && TryOpen(file, out connection) is { } obstacle)
+            {
+                await (timeout ??= new QueryTimeout(cancellationToken)).WaitForAsync(obstacle, blocks).ConfigureAwait(false);
+                continue;
+            }
+
+            if (connection is not null) return connection;
+            consistency = await CreateSchemaAsync(database, consistency, blocks, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns the exception that the application should get for a failed statement, or null if that is the original one.</summary>
+    public static Exception? Translate(QueryConnection connection, SqliteException failure, CancellationToken cancellationToken)
+    {
+        if (SqliteErrors.IsCorruption(failure))
+        {
+            connection.File.Fail(failure);
+            return Halted(connection.File);
+        }
+
+        if (cancellationToken.IsCancellationRequested) return new OperationCanceledException(cancellationToken);
+        if (connection.IsAborted) return Aborted();
+        if (failure.SqliteErrorCode > byte.MaxValue)
+            return ExceptionDispatchInfo.SetRemoteStackTrace(SqliteErrors.WithPrimaryCode(failure), failure.StackTrace ?? "");
+
+        // A query writes only temporary files, for sorts and recursions. SQLite's message would blame the database's disk.
+        return failure.SqliteErrorCode == raw.SQLITE_FULL ? new SqliteException(SqliteErrors.TemporaryDirectoryFull(failure).Message, raw.SQLITE_FULL) : null;
+    }
+
+    /// <summary>
+    /// Handles a node that has no schema. If a linearizable read has shown that it is not just lagging, the cluster is new, and a command creates it.
+    /// </summary>
+    /// <returns>The consistency of the next attempt.</returns>
+    private static async ValueTask<ReadConsistency> CreateSchemaAsync(
+        IReplicated<ReplicatedDatabase> database, ReadConsistency? consistency, bool blocks, CancellationToken cancellationToken)
+    {
+        if (consistency == Consistency.Linearizable) await database.ProposeCheckedAsync(CommandFormat.Migrate, blocks, cancellationToken).ConfigureAwait(false);
+        return Consistency.Linearizable;
+    }
+
     private static async ValueTask<TResult> RunAsync<TQuery, TResult>(
         QueryConnection connection, TQuery query, Func<TQuery, SqliteConnection, ValueTask<TResult>> run, CancellationToken cancellationToken)
     {
@@ -74,28 +122,13 @@ internal static class QueryRunner
             TResult result = await run(query, connection).ConfigureAwait(false);
             if (!connection.IsAborted) return result;
         }
-        catch (SqliteException failure) when (SqliteErrors.IsCorruption(failure))
+        catch (SqliteException failure)
         {
-            connection.File.Fail(failure);
-            throw Halted(connection.File);
-        }
-        catch (SqliteException) when (cancellationToken.IsCancellationRequested || connection.IsAborted)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-        }
-        catch (SqliteException failure) when (failure.SqliteErrorCode > byte.MaxValue)
-        {
-            throw ExceptionDispatchInfo.SetRemoteStackTrace(SqliteErrors.WithPrimaryCode(failure), failure.StackTrace ?? "");
-        }
-        catch (SqliteException failure) when (failure.SqliteErrorCode == raw.SQLITE_FULL)
-        {
-            // A query writes only temporary files, for sorts and recursions. SQLite's message would blame the database's disk.
-            throw new SqliteException(SqliteErrors.TemporaryDirectoryFull(failure).Message, raw.SQLITE_FULL);
+            if (Translate(connection, failure, cancellationToken) is { } translated) throw translated;
+            throw;
         }
 
-        throw new OverloadedException(
-            "The query was aborted, because it kept SQLite's write-ahead log from being truncated. "
-                + "Retry it, split it into shorter queries, or increase MaxWalBytes.");
+        throw Aborted();
     }
 
     /// <returns>Null if the database has no file yet.</returns>
@@ -138,6 +171,10 @@ internal static class QueryRunner
             if (connection is null) candidate.Dispose();
         }
     }
+
+    private static OverloadedException Aborted() => new(
+        "The query was aborted, because it kept SQLite's write-ahead log from being truncated. "
+            + "Retry it, split it into shorter queries, or increase MaxWalBytes.");
 
     private static StateMachineHaltedException Halted(DatabaseFile file) =>
         new($"{file.Failure!.Message} This replica halts, and copies the database from a peer. Query another node in the meantime.");

@@ -24,12 +24,12 @@ internal sealed class QueryTimeout(CancellationToken cancellationToken)
     }
 
     /// <exception cref="OverloadedException">The obstacle did not end in time.</exception>
-    public async Task WaitForAsync(QueryObstacle obstacle)
+    public async Task WaitForAsync(QueryObstacle obstacle, bool blocks)
     {
         long start = Stopwatch.GetTimestamp();
         try
         {
-            if (_left == TimeSpan.Zero) throw TimedOut(obstacle.Cause);
+            if (_left == TimeSpan.Zero || (blocks && !obstacle.End.Wait(_left, cancellationToken))) throw TimedOut(obstacle.Cause);
             await obstacle.End.WaitAsync(_left, cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)

@@ -9,7 +9,7 @@ namespace DEngine.Sqlite;
 /// Stops a command or migration that runs for too long. Time differs between nodes, and so does a count of SQLite's steps, so this halts the replica instead
 /// of rejecting the command. A replica that was fast enough keeps running, and the others copy its state.
 /// </summary>
-internal sealed class TimeLimit(DatabaseLimits limits)
+internal sealed class TimeLimit(DatabaseSettings settings)
 {
     private const int StepsBetweenChecks = 200;
 
@@ -25,8 +25,8 @@ internal sealed class TimeLimit(DatabaseLimits limits)
     public void Start(SqlScope scope, RuleSet rules)
     {
         (_limit, _setting) = scope == SqlScope.Command && rules.LimitsCommandTime
-            ? (limits.CommandTimeout, nameof(limits.CommandTimeout))
-            : (limits.MigrationTimeout, nameof(limits.MigrationTimeout));
+            ? (settings.CommandTimeout, nameof(settings.CommandTimeout))
+            : (settings.MigrationTimeout, nameof(settings.MigrationTimeout));
         (_elapsed, _checkedAt) = (TimeSpan.Zero, Stopwatch.GetTimestamp());
     }
 

@@ -43,7 +43,8 @@ public sealed class SimulatedDatabase : SimulationAdapter<DatabaseState>
             return new(decoded, type?.ReadReply(Reply.ResultOf(reply).Span), Failure: null, ReachedHandler: type is not null);
 
         Exception failure = rejection.ToException(((ReplicatedDatabase)machine).Runner.Failures.Find(rejection.Index));
-        return new(decoded, Reply: null, failure, ReachedHandler: type is not null && rejection.Kind is RejectionKind.Sql or RejectionKind.Exception);
+        bool hasRun = rejection.Kind is RejectionKind.Sql or RejectionKind.Exception or RejectionKind.RowCount;
+        return new(decoded, Reply: null, failure, ReachedHandler: type is not null && hasRun);
     }
 
     internal override void Verify(IStateMachine machine, in ApplyContext context)

@@ -1,0 +1,40 @@
+using DEngine.Extensions;
+using DEngine.Protocol.Messages;
+using DEngine.StateMachines;
+
+namespace DEngine.Sqlite;
+
+/// <summary>
+/// Sends commands and confirms reads. With <c>blocks</c>, a method waits on the caller's thread and returns a completed task, so that synchronous callers
+/// make progress even if they occupy the whole thread pool.
+/// </summary>
+internal static class DatabaseCalls
+{
+    /// <summary>Sends a command, and returns its result as JSON. If the command was rolled back, it throws the cause.</summary>
+    public static async ValueTask<ReadOnlyMemory<byte>> ProposeCheckedAsync(
+        this IReplicated<ReplicatedDatabase> database, byte[] command, bool blocks, CancellationToken cancellationToken)
+    {
+        ReadOnlyMemory<byte> reply = await database.ProposeBytesAsync(command, cancellationToken).WaitIf(blocks).ConfigureAwait(false);
+        if (Reply.ReadRejection(reply.Span) is not { } rejection) return Reply.ResultOf(reply);
+        if (rejection.Kind == RejectionKind.RowCount) throw rejection.ToException(local: null);
+
+        RecentFailures failures = database.Local.Runner.Failures;
+        LocalFailure? local = failures.Find(rejection.Index);
+        try
+        {
+            // A follower can receive the reply before it has run the command itself.
+            local ??= await database.ReadAsync(Consistency.Linearizable, _ => failures.Find(rejection.Index), blocks, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is DEngineException or OperationCanceledException)
+        {
+            // The outcome is known, and only its details are missing.
+        }
+
+        throw rejection.ToException(local, isMigration: command == CommandFormat.Migrate);
+    }
+
+    public static ValueTask<TResult> ReadAsync<TResult>(
+        this IReplicated<ReplicatedDatabase> database, ReadConsistency? consistency, Func<ReplicatedDatabase, TResult> query, bool blocks,
+        CancellationToken cancellationToken) =>
+        blocks ? new(((IBlockingReads<ReplicatedDatabase>)database).Read(consistency, query)) : database.ReadAsync(consistency, query, cancellationToken);
+}
