@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using DEngine.Server.Tests.Processes;
-using static DEngine.Sqlite.Tests.Processes.ShopProcesses;
+using static DEngine.Tests.Shared.ApplicationProcesses;
 
 namespace DEngine.Sqlite.Tests.Processes;
 

@@ -1,6 +1,6 @@
 using DEngine.Server.Tests.Processes;
 using Microsoft.Data.Sqlite;
-using static DEngine.Sqlite.Tests.Processes.ShopProcesses;
+using static DEngine.Tests.Shared.ApplicationProcesses;
 
 namespace DEngine.Sqlite.Tests.Processes;
 
