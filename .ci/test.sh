@@ -179,7 +179,7 @@ processes=() on_clocks=() computing=()
 for project in "${projects[@]}"; do
   case "$project" in
     *Server.Tests* | *EndToEnd.Tests*) processes+=("$project") ;;
-    *Aspire.Tests* | *Extensions.Tests* | *Hosting.Tests* | *Network.Tests* | *Runtime.Tests* | *Sqlite.Tests*) on_clocks+=("$project") ;;
+    *Aspire.Tests* | *EntityFrameworkCore.Tests* | *Extensions.Tests* | *Hosting.Tests* | *Network.Tests* | *Runtime.Tests* | *Sqlite.Tests*) on_clocks+=("$project") ;;
     *) computing+=("$project") ;;
   esac
 done

@@ -11,7 +11,7 @@ public sealed partial class DocumentationTests
     private const string BugsPage = "docs/internals/known-bugs.md";
 
     /// <summary>These pages name the reader's files.</summary>
-    private const string TutorialPage = "docs/start/tutorial.md", SqlitePage = "docs/guides/sqlite.md";
+    private const string TutorialPage = "docs/start/tutorial.md", SqlitePage = "docs/guides/sqlite.md", EntityFrameworkPage = "docs/guides/ef-core.md";
 
     private static readonly string[] FilesThatNamePages =
         ["*.cs", "*.js", "*.sh", "*.toml", "*.yml", "*.yaml", "*.props", "*.targets", "*.scenario", "Makefile"];
@@ -136,7 +136,8 @@ public sealed partial class DocumentationTests
     public void So_does_one_that_is_named_from_within_its_project()
     {
         Findings.MustBeExcepted(
-            from page in Repository.Files("*.md").Where(page => page.StartsWith("docs/", StringComparison.Ordinal) && page is not (TutorialPage or SqlitePage))
+            from page in Repository.Files("*.md").Where(page => page.StartsWith("docs/", StringComparison.Ordinal)
+                && page is not (TutorialPage or SqlitePage or EntityFrameworkPage))
             from match in ShortPath().Matches(Repository.Read(page))
             let path = match.Groups["path"].Value
             where !Repository.Sources.Any(source => source.Path.EndsWith($"/{path}", StringComparison.Ordinal))

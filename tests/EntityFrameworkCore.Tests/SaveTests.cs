@@ -1,0 +1,183 @@
+using System.Data.Common;
+using Microsoft.AspNetCore.Identity;
+using Microsoft.AspNetCore.Identity.EntityFrameworkCore;
+using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace DEngine.EntityFrameworkCore.Tests;
+
+public sealed class SaveTests
+{
+    [Fact]
+    public async Task Ten_thousand_rows_get_their_keys_in_one_save()
+    {
+        await using Instances app = await Instances.StartAsync<BlogContext>();
+        BlogContext db = app.Open<BlogContext>();
+        var random = new Random(1);
+        List<Post> posts = [.. Enumerable.Range(0, 10_000).Select(i => new Post { Title = $"post {i}" })];
+        db.Add(new Blog { Name = "large" }).Entity.Posts.AddRange(posts);
+
+        // These inserts have two shapes, because some leave a column to its default.
+        db.AddRange(Enumerable.Range(0, 10_000).Select(_ => new Tag { Uses = random.Next(2) }));
+        Assert.Equal(20_001, await db.SaveChangesAsync());
+        Assert.Equal(
+            posts.Select(p => $"{p.Id} {p.BlogId} {p.Title}"), app.Open<BlogContext>().Posts.OrderBy(p => p.Id).Select(p => $"{p.Id} {p.BlogId} {p.Title}"));
+    }
+
+    [Theory]
+    [InlineData(1, 2_000_000)]
+    [InlineData(5_000, 0)]
+    public async Task A_save_that_is_too_large_changes_nothing_and_says_how_to_split_it(int blogs, int bytes)
+    {
+        await using Instances app = await Instances.StartAsync<BlogContext>();
+        BlogContext db = app.Open<BlogContext>();
+        db.AddRange(Enumerable.Range(0, blogs).Select(i => new Blog { Name = $"computed {i}" }));
+        db.Add(new Sample { Bytes = new byte[bytes] });
+        Assert.Contains("Save fewer rows", (await Assert.ThrowsAsync<DbUpdateException>(() => db.SaveChangesAsync())).Message, StringComparison.Ordinal);
+        Assert.Equal(0, await db.Blogs.CountAsync() + await db.Samples.CountAsync());
+    }
+
+    [Fact]
+    public async Task Random_keys_and_the_current_time_are_the_same_in_the_entity_and_on_every_node()
+    {
+        await using Instances app = await Instances.StartAsync<TicketContext>(count: 3);
+        TicketContext db = app.Open<TicketContext>(1);
+        var ticket = new Ticket { Parent = new Ticket() };
+        db.Add(ticket);
+        await db.SaveChangesAsync();
+        Assert.Equal(32, ticket.Parent.Id!.Length);
+        await db.Set<Ticket>().Where(t => t.Parent == null).ExecuteUpdateAsync(s => s.SetProperty(t => t.Issued, _ => DateTime.UtcNow.AddDays(1)));
+        for (int node = 0; node < 3; node++)
+        {
+            Ticket stored = await app.Open<TicketContext>(node).Set<Ticket>().Include(t => t.Parent).SingleAsync(t => t.Id == ticket.Id);
+            Assert.Equal((ticket.Issued, ticket.Parent.Id), (stored.Issued, stored.Parent!.Id));
+            Assert.True(stored.Parent.Issued > stored.Issued.AddHours(23));
+        }
+    }
+
+    [Fact]
+    public async Task Interceptors_see_and_change_each_statement_and_can_ignore_a_conflict()
+    {
+        var interceptor = new Interceptor();
+        await using Instances app = await Instances.StartAsync<BlogContext>(configure: options => options.AddInterceptors(interceptor));
+        BlogContext db = app.Open<BlogContext>();
+        db.Add(new Blog { Name = "draft" });
+        db.Remove(new Post { Id = 99 });
+        db.SaveChanges();
+        Assert.Equal(["DELETE", "INSERT"], interceptor.Executed.Order());
+        Assert.Equal("final", await db.Blogs.Select(b => b.Name).SingleAsync());
+    }
+
+    [Fact]
+    public async Task A_script_is_atomic_and_can_change_the_schema()
+    {
+        await using Instances app = await Instances.StartAsync<BlogContext>();
+        BlogContext db = app.Open<BlogContext>();
+        await db.Database.ExecuteSqlRawAsync("PRAGMA journal_mode = WAL; CREATE TABLE IF NOT EXISTS log (line UNIQUE); INSERT INTO log VALUES ({0})", 1);
+        Assert.Throws<SqliteException>(() => db.Database.ExecuteSqlRaw("INSERT INTO log VALUES (2); INSERT INTO log VALUES (1)"));
+        Assert.Equal([1], await db.Database.SqlQuery<int>($"SELECT line AS Value FROM log").ToListAsync());
+    }
+
+    [Fact]
+    public async Task Text_in_a_decimal_column_and_a_pattern_that_backtracks_harm_only_their_caller()
+    {
+        await using Instances app = await Instances.StartAsync<BlogContext>();
+        BlogContext db = app.Open<BlogContext>();
+        db.AddRange(new Blog { Name = "a" }, new Blog { Name = "b" });
+        await db.SaveChangesAsync();
+        await db.Database.ExecuteSqlAsync($"UPDATE Blogs SET Price = 'free' WHERE Name = 'b'");
+        await Assert.ThrowsAsync<SqliteException>(() => db.Blogs.ExecuteUpdateAsync(s => s.SetProperty(b => b.Price, b => b.Price * 2)));
+        await Assert.ThrowsAsync<SqliteException>(() => db.Database.ExecuteSqlAsync($"DELETE FROM Blogs WHERE Name REGEXP '(a*)*\\1$'"));
+        Assert.Equal(1, await db.Blogs.OrderBy(b => b.Price).Take(1).ExecuteDeleteAsync());
+    }
+
+    [Fact]
+    public async Task A_save_without_a_majority_throws_an_error_of_the_cluster_and_not_a_DbUpdateException()
+    {
+        await using Instances app = await Instances.StartAsync<BlogContext>(count: 3);
+        int leader = Array.FindIndex(app.Hosts, host => host.Services.GetRequiredService<EmbeddedEngine>().IsLeader);
+        BlogContext db = app.Open<BlogContext>(leader);
+        db.Add(new Tag());
+        await db.SaveChangesAsync();
+        await Task.WhenAll(app.Hosts.Where((_, i) => i != leader).Select(host => host.StopAsync()));
+
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+        db.Add(new Tag());
+        Exception failure = await Assert.ThrowsAnyAsync<Exception>(() => db.SaveChangesAsync(timeout.Token));
+        Assert.True(failure is UnknownOutcomeException or OperationCanceledException, failure.ToString());
+
+        db.Database.SetReadConsistency(Consistency.Eventual);
+        Assert.Equal(1, await db.Tags.CountAsync());
+    }
+
+    [Fact]
+    public async Task Identity_works_on_every_node_and_accepts_one_of_many_racing_registrations()
+    {
+        await using var app = new Instances(3, services => services
+            .AddDEngineDbContext<IdentityDbContext>("users")
+            .AddIdentityCore<IdentityUser>().AddRoles<IdentityRole>().AddEntityFrameworkStores<IdentityDbContext>());
+        await app.StartAsync();
+        await app.Open<IdentityDbContext>().Database.EnsureCreatedAsync();
+        bool[] registered = await Task.WhenAll(Enumerable.Range(0, 12).Select(async node =>
+        {
+            try
+            {
+                return (await app.Open<UserManager<IdentityUser>>(node).CreateAsync(new IdentityUser("ada"))).Succeeded;
+            }
+            catch (DbUpdateException failure) when (failure.InnerException is SqliteException { SqliteExtendedErrorCode: 2067 })
+            {
+                return false;
+            }
+        }));
+        Assert.Single(registered, true);
+
+        UserManager<IdentityUser> first = app.Open<UserManager<IdentityUser>>(1), second = app.Open<UserManager<IdentityUser>>(2);
+        IdentityUser user = (await first.FindByNameAsync("ada"))!, stale = (await second.FindByNameAsync("ada"))!;
+        await app.Open<RoleManager<IdentityRole>>().CreateAsync(new IdentityRole("admin"));
+        await first.AddPasswordAsync(user, "Secret-1");
+        await first.AddToRoleAsync(user, "admin");
+        Assert.Equal("ConcurrencyFailure", (await second.SetPhoneNumberAsync(stale, "1")).Errors.Single().Code);
+        UserManager<IdentityUser> third = app.Open<UserManager<IdentityUser>>();
+        Assert.True(await third.CheckPasswordAsync((await third.GetUsersInRoleAsync("admin")).Single(), "Secret-1"));
+    }
+
+    internal sealed class Ticket
+    {
+        public string? Id { get; set; }
+
+        public DateTime Issued { get; set; }
+
+        public Ticket? Parent { get; set; }
+    }
+
+    internal sealed class TicketContext(DbContextOptions<TicketContext> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.Entity<Ticket>(ticket =>
+        {
+            ticket.Property(t => t.Id).HasDefaultValueSql("hex(randomblob(16))");
+            ticket.Property(t => t.Issued).HasDefaultValueSql("datetime('now')");
+        });
+    }
+
+    private sealed class Interceptor : DbCommandInterceptor, ISaveChangesInterceptor
+    {
+        public List<string> Executed { get; } = [];
+
+        public override InterceptionResult<DbDataReader> ReaderExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result)
+        {
+            foreach (DbParameter parameter in command.Parameters) parameter.Value = parameter.Value is "draft" ? "final" : parameter.Value;
+            return result;
+        }
+
+        public override DbDataReader ReaderExecuted(DbCommand command, CommandExecutedEventData eventData, DbDataReader result)
+        {
+            Executed.Add(command.CommandText.Split(' ')[0]);
+            return result;
+        }
+
+        public InterceptionResult ThrowingConcurrencyException(ConcurrencyExceptionEventData eventData, InterceptionResult result) =>
+            InterceptionResult.Suppress();
+    }
+}

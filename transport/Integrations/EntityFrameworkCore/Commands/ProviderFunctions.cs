@@ -1,0 +1,52 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Microsoft.Data.Sqlite;
+
+namespace DEngine.EntityFrameworkCore;
+
+/// <summary>
+/// The SQL functions that EF Core's SQLite provider expects, for decimals and regular expressions. Commands do not use the provider's own, because replicas
+/// must agree even if they have different versions of EF Core.
+/// </summary>
+internal static class ProviderFunctions
+{
+    private const string Collation = "EF_DECIMAL";
+
+    /// <summary>Returns false if the SQL certainly uses none of the functions, which saves a query the cost of registering them.</summary>
+    public static bool MayBeUsedBy(string sql) => sql.Contains("ef_", StringComparison.OrdinalIgnoreCase)
+        || sql.Contains("regexp", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Backtracking could block the event loop for an unlimited time, so a command fails if its pattern needs it.</summary>
+    public static void RegisterForCommands(SqliteConnection connection) => Register(connection, RegexOptions.NonBacktracking);
+
+    public static void RegisterForQueries(SqliteConnection connection) => Register(connection, RegexOptions.None);
+
+    private static void Register(SqliteConnection connection, RegexOptions regexOptions)
+    {
+        AddOperator("ef_add", static (left, right) => left + right);
+        AddOperator("ef_multiply", static (left, right) => left * right);
+        AddOperator("ef_divide", static (left, right) => right == 0 ? null : left / right);
+        AddOperator("ef_mod", static (left, right) => right == 0 ? null : left % right);
+        connection.CreateFunction("ef_negate", static (decimal? value) => -value);
+        connection.CreateFunction("ef_compare", static (decimal? left, decimal? right) => right is null ? null : left?.CompareTo(right.Value));
+        AddAggregate("ef_sum", decimal.Add);
+        AddAggregate("ef_min", Math.Min);
+        AddAggregate("ef_max", Math.Max);
+        connection.CreateAggregate(
+            "ef_avg", (Sum: 0m, Count: 0L),
+            static ((decimal Sum, long Count) total, decimal? value) => value is { } term ? (total.Sum + term, total.Count + 1) : total,
+            static total => total.Count == 0 ? (decimal?)null : total.Sum / total.Count);
+        connection.CreateCollation(Collation, static (left, right) => Nullable.Compare(TryParse(left), TryParse(right)));
+        connection.CreateFunction("regexp", (string? pattern, string? text) =>
+            pattern is null || text is null ? (bool?)null : Regex.IsMatch(text, pattern, regexOptions | RegexOptions.CultureInvariant));
+
+        void AddOperator(string name, Func<decimal?, decimal?, decimal?> compute) => connection.CreateFunction(name, compute);
+
+        void AddAggregate(string name, Func<decimal, decimal, decimal> combine) => connection.CreateAggregate(
+            name, (decimal? total, decimal? value) => total is { } left && value is { } right ? combine(left, right) : total ?? value);
+    }
+
+    /// <summary>An exception in a collation would end the process, so text that is not a number sorts first.</summary>
+    private static decimal? TryParse(string text) =>
+        decimal.TryParse(text, NumberStyles.Number | NumberStyles.AllowExponent, CultureInfo.InvariantCulture, out decimal value) ? value : null;
+}

@@ -1,0 +1,51 @@
+using DEngine.Protocol.Identity;
+using DEngine.Sqlite;
+
+namespace DEngine.EntityFrameworkCore;
+
+/// <summary>Applies a <see cref="StatementList"/>. Its behavior is replicated, so any change to it needs a new feature level.</summary>
+internal sealed class StatementCommandType(ListKind kind) : CommandType(NameOf(kind))
+{
+    /// <summary>The key in <see cref="Exception.Data"/> under which a node's own exception has the position of the step that failed.</summary>
+    public const string StepKey = "DEngine.Step";
+
+    public static IEnumerable<StatementCommandType> CreateAll() =>
+        Enum.GetValues<ListKind>().Select(static kind => new StatementCommandType(kind) { Shrinks = kind == ListKind.Delete });
+
+    public static byte[] Write(StatementList list) => CommandFormat.Write(NameOf(list.Kind), StatementListJson.Write(list));
+
+    public override byte[] Write(object command) => Write((StatementList)command);
+
+    public override object Read(ReadOnlySpan<byte> json) => StatementListJson.Read(kind, json);
+
+    public override object ReadReply(ReadOnlySpan<byte> json) => SeriesJson.Read(json);
+
+    public override byte[] Run(DatabaseWriter database, object command, DatabaseContext context, FeatureLevel level)
+    {
+        if (!RuleSet.Of(level).IsCurrent) throw new InvalidOperationException("EF Core needs a newer feature level. Run `dengine upgrade`.");
+        var list = (StatementList)command;
+
+        // As on plain SQLite, foreign keys act until the script turns them off, which EF Core does to rebuild a table.
+        if (kind == ListKind.Schema) database.EnforceForeignKeys(true);
+        var run = new StatementRun(database, list);
+        int position = 0;
+        try
+        {
+            while (position < list.Steps.Count && run.RunStep(position)) position++;
+        }
+        catch (Exception failure)
+        {
+            failure.Data[StepKey] = position;
+            throw;
+        }
+
+        return SeriesJson.Write(run.Series);
+    }
+
+    private static string NameOf(ListKind kind) => kind switch
+    {
+        ListKind.Write => "$sql",
+        ListKind.Delete => "$sql-delete",
+        _ => $"{CommandFormat.MigrateName}-sql",
+    };
+}

@@ -1,0 +1,25 @@
+using DEngine.EntityFrameworkCore;
+using Microsoft.Extensions.Options;
+
+namespace DEngine;
+
+/// <summary>
+/// The replicated SQLite database of an EF Core context. It runs the SQL that the contexts send, and no code of the application. <c>AddDEngineDbContext</c>
+/// registers it. Inject its <see cref="IReplicated{TMachine}"/> to export the database, or to query it with Dapper. See docs/guides/ef-core.md.
+/// </summary>
+public sealed class EntityFrameworkDatabase : ReplicatedDatabase
+{
+    /// <summary>Initializes a database. The engine calls this constructor.</summary>
+    /// <param name="options">The limits of the database, or null for the defaults.</param>
+    public EntityFrameworkDatabase(IOptions<EntityFrameworkDatabaseOptions>? options = null)
+    {
+        if (options?.Value.CommandTimeout is { } commandTimeout) CommandTimeout = commandTimeout;
+        if (options?.Value.MigrationTimeout is { } migrationTimeout) MigrationTimeout = migrationTimeout;
+        if (options?.Value.MaxWalBytes is { } maxWalBytes) MaxWalBytes = maxWalBytes;
+
+        // EF Core's migrations are commands, so the state machine's version never changes.
+        AddMigration(1, "");
+        Files.Settings.AddFunctions = ProviderFunctions.RegisterForCommands;
+        foreach (StatementCommandType type in StatementCommandType.CreateAll()) Commands.AddBuiltIn<StatementList>(type);
+    }
+}

@@ -1,0 +1,101 @@
+using System.Diagnostics;
+using DEngine.Extensions;
+using DEngine.Protocol.Messages;
+using DEngine.Sqlite;
+using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.EntityFrameworkCore;
+
+/// <summary>
+/// Gives contexts access to one database of this process's node. Thread-safe. See <see cref="DatabaseCalls"/> for the parameter <c>blocks</c>.
+/// </summary>
+internal sealed partial class DatabaseClient(IServiceProvider services, string name)
+{
+    private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1), RetryInterval = TimeSpan.FromSeconds(1);
+
+    public string Name => name;
+
+    /// <summary>Gets the node, and starts it if necessary, because applications usually migrate before they start their host.</summary>
+    public EmbeddedEngine Engine => field ??= EF.IsDesignTime
+        ? throw new InvalidOperationException(
+            "The EF Core tools cannot connect to a replicated database. Call Database.MigrateAsync() in the application instead of `dotnet ef database "
+            + "update`. To remove a migration that was never deployed, use `dotnet ef migrations remove --force`.")
+        : services.GetService<EmbeddedEngine>()
+            ?? throw new InvalidOperationException($"The database \"{name}\" needs a DEngine node in this process. Call AddDEngine on the services.");
+
+    private IReplicated<ReplicatedDatabase> Database
+    {
+        get
+        {
+            _ = Engine;
+            return field ??= services.GetRequiredKeyedService<IReplicated<EntityFrameworkDatabase>>(name);
+        }
+    }
+
+    public ValueTask<QueryConnection> OpenAsync(ReadConsistency consistency, bool blocks, CancellationToken cancellationToken) =>
+        QueryRunner.OpenAsync(Database, consistency, blocks, cancellationToken);
+
+    /// <summary>Runs the statements on every node, and returns the series of the reply.</summary>
+    /// <exception cref="SqliteException">A statement failed. If it is known which, the exception's data has its step.</exception>
+    /// <exception cref="RowCountException">A statement did not affect its row.</exception>
+    /// <exception cref="DbUpdateException">The command or its reply is too large.</exception>
+    public async ValueTask<List<object?>[]> SendAsync(StatementList list, bool blocks, CancellationToken cancellationToken)
+    {
+        try
+        {
+            byte[] command = StatementCommandType.Write(list);
+            return SeriesJson.Read((await Database.ProposeCheckedAsync(command, blocks, cancellationToken).ConfigureAwait(false)).Span);
+        }
+        catch (SqlCommandException failure)
+        {
+            throw new SqliteException((failure.InnerException ?? failure).Message, failure.SqliteErrorCode, failure.SqliteExtendedErrorCode)
+            {
+                Data = { [StatementCommandType.StepKey] = failure.InnerException?.Data[StatementCommandType.StepKey] },
+            };
+        }
+        catch (InvalidRequestException failure) when (failure.Code == ErrorCodes.TooLarge)
+        {
+            string advice = list.Kind == ListKind.Schema ? "Split the migration into several, or insert its rows with SaveChanges."
+                : "Save fewer rows at a time, for example 1,000 with Chunk. Split a large value over several rows, and save each separately.";
+            throw new DbUpdateException($"Nothing was saved, because the changes are too large for one command. {advice} {failure.Message}", failure);
+        }
+        catch (ApplyFailedException failure) when (failure.ExceptionType == nameof(NotSupportedException))
+        {
+            throw new DbUpdateException(
+                "Nothing was saved, because the values that the database generated exceed 32 KiB. Save fewer rows at a time, for example 200 with Chunk. "
+                + "Consecutive integer keys and repeated values take no space.", failure);
+        }
+    }
+
+    /// <summary>
+    /// Retries a request while the cluster cannot serve it. An application that gave up at startup would stop its node, which the cluster may need to form,
+    /// to copy the database, or to accept an operator's repair.
+    /// </summary>
+    public async ValueTask<T> RetryAsync<T>(Func<ValueTask<T>> request, bool blocks, CancellationToken cancellationToken)
+    {
+        for (long start = Stopwatch.GetTimestamp(); ;)
+        {
+            try
+            {
+                return await request().WaitIf(blocks).ConfigureAwait(false);
+            }
+            catch (DEngineException failure) when (IsTransient(failure) && !Engine.Completion.IsCompleted && Stopwatch.GetElapsedTime(start) < MaxWait)
+            {
+                if (services.GetService<ILoggerFactory>() is { } loggers)
+                    LogWaiting(loggers.CreateLogger("DEngine.EntityFrameworkCore"), name, failure.Message);
+            }
+
+            if (blocks) Thread.Sleep(RetryInterval);
+            else await Task.Delay(RetryInterval, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private static bool IsTransient(DEngineException failure) => failure
+        is NoLeaderException or NotReadyException or OverloadedException or UnknownOutcomeException or StateMachineHaltedException or KeyLockLostException;
+
+    [LoggerMessage(1410, LogLevel.Warning, "The migration of the database \"{Name}\" is waiting for the cluster. {Problem}")]
+    private static partial void LogWaiting(ILogger logger, string name, string problem);
+}

@@ -1,0 +1,102 @@
+using System.Collections;
+using System.Data;
+using System.Data.Common;
+using DEngine.Sqlite;
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
+
+namespace DEngine.EntityFrameworkCore;
+
+/// <summary>Reads a query's rows, and handles SQLite's errors as <c>QueryAsync</c> does. For example, corruption halts the replica.</summary>
+internal sealed class QueryReader(SqliteDataReader rows, QueryConnection connection) : DbDataReader
+{
+    public override int Depth => rows.Depth;
+
+    public override int FieldCount => rows.FieldCount;
+
+    public override bool HasRows => rows.HasRows;
+
+    public override bool IsClosed => rows.IsClosed;
+
+    public override int RecordsAffected => rows.RecordsAffected;
+
+    public override object this[int ordinal] => rows[ordinal];
+
+    public override object this[string name] => rows[name];
+
+    public static QueryReader Execute(SqliteCommand command, QueryConnection connection) =>
+        new(Guard(connection, command, static query => query.ExecuteReader()), connection);
+
+    public override bool Read() => Guard(connection, rows, static reader => reader.Read());
+
+    public override bool NextResult() => Guard(connection, rows, static reader => reader.NextResult());
+
+    public override void Close() => rows.Close();
+
+    public override bool GetBoolean(int ordinal) => rows.GetBoolean(ordinal);
+
+    public override byte GetByte(int ordinal) => rows.GetByte(ordinal);
+
+    public override long GetBytes(int ordinal, long dataOffset, byte[]? buffer, int bufferOffset, int length) =>
+        rows.GetBytes(ordinal, dataOffset, buffer, bufferOffset, length);
+
+    public override char GetChar(int ordinal) => rows.GetChar(ordinal);
+
+    public override long GetChars(int ordinal, long dataOffset, char[]? buffer, int bufferOffset, int length) =>
+        rows.GetChars(ordinal, dataOffset, buffer, bufferOffset, length);
+
+    public override string GetDataTypeName(int ordinal) => rows.GetDataTypeName(ordinal);
+
+    public override DateTime GetDateTime(int ordinal) => rows.GetDateTime(ordinal);
+
+    public override decimal GetDecimal(int ordinal) => rows.GetDecimal(ordinal);
+
+    public override double GetDouble(int ordinal) => rows.GetDouble(ordinal);
+
+    public override IEnumerator GetEnumerator() => new DbEnumerator(this);
+
+    public override Type GetFieldType(int ordinal) => rows.GetFieldType(ordinal);
+
+    public override T GetFieldValue<T>(int ordinal) => rows.GetFieldValue<T>(ordinal);
+
+    public override float GetFloat(int ordinal) => rows.GetFloat(ordinal);
+
+    public override Guid GetGuid(int ordinal) => rows.GetGuid(ordinal);
+
+    public override short GetInt16(int ordinal) => rows.GetInt16(ordinal);
+
+    public override int GetInt32(int ordinal) => rows.GetInt32(ordinal);
+
+    public override long GetInt64(int ordinal) => rows.GetInt64(ordinal);
+
+    public override string GetName(int ordinal) => rows.GetName(ordinal);
+
+    public override int GetOrdinal(string name) => rows.GetOrdinal(name);
+
+    public override DataTable GetSchemaTable() => rows.GetSchemaTable();
+
+    public override string GetString(int ordinal) => rows.GetString(ordinal);
+
+    public override object GetValue(int ordinal) => rows.GetValue(ordinal);
+
+    public override int GetValues(object[] values) => rows.GetValues(values);
+
+    public override bool IsDBNull(int ordinal) => rows.IsDBNull(ordinal);
+
+    private static TResult Guard<TSource, TResult>(QueryConnection connection, TSource source, Func<TSource, TResult> step)
+    {
+        try
+        {
+            return step(source);
+        }
+        catch (SqliteException failure) when (failure.SqliteErrorCode == raw.SQLITE_READONLY)
+        {
+            throw new InvalidOperationException("FromSql and SqlQuery cannot write to a replicated database. Use ExecuteSql or SaveChanges.", failure);
+        }
+        catch (SqliteException failure)
+        {
+            if (QueryRunner.Translate(connection, failure, CancellationToken.None) is { } translated) throw translated;
+            throw;
+        }
+    }
+}

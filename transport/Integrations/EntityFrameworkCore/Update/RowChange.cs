@@ -1,0 +1,76 @@
+using System.Data.Common;
+using System.Text;
+using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Update;
+
+namespace DEngine.EntityFrameworkCore;
+
+/// <summary>The statement that inserts, updates or deletes one row of a save.</summary>
+internal sealed class RowChange
+{
+    /// <summary>The parameters that stand for a key that an earlier step generates.</summary>
+    private readonly Dictionary<string, ReturnedValue> _references = new(StringComparer.Ordinal);
+
+    /// <param name="source">EF Core's description of the change.</param>
+    /// <param name="command">Receives the SQL and the parameters, as interceptors and logs expect them.</param>
+    /// <param name="generator">The provider's SQL generator.</param>
+    /// <param name="keys">The keys that the earlier steps generate.</param>
+    public RowChange(IReadOnlyModificationCommand source, DbCommand command, IUpdateSqlGenerator generator, GeneratedKeys keys)
+    {
+        (Source, Command) = (source, command);
+        foreach (IColumnModification column in source.ColumnModifications)
+        {
+            if (!(column.IsWrite || (column.IsRead && source.EntityState == EntityState.Added)) || keys.Find(column) is not { } key) continue;
+
+            // As long as its value is temporary, EF Core leaves the key of an entity's second table, or a foreign key with a default, to the database.
+            (column.IsRead, column.IsWrite) = (false, true);
+            _references["@" + column.ParameterName] = key;
+        }
+
+        var sql = new StringBuilder();
+        ResultSetMapping result = source.EntityState switch
+        {
+            EntityState.Added => generator.AppendInsertOperation(sql, source, 0, out _),
+            EntityState.Modified => generator.AppendUpdateOperation(sql, source, 0, out _),
+            _ => generator.AppendDeleteOperation(sql, source, 0, out _),
+        };
+        command.CommandText = sql.ToString().TrimEnd();
+        Action = !result.HasFlag(ResultSetMapping.HasResultRow) ? StatementAction.Run
+            : result.HasFlag(ResultSetMapping.ResultSetWithRowsAffectedOnly) ? StatementAction.Check
+            : StatementAction.Return;
+        foreach (IColumnModification column in source.ColumnModifications)
+        {
+            if (column.UseCurrentValueParameter) AddParameter(column, column.ParameterName, column.Value);
+            if (column.UseOriginalValueParameter) AddParameter(column, column.OriginalParameterName, column.OriginalValue);
+        }
+    }
+
+    public IReadOnlyModificationCommand Source { get; }
+
+    public DbCommand Command { get; }
+
+    /// <summary>Gets or sets the action. It becomes <see cref="StatementAction.Run"/> if the application has chosen to ignore a conflict on the row.</summary>
+    public StatementAction Action { get; set; }
+
+    /// <summary>Gets or sets the ID under which the statement is reported to logs and interceptors, or null if nothing listens.</summary>
+    public Guid? CommandId { get; set; }
+
+    /// <summary>Gets the columns whose values the database generates, in the order in which the statement returns them.</summary>
+    public IEnumerable<IColumnModification> ReturnedColumns =>
+        Action == StatementAction.Return ? Source.ColumnModifications.Where(static column => column.IsRead) : [];
+
+    /// <exception cref="InvalidOperationException">SQLite cannot store one of the values, such as NaN.</exception>
+    public void AddTo(StatementListBuilder list)
+    {
+        Func<string, object?> values = StatementListBuilder.ValuesOf((SqliteParameterCollection)Command.Parameters);
+
+        // All inserts into a table share a series, even if their SQL differs, so that their keys stay consecutive.
+        list.Add(
+            Action, Command.CommandText, name => _references.GetValueOrDefault(name) ?? values(name),
+            ReturnedColumns.Select(object (column) => (Source.TableName, column.ColumnName)));
+    }
+
+    private void AddParameter(IColumnModification column, string name, object? value) =>
+        Command.Parameters.Add(column.TypeMapping!.CreateParameter(Command, "@" + name, value, column.IsNullable));
+}

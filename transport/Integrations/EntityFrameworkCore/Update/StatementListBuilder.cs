@@ -1,0 +1,60 @@
+using System.Globalization;
+using System.Text;
+using DEngine.Sqlite;
+using Microsoft.Data.Sqlite;
+
+namespace DEngine.EntityFrameworkCore;
+
+/// <summary>Collects the steps of a <see cref="StatementList"/>. It numbers their parameters, so that rows of the same shape share one statement.</summary>
+internal sealed class StatementListBuilder
+{
+    private readonly List<Statement> _statements = [];
+    private readonly List<Step> _steps = [];
+    private readonly Dictionary<(StatementAction, string), int> _positions = [];
+    private readonly Dictionary<object, int> _series = [];
+    private bool _onlyDeletes = true;
+
+    /// <summary>Returns the number of the series that a key stands for, or null if no step has used it.</summary>
+    public int? FindSeries(object key) => _series.TryGetValue(key, out int number) ? number : null;
+
+    /// <summary>Adds a step.</summary>
+    /// <param name="action">What to do with the result.</param>
+    /// <param name="sql">The SQL, with parameters as Microsoft.Data.Sqlite takes them.</param>
+    /// <param name="findValue">Returns the value of a parameter, given its name with the prefix.</param>
+    /// <param name="seriesKeys">Identifies the series of each value of the result.</param>
+    public void Add(StatementAction action, string sql, Func<string, object?> findValue, params IEnumerable<object> seriesKeys)
+    {
+        var numbered = new StringBuilder(sql.Length);
+        List<object?> values = [];
+        Dictionary<string, int> numbers = new(StringComparer.Ordinal);
+        int copied = 0;
+        foreach (SqlToken token in SqlTokenizer.Read(sql).Where(static token => token.Kind == TokenKind.Parameter))
+        {
+            string name = token.Value;
+            if (numbers.TryAdd(name, values.Count + 1)) values.Add(findValue(name));
+            numbered.Append(sql, copied, token.Start - copied).Append(CultureInfo.InvariantCulture, $"?{numbers[name]}");
+            copied = token.End;
+        }
+
+        string text = numbered.Append(sql, copied, sql.Length - copied).ToString();
+        if (_positions.TryAdd((action, text), _statements.Count))
+        {
+            _statements.Add(new Statement(action, text, [.. seriesKeys.Select(key => FindSeries(key) ?? (_series[key] = _series.Count))]));
+            _onlyDeletes &= SqlTokenizer.Read(text).FirstOrDefault().Is("DELETE");
+        }
+
+        _steps.Add(new Step(_positions[(action, text)], [.. values]));
+    }
+
+    /// <summary>Returns a function that finds a parameter's value as Microsoft.Data.Sqlite does, which also accepts a name without its prefix.</summary>
+    public static Func<string, object?> ValuesOf(SqliteParameterCollection? parameters)
+    {
+        Dictionary<string, SqliteParameter> byName = new(StringComparer.Ordinal);
+        for (int i = 0; i < parameters?.Count; i++) byName[parameters[i].ParameterName] = parameters[i];
+        return name => ValueConversion.ToStored(byName.GetValueOrDefault(name) ?? byName.GetValueOrDefault(name[1..])
+            ?? throw new InvalidOperationException($"The parameter {name} has no value."));
+    }
+
+    public StatementList Build(bool changesSchema = false) =>
+        new(changesSchema ? ListKind.Schema : _onlyDeletes ? ListKind.Delete : ListKind.Write, _statements, _steps);
+}
