@@ -36,7 +36,7 @@ build() {
     <TargetFramework>net10.0</TargetFramework><Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings><NuGetAudit>false</NuGetAudit>
     <TreatWarningsAsErrors>true</TreatWarningsAsErrors><ServerGarbageCollection>false</ServerGarbageCollection>
   </PropertyGroup>
-  <ItemGroup>$(printf "<PackageReference Include=\"%s\" Version=\"$version\" />" "${@:2}")</ItemGroup>
+  <ItemGroup>$(printf "<PackageReference Include=\"%s\" Version=\"$version\" />" "${@:2}")${references:-}</ItemGroup>
 </Project>
 XML
   dotnet build "$1" -c Release --nologo -v quiet >build.log 2>&1 || fail "$1 cannot be built"
@@ -66,7 +66,8 @@ soon answers 1 -X POST "localhost:${ports}24/visit"
 kill $! && wait $!
 say "an app host runs three nodes from the package alone"
 
-build web-farm DEngine.AspNetCore DEngine.Extensions.{Caching,Configuration,DataProtection,DistributedLock} <"$root/examples/web-farm/Program.cs"
+identity=$(grep -o 'Include="Microsoft.AspNetCore.Identity.EntityFrameworkCore" Version="[^"]*"' "$root/Directory.Packages.props")
+references="<PackageReference $identity />" build web-farm DEngine.AspNetCore DEngine.EntityFrameworkCore DEngine.Extensions.{Caching,Configuration,DataProtection,DistributedLock} <"$root/examples/web-farm/Program.cs"
 for file in appsettings.json instance.sh; do sed "s/127.0.0.1:808/$web/; s/127.0.0.1:908/$node/" "$root/examples/web-farm/$file" >"web-farm/$file"; done
 build silo DEngine.Extensions.Orleans <"$root/.ci/silo-program.cs"
 
@@ -87,7 +88,7 @@ change_banner() {
 share() {
   local n issuer
   for n in "$@"; do
-    for issuer in 1 2 3; do must answers "user$issuer" -b "cookies$issuer" "$web$n/me"; done
+    for issuer in 1 2 3; do must answers "user$issuer@example.com" -b "cookies$issuer" "$web$n/me"; done
     must answers book "$web$n/cart/7"
     must answers busy -X POST "$web$n/report/0"
   done
@@ -96,7 +97,11 @@ share() {
 
 for n in 1 2 3; do start_instance $n; done
 for n in 1 2 3; do soon answers Welcome "$web$n/banner"; done
-for n in 1 2 3; do must ask -f -c "cookies$n" -X POST "$web$n/login/user$n"; done
+for n in 1 2 3; do
+  user=(-H 'Content-Type: application/json' -d "{\"email\":\"user$n@example.com\",\"password\":\"Secret-1\"}")
+  must ask -f "${user[@]}" "$web$((n % 3 + 1))/register"
+  must ask -f "${user[@]}" -c "cookies$n" "$web$n/login?useCookies=true"
+done
 must ask -f -X PUT "${web}1/cart/7/book"
 soon find_leader
 holder=$((leader % 3 + 1)) other=$(((leader + 1) % 3 + 1))

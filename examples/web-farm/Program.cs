@@ -2,23 +2,28 @@ using System.Security.Claims;
 using DEngine;
 using Medallion.Threading;
 using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.Identity;
+using Microsoft.AspNetCore.Identity.EntityFrameworkCore;
 using Microsoft.Extensions.Caching.Distributed;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 
-// To connect to an external cluster instead, change only this line, to AddDEngineClient("HOST:PORT").
 builder.Services.AddDEngine(builder.Configuration.GetSection("DEngine")).AddDEngineHttpApi();
+builder.Services.AddDEngineDbContext<IdentityDbContext>("users");
+builder.Services.AddIdentityApiEndpoints<IdentityUser>().AddEntityFrameworkStores<IdentityDbContext>();
 builder.Services.AddDataProtection().SetApplicationName("web-farm").PersistKeysToDEngine();
 builder.Services.AddDEngineCache();
 builder.Services.AddDEngineLocks();
 builder.AddDEngineConfiguration();
-builder.Services.AddAuthentication().AddCookie();
 
 WebApplication app = builder.Build();
+if (app.RunDEngineRecovery(args)) return;
+
+// All instances can do this at the same time. An application whose schema will change calls MigrateAsync instead.
+using (IServiceScope scope = app.Services.CreateScope()) await scope.ServiceProvider.GetRequiredService<IdentityDbContext>().Database.EnsureCreatedAsync();
 app.UseDEngineErrors();
 
-// A real application checks a password here.
-app.MapPost("/login/{name}", (string name) => Results.SignIn(new ClaimsPrincipal(new ClaimsIdentity([new Claim(ClaimTypes.Name, name)], "name"))));
+app.MapIdentityApi<IdentityUser>();
 app.MapGet("/me", (ClaimsPrincipal user) => user.Identity?.Name is { } name ? Results.Text(name) : Results.Unauthorized());
 
 var whileInUse = new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromMinutes(20) };
