@@ -154,10 +154,10 @@ bench-sqlite: bench-sqlite-rates bench-sqlite-large ## replicated SQLite: both o
 
 DQLITE_SOURCE := $(wildcard /usr/share/gocode/src/github.com/canonical/go-dqlite)
 
-bench-sqlite-rates: ## lookups and inserts compared with plain SQLite, and with dqlite if it is installed; RELEASE=0.7.0 also compares with that release
+bench-sqlite-rates: ## lookups and inserts, also through EF Core, compared with plain SQLite, and with dqlite if it is installed; RELEASE=0.7.0 also compares with that release
 	@$(if $(DQLITE_SOURCE),GO111MODULE=off GOPATH=/usr/share/gocode CGO_LDFLAGS_ALLOW='-Wl$(COMMA)-z$(COMMA)now' \
 		go build -tags libsqlite3 -o artifacts/bench/dqlite-node bench/Library/Nodes/dqlite.go)
-	@$(call library_bench,$(RELEASE)) --cases sqlite $(if $(DQLITE_SOURCE),--dqlite artifacts/bench/dqlite-node) $(LIBRARY_BENCH)
+	@$(call library_bench,$(RELEASE)) --cases sqlite,ef $(if $(DQLITE_SOURCE),--dqlite artifacts/bench/dqlite-node) $(LIBRARY_BENCH)
 
 bench-sqlite-large: ## examples/sqlite with 1 GB of rows in heaps of 512 MiB, compared with that of 0.6.0: bytes written, restart, insert rate and CPU; 30 GB of disk; SQLITE_MB=1000
 	@dotnet build examples/sqlite -c $(CONFIGURATION) --nologo -v quiet -p:RunAnalyzers=false >/dev/null

@@ -29,6 +29,10 @@ internal sealed record LibraryCase(string Key, string Title, int InFlight)
         new("sqlite-linearizable100", "linearizable lookups, 100 callers", 100) { Sql = SqlOperation.LinearizableLookup },
         new("sqlite-insert1", "inserts, 1 caller", 1) { Sql = SqlOperation.Insert },
         new("sqlite-insert100", "inserts, 100 callers", 100) { Sql = SqlOperation.Insert },
+        new("ef-find1", "EF Core FindAsync, 1 caller", 1) { Sql = SqlOperation.LinearizableLookup, UsesEntityFramework = true },
+        new("ef-find100", "EF Core FindAsync, 100 callers", 100) { Sql = SqlOperation.LinearizableLookup, UsesEntityFramework = true },
+        new("ef-save1", "EF Core SaveChangesAsync, 1 caller", 1) { Sql = SqlOperation.Insert, UsesEntityFramework = true },
+        new("ef-save100", "EF Core SaveChangesAsync, 100 callers", 100) { Sql = SqlOperation.Insert, UsesEntityFramework = true },
     ];
 
     /// <summary>The round-trip time that relays add between the nodes, or 0 for no relays.</summary>
@@ -39,12 +43,16 @@ internal sealed record LibraryCase(string Key, string Title, int InFlight)
     public SqlOperation Sql { get; private init; }
 
     /// <summary>What a DEngine node replicates.</summary>
-    public NodeKind Kind => Sql != SqlOperation.None ? NodeKind.Database : IsService ? NodeKind.Service : NodeKind.StateMachine;
+    public NodeKind Kind => UsesEntityFramework ? NodeKind.EntityFramework
+        : Sql != SqlOperation.None ? NodeKind.Database
+        : IsService ? NodeKind.Service : NodeKind.StateMachine;
 
     /// <summary>The number of commands in one proposal of the current build. A release proposes single commands.</summary>
     public int BatchSize { get; private init; } = 1;
 
     private bool IsService { get; init; }
+
+    private bool UsesEntityFramework { get; init; }
 
     /// <summary>Whether <c>make bench-check</c> runs the case.</summary>
     private bool IsChecked { get; init; }

@@ -52,7 +52,12 @@ internal sealed class LibraryCluster : IDisposable
         string[] addresses = [.. FreePorts.Take(NodeCount).Select(port => $"127.0.0.1:{port}")];
         if (line.RoundTripMs > 0) _relays = [.. addresses.Select(address => new DelayingRelay(address, TimeSpan.FromMilliseconds(line.RoundTripMs)))];
         string[] members = line.RoundTripMs > 0 ? [.. _relays.Select(relay => relay.Endpoint)] : addresses;
-        NodeKind kind = System == LibrarySystem.DotNext ? NodeKind.DotNext : System == LibrarySystem.PlainSqlite ? NodeKind.PlainSqlite : line.Kind;
+        NodeKind kind = System switch
+        {
+            LibrarySystem.DotNext => NodeKind.DotNext,
+            LibrarySystem.PlainSqlite => line.Kind == NodeKind.EntityFramework ? NodeKind.PlainEntityFramework : NodeKind.PlainSqlite,
+            _ => line.Kind,
+        };
         _acknowledged = 0;
         await AskAllAsync(node => new NodeOrder(new NodeSetup(kind, node, Path.Combine(_directory, $"{node}"), addresses[node], members)), cancellationToken);
         await LeadAtFirstAsync(cancellationToken);

@@ -24,7 +24,10 @@ internal static class LibrarySystemExtensions
     {
         // dotNext's TCP transport does not forward commands to the leader, and services and batches are features of DEngine.
         LibrarySystem.DotNext => line is { IsAtFollower: false, Kind: NodeKind.StateMachine, BatchSize: 1 },
-        LibrarySystem.PlainSqlite => line.Kind == NodeKind.Database,
+        LibrarySystem.PlainSqlite => line.Sql != SqlOperation.None,
+
+        // No release has the package for EF Core yet, and dqlite has no provider.
+        _ when line.Kind == NodeKind.EntityFramework => system == LibrarySystem.Today,
 
         // dqlite runs every query at the leader.
         LibrarySystem.Dqlite => line.Sql is SqlOperation.Insert or SqlOperation.LinearizableLookup,

@@ -24,18 +24,19 @@ internal sealed class EngineNode(EmbeddedEngine engine, NodeKind kind) : ICounte
         var services = new EngineServices();
         if (setup.Kind == NodeKind.Database) DatabaseWorkload.AddTo(services, Name);
         else services.StateMachines[Name] = setup.Kind == NodeKind.Service ? () => new CounterService() : () => new CounterMachine();
-        var cluster = new ClusterOptions
-        {
-            NodeId = (uint)setup.Index + 1,
-            ListenAddress = setup.ListenAddress,
-            InitialCluster = [.. setup.Members.Select((address, index) => new ClusterMember { Id = (uint)index + 1, Address = address })],
-            DbRootDir = Path.Combine(setup.Directory, "db"),
-            LogDir = Path.Combine(setup.Directory, "logs"),
-        };
-        EmbeddedEngine engine = await EmbeddedEngine.StartAsync(new DEngineOptions { Cluster = cluster }, services);
+        EmbeddedEngine engine = await EmbeddedEngine.StartAsync(new DEngineOptions { Cluster = ClusterOf(setup) }, services);
         await engine.WaitReadyAsync();
         return new EngineNode(engine, setup.Kind);
     }
+
+    public static ClusterOptions ClusterOf(NodeSetup setup) => new()
+    {
+        NodeId = (uint)setup.Index + 1,
+        ListenAddress = setup.ListenAddress,
+        InitialCluster = [.. setup.Members.Select((address, index) => new ClusterMember { Id = (uint)index + 1, Address = address })],
+        DbRootDir = Path.Combine(setup.Directory, "db"),
+        LogDir = Path.Combine(setup.Directory, "logs"),
+    };
 
     public Task ProposeAsync(Caller caller) => kind switch
     {
@@ -44,7 +45,9 @@ internal sealed class EngineNode(EmbeddedEngine engine, NodeKind kind) : ICounte
         _ => caller.BatchSize > 1 ? ProposeBatchesAsync(caller) : ProposeCommandsAsync(caller),
     };
 
-    public async Task HandOverAsync()
+    public Task HandOverAsync() => HandOverAsync(engine);
+
+    public static async Task HandOverAsync(EmbeddedEngine engine)
     {
         try
         {

@@ -21,17 +21,21 @@ internal static class ItemsSql
         {string.Concat(Enumerable.Range(1, Tables - 1).Select(CreateUnusedTable))}
         """;
 
+    public static string InsertCount { get; } = $"SELECT max(id) - {InitialRows} FROM items";
+
+    public static int NextId() => Random.Shared.Next(InitialRows) + 1;
+
     /// <summary>Looks up a random row by its key.</summary>
     public static string Find(SqliteConnection connection)
     {
         using var find = new SqliteCommand("SELECT note FROM items WHERE id = $id", connection);
-        find.Parameters.AddWithValue("$id", Random.Shared.Next(InitialRows) + 1);
+        find.Parameters.AddWithValue("$id", NextId());
         return (string?)find.ExecuteScalar() ?? throw new InvalidDataException("A row is missing.");
     }
 
     public static long CountInserts(SqliteConnection connection)
     {
-        using var count = new SqliteCommand($"SELECT max(id) - {InitialRows} FROM items", connection);
+        using var count = new SqliteCommand(InsertCount, connection);
         return (long)count.ExecuteScalar()!;
     }
 

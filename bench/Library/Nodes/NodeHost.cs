@@ -49,6 +49,7 @@ internal static class NodeHost
     {
         NodeKind.DotNext => await DotNextCounterNode.StartAsync(setup),
         NodeKind.PlainSqlite => new PlainSqliteNode(setup),
+        NodeKind.EntityFramework or NodeKind.PlainEntityFramework => await EntityFrameworkNode.StartAsync(setup),
         _ => await EngineNode.StartAsync(setup),
     };
 

@@ -1,7 +1,7 @@
 namespace DEngine.Bench.Library.Nodes;
 
 /// <summary>What a node replicates.</summary>
-internal enum NodeKind { StateMachine, Service, DotNext, Database, PlainSqlite }
+internal enum NodeKind { StateMachine, Service, DotNext, Database, PlainSqlite, EntityFramework, PlainEntityFramework }
 
 /// <summary>The settings of a new node.</summary>
 /// <param name="Kind">What the node replicates.</param>
