@@ -13,7 +13,7 @@ hostings=("$@")
 # The program with a state machine is built beside this one.
 newest_hosting=11.0.0
 libraries=(DEngine DEngine.AspNetCore DEngine.Client DEngine.Core DEngine.Etcd DEngine.Extensions.Hosting DEngine.Network DEngine.Protocol DEngine.Runtime DEngine.Simulation
-  DEngine.S3 DEngine.Sqlite DEngine.Storage DEngine.Storage.Faster DEngine.Testing)
+  DEngine.EntityFrameworkCore DEngine.S3 DEngine.Sqlite DEngine.Storage DEngine.Storage.Faster DEngine.Testing)
 # test-extensions.sh uses these.
 extensions=(DEngine.Extensions.{Caching,Configuration,DataProtection,DistributedLock,Orleans} DEngine.Aspire.{Client,Hosting})
 work=$(mktemp -d)
@@ -250,9 +250,11 @@ excluded=$(dotnet msbuild "$work/web" -getProperty:DefaultItemExcludes)
 [ ! -e "$work/web/out/AWSSDK.Core.dll" ] || fail "a package other than DEngine.S3 brings the AWS SDK"
 program s3 transport/Integrations/S3/README.md Microsoft.NET.Sdk.Web "DEngine.S3=$version"
 program database transport/Integrations/Sqlite/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.Sqlite=$version"
+program context transport/Integrations/EntityFrameworkCore/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.EntityFrameworkCore=$version"
 
 "$root/.ci/test-tutorial.sh" "$work/packages"
 [ -z "${TRIMMED:-}" ] || "$root/.ci/test-tutorial.sh" "$work/packages" docs/guides/sqlite.md
+[ -z "${TRIMMED:-}" ] || "$root/.ci/test-tutorial.sh" "$work/packages" docs/guides/ef-core.md
 
 for library in "${libraries[@]}"; do
   unpacked=$NUGET_PACKAGES/${library,,}/$version

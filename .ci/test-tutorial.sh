@@ -32,7 +32,7 @@ step() {
 
 # save SENTENCE TEXT
 save() {
-  [[ $1 =~ ^In\ \`([^\`]+)\`,\ replace\ the\ comment\ \`([^\`]+)\`:$ ]] || [[ $1 =~ \`([^\`]+)\`:$ ]] || fail "no file is named in: $1"
+  [[ $1 =~ ^In\ \`([^\`]+)\`,\ replace\ the\ [a-z]+\ \`([^\`]+)\`:$ ]] || [[ $1 =~ \`([^\`]+)\`:$ ]] || fail "no file is named in: $1"
   local file=${BASH_REMATCH[1]} comment=${BASH_REMATCH[2]:-} old
   if [ -z "$comment" ]; then printf '%s' "$2" >"$file"; return; fi
   old=$(<"$file")
