@@ -26,8 +26,8 @@ internal readonly record struct SlowdownTraffic(Senders Senders, int BatchSize)
         (Senders.One, 1) => (896, TimeSpan.FromMilliseconds(5)),
         (Senders.All, 1) => (768, TimeSpan.FromMilliseconds(6)),
         (_, 1) => (1408, TimeSpan.FromMilliseconds(3)),
-        (Senders.One, _) => (1920, TimeSpan.FromMilliseconds(2)),
-        (Senders.All, _) => (1644, TimeSpan.FromMilliseconds(2)),
+        (Senders.One, _) => (1920, TimeSpan.FromMilliseconds(1.5)),
+        (Senders.All, _) => (1644, TimeSpan.FromMilliseconds(1.5)),
         _ => (3016, TimeSpan.FromMilliseconds(1)),
     };
 

@@ -32,8 +32,9 @@ internal sealed class OperationBacklog(
 
     /// <summary>
     /// The most commands that batches can have in the largest window, and in the windows of all state machines together. A smaller window holds
-    /// proportionally fewer. Batches get more than single commands because they exist to send more per round trip. 1,920 commands that suddenly take 2 ms
-    /// each are applied in 3.84 s. Busy nodes also delay the commit and the reply by up to four passes of one batch each, which makes 4.86 s.
+    /// proportionally fewer. Batches get more than single commands because they exist to send more per round trip. 1,920 commands that suddenly take
+    /// 1.5 ms each are applied in 2.9 s, and busy nodes delay the commit and the reply by up to four passes of one batch each, which makes 3.6 s. That must
+    /// stay below two forward timeouts, because a follower then retries for the second time, and such slow passes cannot commit that retry in time.
     /// </summary>
     private const int BatchedCommandsMax = 1920;
 

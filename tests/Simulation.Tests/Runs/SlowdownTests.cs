@@ -14,12 +14,16 @@ public sealed class SlowdownTests
 {
     private const ulong OneSendsBatches = 52, OneSends = 124, AllSendBatches = 196, OthersJoin = 268, OthersJoinWithBatches = 340, AllSend = 412;
 
+    /// <summary>At 2 ms per command, the follower in this run abandons its second attempt before the leader replies.</summary>
+    private const ulong FollowerSendsBatches = 1780;
+
     [Theory]
     [InlineData(AllSend, 700)]
     [InlineData(OneSends, 896)]
     [InlineData(OthersJoin, 896)]
     [InlineData(AllSendBatches, 1500)]
     [InlineData(OneSendsBatches, 1920)]
+    [InlineData(FollowerSendsBatches, 1920)]
     [InlineData(OthersJoinWithBatches, 1800)]
     public void Callers_get_exact_outcomes_when_a_full_window_becomes_as_slow_as_the_guide_allows(ulong seed, int backlogMin)
     {

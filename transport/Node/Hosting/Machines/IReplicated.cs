@@ -45,8 +45,8 @@ public interface IReplicated<out TMachine>
     /// </para>
     /// <para>
     /// A node has at most 1,920 commands in flight, and queues further batches. If fast commands suddenly become slow, all later writes
-    /// wait for that backlog. With the default timeout of 5 seconds, outcomes stay exact up to 2 ms per command. While other nodes start to send, the backlog
-    /// can reach 3,016 commands, which allows 1 ms. A single batch that takes longer than the election timeout can cause an election.
+    /// wait for that backlog. With the default timeout of 5 seconds, outcomes stay exact up to 1.5 ms per command. While other nodes start to send, the
+    /// backlog can reach 3,016 commands, which allows 1 ms. A single batch that takes longer than the election timeout can cause an election.
     /// </para>
     /// </remarks>
     /// <exception cref="InvalidRequestException">
