@@ -112,6 +112,7 @@ public sealed class QueryTests
         db.Database.CloseConnection();
         Rejects("ExecuteSql", () => db.Tags.FromSql($"INSERT INTO Tags (Uses) VALUES (1) RETURNING *").ToList());
         Rejects("same call", () => db.Database.ExecuteSql($"PRAGMA foreign_keys = OFF"));
+        Rejects("PRAGMA foreign_keys", () => db.Database.ExecuteSql($"PRAGMA defer_foreign_keys = ON; DELETE FROM Tags"));
         Rejects("data directories", () => db.Database.EnsureDeleted());
         Assert.Contains("atomic", Assert.Throws<SqliteException>(() => db.Database.ExecuteSql($"BEGIN")).Message, StringComparison.Ordinal);
 

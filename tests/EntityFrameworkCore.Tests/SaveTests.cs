@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Identity.EntityFrameworkCore;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace DEngine.EntityFrameworkCore.Tests;
@@ -55,6 +56,38 @@ public sealed class SaveTests
             Assert.Equal((ticket.Issued, ticket.Parent.Id), (stored.Issued, stored.Parent!.Id));
             Assert.True(stored.Parent.Issued > stored.Issued.AddHours(23));
         }
+    }
+
+    [Fact]
+    public async Task A_row_references_the_key_that_the_database_has_generated_and_not_the_one_that_it_ignored()
+    {
+        await using Instances app = await Instances.StartAsync<RouteContext>();
+        RouteContext db = app.Open<RouteContext>();
+        db.Database.ExecuteSql($"INSERT INTO Stop (Id) VALUES (1)");
+        db.Add(new Route { Start = new Stop { Id = 1 } });
+        await db.SaveChangesAsync();
+        Assert.Equal(2, await db.Set<Route>().Select(route => route.Start!.Id).SingleAsync());
+    }
+
+    [Fact]
+    public async Task A_new_owned_entity_in_an_existing_row_references_a_generated_key_instead_of_its_default()
+    {
+        await using Instances app = await Instances.StartAsync<RouteContext>();
+        RouteContext db = app.Open<RouteContext>();
+        Route route = db.Add(new Route { Start = new Stop() }).Entity;
+        await db.SaveChangesAsync();
+        route.Detour = new Detour { Via = new Stop() };
+        await db.SaveChangesAsync();
+        Assert.Equal(2, await db.Set<Route>().Select(stored => stored.Detour!.ViaId).SingleAsync());
+        Assert.Equal(2, route.Detour.ViaId);
+    }
+
+    [Fact]
+    public async Task A_script_can_have_thousands_of_statements_as_HasData_generates_them()
+    {
+        await using Instances app = await Instances.StartAsync<RouteContext>();
+        string script = string.Concat(Enumerable.Repeat("INSERT INTO Stop DEFAULT VALUES; SELECT changes();", 10_000));
+        Assert.Equal(10_000, await app.Open<RouteContext>().Database.ExecuteSqlRawAsync(script));
     }
 
     [Fact]
@@ -159,6 +192,36 @@ public sealed class SaveTests
             ticket.Property(t => t.Id).HasDefaultValueSql("hex(randomblob(16))");
             ticket.Property(t => t.Issued).HasDefaultValueSql("datetime('now')");
         });
+    }
+
+    internal sealed class Stop
+    {
+        public int Id { get; set; }
+    }
+
+    internal sealed class Route
+    {
+        public int Id { get; set; }
+
+        public Stop? Start { get; set; }
+
+        public Detour? Detour { get; set; }
+    }
+
+    internal sealed class Detour
+    {
+        public int ViaId { get; set; }
+
+        public Stop? Via { get; set; }
+    }
+
+    internal sealed class RouteContext(DbContextOptions<RouteContext> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder)
+        {
+            modelBuilder.Entity<Stop>().Property(stop => stop.Id).Metadata.SetBeforeSaveBehavior(PropertySaveBehavior.Ignore);
+            modelBuilder.Entity<Route>().OwnsOne(route => route.Detour).Property(detour => detour.ViaId).HasDefaultValue(1);
+        }
     }
 
     private sealed class Interceptor : DbCommandInterceptor, ISaveChangesInterceptor

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Microsoft.Data.Sqlite;
+using SQLitePCL;
 
 namespace DEngine.EntityFrameworkCore;
 
@@ -12,16 +13,32 @@ internal static class ProviderFunctions
 {
     private const string Collation = "EF_DECIMAL";
 
-    /// <summary>Returns false if the SQL certainly uses none of the functions, which saves a query the cost of registering them.</summary>
+    /// <summary>Returns false if the SQL itself names none of the functions, which saves a query the cost of registering them.</summary>
     public static bool MayBeUsedBy(string sql) => sql.Contains("ef_", StringComparison.OrdinalIgnoreCase)
         || sql.Contains("regexp", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Backtracking could block the event loop for an unlimited time, so a command fails if its pattern needs it.</summary>
-    public static void RegisterForCommands(SqliteConnection connection) => Register(connection, RegexOptions.NonBacktracking);
+    public static void RegisterForCommands(SqliteConnection connection) => Register(connection, IsMatchInCommand);
 
-    public static void RegisterForQueries(SqliteConnection connection) => Register(connection, RegexOptions.None);
+    public static void RegisterForQueries(SqliteConnection connection) => Register(connection, Regex.IsMatch);
 
-    private static void Register(SqliteConnection connection, RegexOptions regexOptions)
+    /// <summary>
+    /// Backtracking could block the event loop for an unlimited time, so a command fails if its pattern needs it. The process's default timeout does not apply,
+    /// because it would fail the command only on a slow node.
+    /// </summary>
+    private static bool IsMatchInCommand(string text, string pattern)
+    {
+        try
+        {
+            return Regex.IsMatch(text, pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, Regex.InfiniteMatchTimeout);
+        }
+        catch (OutOfMemoryException failure)
+        {
+            // This code halts the replica. Any other would roll the command back on this node alone.
+            throw new SqliteException(failure.Message, raw.SQLITE_NOMEM);
+        }
+    }
+
+    private static void Register(SqliteConnection connection, Func<string, string, bool> isMatch)
     {
         AddOperator("ef_add", static (left, right) => left + right);
         AddOperator("ef_multiply", static (left, right) => left * right);
@@ -37,8 +54,7 @@ internal static class ProviderFunctions
             static ((decimal Sum, long Count) total, decimal? value) => value is { } term ? (total.Sum + term, total.Count + 1) : total,
             static total => total.Count == 0 ? (decimal?)null : total.Sum / total.Count);
         connection.CreateCollation(Collation, static (left, right) => Nullable.Compare(TryParse(left), TryParse(right)));
-        connection.CreateFunction("regexp", (string? pattern, string? text) =>
-            pattern is null || text is null ? (bool?)null : Regex.IsMatch(text, pattern, regexOptions | RegexOptions.CultureInvariant));
+        connection.CreateFunction("regexp", (string? pattern, string? text) => pattern is null || text is null ? (bool?)null : isMatch(text, pattern));
 
         void AddOperator(string name, Func<decimal?, decimal?, decimal?> compute) => connection.CreateFunction(name, compute);
 

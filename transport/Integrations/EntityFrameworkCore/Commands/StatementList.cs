@@ -27,7 +27,7 @@ internal enum StatementAction
     /// <summary>Runs it, and ignores its result.</summary>
     Run,
 
-    /// <summary>Adds the number of changed rows to its series.</summary>
+    /// <summary>Adds the number of changed rows to a total, which is the only value of its series.</summary>
     Count,
 
     /// <summary>Rolls the command back unless it returns the number 1, as EF Core's statements do if they have affected their row.</summary>

@@ -26,7 +26,7 @@ internal sealed class StatementRun(DatabaseWriter database, StatementList list)
                 database.Execute(sql, values);
                 break;
             case StatementAction.Count:
-                Series[series[0]].Add((long)database.Execute(sql, values));
+                Series[series[0]] = [(Series[series[0]] is [long total] ? total : 0) + database.Execute(sql, values)];
                 break;
             case StatementAction.Check:
                 if (ReadFirstRow(sql, values, columns: 1) is not [1L]) throw new RowCountException(position);

@@ -14,7 +14,15 @@ internal sealed class ReplicatedMigrationExecutor : IMigrationCommandExecutor
         ScriptBuilder script, IEnumerable<MigrationCommand> commands, IRelationalConnection connection, bool blocks, CancellationToken cancellationToken)
     {
         foreach (MigrationCommand command in commands) script.AddScript(command.CommandText);
-        return !script.HasStopped(await ((ReplicatedConnection)connection).Session.SendAsync(script.Build(), blocks, cancellationToken).ConfigureAwait(false));
+        DatabaseSession session = ((ReplicatedConnection)connection).Session;
+
+        // The condition makes a retry safe. After a halt, a retry would only halt the database again as soon as an operator has skipped the migration.
+        ValueTask<List<object?>[]> reply = script.HasCondition
+            ? session.Client.RetryAsync(SendAsync, retriesWhileHalted: false, blocks, cancellationToken)
+            : SendAsync();
+        return !script.HasStopped(await reply.ConfigureAwait(false));
+
+        ValueTask<List<object?>[]> SendAsync() => session.SendAsync(script.Build(), blocks, cancellationToken);
     }
 
     public void ExecuteNonQuery(IEnumerable<MigrationCommand> migrationCommands, IRelationalConnection connection) =>

@@ -21,7 +21,8 @@ internal sealed class SeedingLock(IHistoryRepository history, DatabaseClient cli
         try
         {
             _lock = await client.RetryAsync(
-                () => client.Engine.Client.LockAsync($"dengine/ef-core/{client.Name}", cancellationToken), blocks, cancellationToken).ConfigureAwait(false);
+                () => client.Engine.Client.LockAsync($"dengine/ef-core/{client.Name}", cancellationToken), retriesWhileHalted: false, blocks, cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (StorageFullException)
         {

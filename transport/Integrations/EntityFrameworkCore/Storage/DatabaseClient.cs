@@ -74,7 +74,7 @@ internal sealed partial class DatabaseClient(IServiceProvider services, string n
     /// Retries a request while the cluster cannot serve it. An application that gave up at startup would stop its node, which the cluster may need to form,
     /// to copy the database, or to accept an operator's repair.
     /// </summary>
-    public async ValueTask<T> RetryAsync<T>(Func<ValueTask<T>> request, bool blocks, CancellationToken cancellationToken)
+    public async ValueTask<T> RetryAsync<T>(Func<ValueTask<T>> request, bool retriesWhileHalted, bool blocks, CancellationToken cancellationToken)
     {
         for (long start = Stopwatch.GetTimestamp(); ;)
         {
@@ -82,8 +82,9 @@ internal sealed partial class DatabaseClient(IServiceProvider services, string n
             {
                 return await request().WaitIf(blocks).ConfigureAwait(false);
             }
-            catch (DEngineException failure) when (IsTransient(failure) && !Engine.Completion.IsCompleted && Stopwatch.GetElapsedTime(start) < MaxWait)
+            catch (DEngineException failure) when (IsTransient(failure) || (retriesWhileHalted && failure is StateMachineHaltedException))
             {
+                if (Engine.Completion.IsCompleted || Stopwatch.GetElapsedTime(start) > MaxWait) throw;
                 if (services.GetService<ILoggerFactory>() is { } loggers)
                     LogWaiting(loggers.CreateLogger("DEngine.EntityFrameworkCore"), name, failure.Message);
             }
@@ -93,8 +94,8 @@ internal sealed partial class DatabaseClient(IServiceProvider services, string n
         }
     }
 
-    private static bool IsTransient(DEngineException failure) => failure
-        is NoLeaderException or NotReadyException or OverloadedException or UnknownOutcomeException or StateMachineHaltedException or KeyLockLostException;
+    private static bool IsTransient(DEngineException failure) =>
+        failure is NoLeaderException or NotReadyException or OverloadedException or UnknownOutcomeException or KeyLockLostException;
 
     [LoggerMessage(1410, LogLevel.Warning, "The migration of the database \"{Name}\" is waiting for the cluster. {Problem}")]
     private static partial void LogWaiting(ILogger logger, string name, string problem);

@@ -62,6 +62,6 @@ internal sealed class DatabaseSession(DatabaseClient client, ReadConsistency con
         return client.SendAsync(list, blocks, cancellationToken);
     }
 
-    private ValueTask<QueryConnection> OpenWithRetriesAsync(bool blocks, CancellationToken cancellationToken) =>
-        client.RetryAsync(() => client.OpenAsync(DEngine.Consistency.Linearizable, blocks, cancellationToken), blocks, cancellationToken);
+    private ValueTask<QueryConnection> OpenWithRetriesAsync(bool blocks, CancellationToken cancellationToken) => client.RetryAsync(
+        () => client.OpenAsync(DEngine.Consistency.Linearizable, blocks, cancellationToken), retriesWhileHalted: true, blocks, cancellationToken);
 }

@@ -7,8 +7,8 @@ using IsolationLevel = System.Data.IsolationLevel;
 namespace DEngine.EntityFrameworkCore;
 
 /// <summary>
-/// EF Core's view of a context's <see cref="DatabaseSession"/>. There is nothing to open, because each query and each write finds its own way to the database.
-/// It rejects transactions, and access to the ADO.NET connection from outside EF Core.
+/// EF Core's view of a context's <see cref="DatabaseSession"/>. There is nothing to open, because each query gets its own connection, and each write goes
+/// through the log. It rejects transactions, and access to the ADO.NET connection from outside EF Core.
 /// </summary>
 internal sealed class ReplicatedConnection : RelationalConnection
 {

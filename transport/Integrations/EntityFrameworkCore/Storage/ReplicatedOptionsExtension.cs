@@ -26,6 +26,7 @@ internal sealed class ReplicatedOptionsExtension(DatabaseClient client, ReadCons
         services
             .Replace(ServiceDescriptor.Singleton<IRelationalCommandBuilderFactory, ReplicatedCommandBuilderFactory>())
             .Replace(ServiceDescriptor.Scoped<IRelationalConnection, ReplicatedConnection>())
+            .Replace(ServiceDescriptor.Scoped<IDatabase, SharedRowDatabase>())
             .Replace(ServiceDescriptor.Scoped<IBatchExecutor, ReplicatedBatchExecutor>())
             .Replace(ServiceDescriptor.Scoped<IRelationalDatabaseCreator, ReplicatedDatabaseCreator>())
             .Replace(ServiceDescriptor.Scoped<IHistoryRepository, ReplicatedHistoryRepository>())

@@ -1,11 +1,12 @@
+using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Update;
 
 namespace DEngine.EntityFrameworkCore;
 
 /// <summary>
-/// The keys that the earlier steps of a save will generate, by their temporary values. EF Core would wait for such a key before it sends the rows that use it.
-/// Here, all rows travel together, so each use becomes a <see cref="ReturnedValue"/>.
+/// The keys that the earlier steps of a save will generate, by the values that they have until then. EF Core would wait for such a key before it sends the
+/// rows that use it. Here, all rows travel together, so each use becomes a <see cref="ReturnedValue"/>.
 /// </summary>
 internal sealed class GeneratedKeys
 {
@@ -15,7 +16,7 @@ internal sealed class GeneratedKeys
     {
         foreach ((int position, IColumnModification column) in change.ReturnedColumns.Index())
         {
-            if (column is not { Property: { } property, Value: { } temporary } || !column.Entry!.HasTemporaryValue(property)) continue;
+            if (column is not { Property: { } property, Value: { } temporary, Entry.EntityState: EntityState.Added } || !property.IsKey()) continue;
             if (!_keys.TryGetValue(property, out Dictionary<object, ReturnedValue>? sources)) _keys[property] = sources = new(property.GetKeyValueComparer());
             sources[temporary] = new ReturnedValue(step, position);
         }

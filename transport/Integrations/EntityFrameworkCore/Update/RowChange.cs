@@ -21,7 +21,7 @@ internal sealed class RowChange
         (Source, Command) = (source, command);
         foreach (IColumnModification column in source.ColumnModifications)
         {
-            if (!(column.IsWrite || (column.IsRead && source.EntityState == EntityState.Added)) || keys.Find(column) is not { } key) continue;
+            if (column is not ({ IsWrite: true } or { IsRead: true, Entry.EntityState: EntityState.Added }) || keys.Find(column) is not { } key) continue;
 
             // As long as its value is temporary, EF Core leaves the key of an entity's second table, or a foreign key with a default, to the database.
             (column.IsRead, column.IsWrite) = (false, true);

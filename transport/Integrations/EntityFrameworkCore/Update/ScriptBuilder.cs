@@ -13,8 +13,10 @@ internal sealed class ScriptBuilder
 
     public bool LeavesForeignKeysOff { get; private set; }
 
+    public bool HasCondition => _list.FindSeries(Stopped) is not null;
+
     /// <summary>Returns the number of changed rows in the reply to a script that has no condition.</summary>
-    public static int CountChanges(List<object?>[] reply) => (int)reply.SelectMany(static series => series).Sum(static count => (long)count!);
+    public static int CountChanges(List<object?>[] reply) => reply is [[long total]] ? (int)total : 0;
 
     public void AddScript(string sql, SqliteParameterCollection? parameters = null)
     {
@@ -22,6 +24,10 @@ internal sealed class ScriptBuilder
         foreach (List<SqlToken> tokens in SqlTokenizer.ReadStatements(sql))
         {
             _changesSchema |= tokens[0].IsName("CREATE", "ALTER", "DROP", "REINDEX", "PRAGMA");
+            if (tokens is [var pragma, var name, ..] && pragma.Is("PRAGMA") && name.IsName("defer_foreign_keys"))
+                throw new InvalidOperationException(
+                    "A replicated database does not support PRAGMA defer_foreign_keys. Reorder the statements, or use PRAGMA foreign_keys to turn the keys "
+                    + "and their actions off and on again.");
             if (ReadForeignKeysPragma(tokens) is { } isOn)
             {
                 _list.Add(isOn ? StatementAction.ForeignKeysOn : StatementAction.ForeignKeysOff, "", values);

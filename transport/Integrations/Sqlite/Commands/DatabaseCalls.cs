@@ -6,7 +6,7 @@ namespace DEngine.Sqlite;
 
 /// <summary>
 /// Sends commands and confirms reads. With <c>blocks</c>, a method waits on the caller's thread and returns a completed task, so that synchronous callers
-/// make progress even if they occupy the whole thread pool.
+/// make progress even if they occupy the whole thread pool. Only a migration needs a thread of the pool.
 /// </summary>
 internal static class DatabaseCalls
 {

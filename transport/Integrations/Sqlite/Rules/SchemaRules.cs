@@ -151,7 +151,7 @@ internal static class SchemaRules
     private static bool IsMissingFeature(string error) => Array.Exists(MissingFeatures, feature => error.Contains(feature, StringComparison.Ordinal));
 
     private static string Advise(string error) => IsMissingFeature(error) && !error.Contains("string literal", StringComparison.Ordinal)
-        ? $"{error} Commands can use only SQLite's own functions, collations and tokenizers. Compute the value in the handler."
+        ? $"{error} Commands can use only SQLite's own functions, collations and tokenizers. Compute the value in your code."
         : error;
 
     private static string ModuleOf(SchemaObject table) =>

@@ -81,7 +81,8 @@ internal sealed class MigrationWait(StoreService service, Func<bool> reachesMajo
         }
         catch (UnknownOutcomeException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new UnknownOutcomeException($"The outcome is unknown, because {cause}. The migration may have run, or may still run. It is safe to retry.");
+            throw new UnknownOutcomeException(
+                $"The outcome is unknown, because {cause}. The migration may have run, or may still run. It is safe to retry, except for ExecuteSql.");
         }
     }
 }
