@@ -110,7 +110,9 @@ public sealed class SaveTests
         BlogContext db = app.Open<BlogContext>();
         await db.Database.ExecuteSqlRawAsync("PRAGMA journal_mode = WAL; CREATE TABLE IF NOT EXISTS log (line UNIQUE); INSERT INTO log VALUES ({0})", 1);
         Assert.Throws<SqliteException>(() => db.Database.ExecuteSqlRaw("INSERT INTO log VALUES (2); INSERT INTO log VALUES (1)"));
-        Assert.Equal([1], await db.Database.SqlQuery<int>($"SELECT line AS Value FROM log").ToListAsync());
+        Assert.Equal(1, db.Database.ExecuteSqlRaw("PRAGMA busy_timeout(5000); PRAGMA cache_size = -2000; INSERT INTO log VALUES (3)"));
+        Assert.Equal(2, db.Database.ExecuteSqlRaw("BEGIN TRANSACTION; INSERT INTO log VALUES (4); DELETE FROM log WHERE line = 3; COMMIT;"));
+        Assert.Equal([1, 4], await db.Database.SqlQuery<int>($"SELECT line AS Value FROM log").ToListAsync());
     }
 
     [Fact]

@@ -26,7 +26,13 @@ internal static class BankApplication
 
         WebApplication app = builder.Build();
         if (app.RunDEngineRecovery(args)) return;
-        using (IServiceScope scope = app.Services.CreateScope()) await scope.ServiceProvider.GetRequiredService<Bank>().Database.MigrateAsync();
+        using (IServiceScope scope = app.Services.CreateScope())
+        {
+            Bank bank = scope.ServiceProvider.GetRequiredService<Bank>();
+            await bank.Database.MigrateAsync();
+            await bank.Database.ExecuteSqlRawAsync("PRAGMA journal_mode = WAL; PRAGMA foreign_keys = ON");
+        }
+
         app.UseDEngineErrors();
         app.MapPost("/transfers/{note}", TransferAsync);
         app.MapDelete("/scans", (Bank db) => db.Set<Scan>().OrderBy(s => s.Id).Take(5).ExecuteDeleteAsync());

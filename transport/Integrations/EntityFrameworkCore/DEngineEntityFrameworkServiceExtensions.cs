@@ -1,6 +1,7 @@
 using DEngine;
 using DEngine.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -77,6 +78,9 @@ public static class DEngineEntityFrameworkServiceExtensions
     private static Action<IServiceProvider, DbContextOptionsBuilder> Use(string name, Action<DbContextOptionsBuilder>? configure) => (provider, options) =>
     {
         new ReplicatedOptionsExtension(new DatabaseClient(provider, name), Consistency.Linearizable).AddTo(options.UseSqlite());
+
+        // The warning says that a table rebuild can be left half done, but here it is atomic.
+        options.ConfigureWarnings(static warnings => warnings.Ignore(RelationalEventId.NonTransactionalMigrationOperationWarning));
         configure?.Invoke(options);
     };
 }

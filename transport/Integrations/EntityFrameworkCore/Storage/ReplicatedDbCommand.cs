@@ -48,7 +48,8 @@ internal sealed class ReplicatedDbCommand(ReplicatedDbConnection connection) : S
         if (script.LeavesForeignKeysOff)
             throw new InvalidOperationException(
                 "PRAGMA foreign_keys lasts only for one call on a replicated database. Turn foreign keys off and on again in the same call of ExecuteSql.");
-        return ScriptBuilder.CountChanges(await connection.Session.SendAsync(script.Build(), blocks, cancellationToken).ConfigureAwait(false));
+        StatementList list = script.Build();
+        return list.Steps.Count == 0 ? 0 : ScriptBuilder.CountChanges(await connection.Session.SendAsync(list, blocks, cancellationToken).ConfigureAwait(false));
     }
 
     private async Task<DbDataReader> QueryAsync(bool blocks, CancellationToken cancellationToken)

@@ -21,22 +21,16 @@ internal sealed class ScriptBuilder
     public void AddScript(string sql, SqliteParameterCollection? parameters = null)
     {
         Func<string, object?> values = StatementListBuilder.ValuesOf(parameters);
-        foreach (List<SqlToken> tokens in SqlTokenizer.ReadStatements(sql))
+        List<SqlToken[]> statements = [.. SqlTokenizer.ReadStatements(sql).Select(static tokens => tokens.ToArray())];
+
+        // The script is atomic anyway. A transaction that it leaves open is rejected by the database.
+        if (statements is [var first, .., var last] && IsOnly(first, "BEGIN") && (IsOnly(last, "COMMIT") || IsOnly(last, "END")))
+            statements = statements[1..^1];
+        foreach (SqlToken[] tokens in statements)
         {
-            _changesSchema |= tokens[0].IsName("CREATE", "ALTER", "DROP", "REINDEX", "PRAGMA");
-            if (tokens is [var pragma, var name, ..] && pragma.Is("PRAGMA") && name.IsName("defer_foreign_keys"))
-                throw new InvalidOperationException(
-                    "A replicated database does not support PRAGMA defer_foreign_keys. Reorder the statements, or use PRAGMA foreign_keys to turn the keys "
-                    + "and their actions off and on again.");
-            if (ReadForeignKeysPragma(tokens) is { } isOn)
-            {
-                _list.Add(isOn ? StatementAction.ForeignKeysOn : StatementAction.ForeignKeysOff, "", values);
-                LeavesForeignKeysOff = !isOn;
-            }
-            else
-            {
-                _list.Add(StatementAction.Count, sql[tokens[0].Start..tokens[^1].End], values, Changes);
-            }
+            if (tokens is [var pragma, var name, ..] && pragma.Is("PRAGMA") && TryAddPragma(name, tokens.AsSpan(2))) continue;
+            _changesSchema |= tokens[0].IsName("CREATE", "ALTER", "DROP", "REINDEX");
+            _list.Add(StatementAction.Count, sql[tokens[0].Start..tokens[^1].End], values, Changes);
         }
     }
 
@@ -51,10 +45,30 @@ internal sealed class ScriptBuilder
 
     public StatementList Build() => _list.Build(_changesSchema);
 
-    /// <returns>Whether the statement turns foreign keys on or off, or null if it is another statement.</returns>
-    private static bool? ReadForeignKeysPragma(List<SqlToken> tokens) =>
-        tokens is [var pragma, var name, var assignment, var value, ..] && pragma.Is("PRAGMA") && name.IsName("foreign_keys")
-        && (assignment.Is('=') ? tokens.Count == 4 : assignment.Is('(') && tokens.Count == 5)
-            ? value.IsName("1", "on", "true", "yes")
-            : null;
+    private static bool IsOnly(SqlToken[] statement, string keyword) =>
+        statement[0].Is(keyword) && statement.Skip(1).All(static token => token.IsName("TRANSACTION", "DEFERRED", "IMMEDIATE", "EXCLUSIVE"));
+
+    /// <returns>False if the pragma is left to the database, which rejects it.</returns>
+    private bool TryAddPragma(SqlToken name, ReadOnlySpan<SqlToken> argument)
+    {
+        // Any other shape could hide a further statement after a missing semicolon.
+        if (argument is not [var opening, .. var value] || !(opening.Is('=') || opening.Is('('))) return false;
+        if (opening.Is('(')) value = value is [.., var closing] && closing.Is(')') ? value[..^1] : [];
+        if (value is [var sign, _] && sign.Is('-')) value = value[1..];
+        if (value is not [var setting]) return false;
+
+        if (name.IsName("defer_foreign_keys"))
+            throw new InvalidOperationException(
+                "A replicated database does not support PRAGMA defer_foreign_keys. Reorder the statements, or use PRAGMA foreign_keys to turn the keys and "
+                + "their actions off and on again.");
+
+        // Many applications tune their connection at startup. The node manages those settings itself.
+        if (!name.IsName("foreign_keys")) return name.IsName("journal_mode", "synchronous", "busy_timeout", "cache_size", "temp_store", "mmap_size");
+
+        bool turnsOff = !setting.IsName("1", "on", "true", "yes");
+        if (turnsOff == LeavesForeignKeysOff) return true;
+        _list.Add(turnsOff ? StatementAction.ForeignKeysOff : StatementAction.ForeignKeysOn, "", StatementListBuilder.ValuesOf(null));
+        (LeavesForeignKeysOff, _changesSchema) = (turnsOff, true);
+        return true;
+    }
 }
