@@ -7,22 +7,24 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Bench.Archives;
 
-/// <summary>What an archive of one put a second costs in S3: the time of a restore beside release 0.4.0's, and the leader's listings.</summary>
-/// <param name="Program">Today's.</param>
+/// <summary>
+/// Measures the cost of an S3 archive at one put per second: the restore time compared with release 0.4.0, and the number of the leader's listing calls.
+/// </summary>
+/// <param name="Program">The path of the current executable.</param>
 internal sealed record ArchiveCommand(string Program)
 {
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(25), Day = TimeSpan.FromDays(1);
 
-    /// <summary>The program of release 0.4.0; null: none is compared.</summary>
+    /// <summary>The executable of release 0.4.0, or null to skip the comparison.</summary>
     private string? Release { get; init; }
 
-    /// <summary>Of the writes that a restore replays.</summary>
+    /// <summary>The duration of the writes that a restore replays.</summary>
     private TimeSpan Span { get; init; } = Day;
 
-    /// <summary>The same for the release. If it is shorter, the release's time is extrapolated.</summary>
+    /// <summary>The duration of the writes that the release replays. If it is shorter than <see cref="Span"/>, the release's time is extrapolated.</summary>
     private TimeSpan ReleaseSpan { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>Of the writes before the day whose listings are counted; zero: none are.</summary>
+    /// <summary>The duration of the writes before the day whose listings are counted, or zero to skip counting them.</summary>
     private TimeSpan Age { get; init; } = 7 * Day;
 
     public static async Task<int> RunAsync(string program, string[] arguments, CancellationToken cancellationToken)
@@ -95,7 +97,7 @@ internal sealed record ArchiveCommand(string Program)
             rows.Add(measured.ToRow("0.4.0, its own form", reference: null));
             if (measured.Span < Span)
             {
-                // The release fetches one file after the other, so its time beyond that of an archive without writes grows with their number.
+                // The release downloads files one at a time, so its time, beyond that for an archive without writes, is proportional to the number of files.
                 double start = (await RestoreAsync(Release, FeatureLevel.Fourth, TimeSpan.Zero, cancellationToken)).Seconds;
                 reference = start + ((measured.Seconds - start) * (Span / measured.Span));
                 rows.Add(["0.4.0, extrapolated and not measured", $"{Span.TotalHours:0.##}", "", "", "", $"{reference:0.0}", ""]);

@@ -10,14 +10,14 @@ internal sealed class Bucket : IArchive
 
     public string Location => "the bucket";
 
-    /// <summary>A listing asks this archive, which is the product's client of the server, so that the server sees the real calls.</summary>
+    /// <summary>The archive that listings are delegated to. It is the product's own S3 client, so that the server sees the real calls.</summary>
     public IArchive? Lister { get; set; }
 
     public int Count => _files.Count;
 
     public long Bytes => _files.Values.Sum(static bytes => (long)bytes.Length);
 
-    /// <summary>In the order of S3.</summary>
+    /// <summary>The files, in the order in which S3 lists them.</summary>
     public IEnumerable<ArchiveItem> Items =>
         _files.Select(static file => new ArchiveItem(file.Key, file.Value.Length)).OrderBy(static item => item.Name, StringComparer.Ordinal);
 

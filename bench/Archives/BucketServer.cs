@@ -8,7 +8,7 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Bench.Archives;
 
-/// <summary>As much of S3 as a reader needs, on loopback: listings and whole files. It counts the calls, and checks no signature.</summary>
+/// <summary>A minimal S3 server on the loopback interface, which serves listings and whole files. It counts the calls, and does not check signatures.</summary>
 internal sealed class BucketServer : IDisposable
 {
     private const string Path = "/bench/";
@@ -24,15 +24,15 @@ internal sealed class BucketServer : IDisposable
         _ = AcceptAsync();
     }
 
-    /// <summary>They must not change during a call.</summary>
+    /// <summary>The files that the server serves. They must not change during a call.</summary>
     public Bucket Files { get; } = new();
 
     public string Location => $"s3:/{Path}?endpoint=http://{_listener.LocalEndpoint}";
 
-    /// <summary>Comes before each answer.</summary>
+    /// <summary>The delay before each response.</summary>
     public TimeSpan Delay { get; set; }
 
-    /// <summary>Keeps this process and those that it starts away from Amazon, from an instance's metadata, and from the developer's credentials.</summary>
+    /// <summary>Keeps this process and its children from contacting AWS or the instance metadata service, and from using the developer's credentials.</summary>
     public static void Isolate()
     {
         foreach (string name in Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(static name => name.StartsWith("AWS_", StringComparison.Ordinal)))
@@ -44,7 +44,7 @@ internal sealed class BucketServer : IDisposable
         foreach ((string name, string value) in variables) Environment.SetEnvironmentVariable(name, value);
     }
 
-    /// <summary>The calls since it was last asked.</summary>
+    /// <summary>Returns the numbers of calls since this method was last called, and resets them.</summary>
     public (int Listings, int Downloads) TakeCounts() => (Interlocked.Exchange(ref _listings, 0), Interlocked.Exchange(ref _downloads, 0));
 
     public void Dispose()
@@ -83,7 +83,7 @@ internal sealed class BucketServer : IDisposable
         return Files.Find(name);
     }
 
-    /// <summary>The token of the next page is the number of its first row.</summary>
+    /// <summary>Builds a listing response. The continuation token is the index of the next page's first row.</summary>
     private byte[] List(NameValueCollection query)
     {
         Interlocked.Increment(ref _listings);

@@ -18,8 +18,8 @@ using DEngine.Storage.Backups;
 namespace DEngine.Bench.Archives;
 
 /// <summary>
-/// A lone node that takes one put a second, on a clock that jumps from one to the next, so that days pass in seconds. The product's own code decides what is written,
-/// merged, listed and deleted, and does it. The node keeps its log in memory, and jobs take no time.
+/// A single node that receives one put per second, on a clock that jumps from one put to the next, so that days pass in seconds. The product's own code decides
+/// what to write, merge, list and delete, and performs those jobs. The node keeps its log in memory, and jobs take no time.
 /// </summary>
 internal sealed class FastLeader : INetwork, IPersistence, ISnapshotPort, IReplySink, INodeObserver, IArchivePort
 {
@@ -34,9 +34,9 @@ internal sealed class FastLeader : INetwork, IPersistence, ISnapshotPort, IReply
     private TimeSpan _now;
     private ulong _puts;
 
-    /// <param name="archive">Stays the caller's.</param>
-    /// <param name="options">Of the archive.</param>
-    /// <param name="level">Of the cluster. At 0.4 the archive has the form of release 0.4.0.</param>
+    /// <param name="archive">The archive to write to. The caller keeps ownership of it.</param>
+    /// <param name="options">The archive options.</param>
+    /// <param name="level">The cluster's feature level. At level 0.4, the archive has the format of release 0.4.0.</param>
     public FastLeader(IArchive archive, ArchiveOptions options, FeatureLevel level)
     {
         _archive = archive;
@@ -51,7 +51,7 @@ internal sealed class FastLeader : INetwork, IPersistence, ISnapshotPort, IReply
         Invariant.Holds(_node.Archive!.RestorableIndex > 0, "a lone node leads, and takes a first backup");
     }
 
-    /// <summary>Ends when the last put is in the archive.</summary>
+    /// <summary>Writes one put per second for the given simulated time, and returns when the last put is in the archive.</summary>
     public void Write(TimeSpan span, CancellationToken cancellationToken)
     {
         for (TimeSpan end = _now + span; _now < end; PassSecond())

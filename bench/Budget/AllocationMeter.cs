@@ -8,12 +8,12 @@ internal static class AllocationMeter
 {
     private const int Rounds = 3;
 
-    /// <summary>More than any workload allocates in a round.</summary>
+    /// <summary>An allocation limit that is higher than what any workload allocates in a round.</summary>
     private const long RoundBytesMax = 64 << 20;
 
     /// <summary>
-    /// Bytes per run in the steady state. Of several rounds the least: what the runtime allocates for itself, once, when code is compiled
-    /// anew or a type is met for the first time, is not the workload's.
+    /// Returns the bytes allocated per run in the steady state. It takes the minimum of several rounds, to exclude the runtime's one-time allocations when it
+    /// recompiles code or first loads a type.
     /// </summary>
     public static double BytesPerRun(BudgetedWorkload budgeted)
     {
@@ -25,7 +25,10 @@ internal static class AllocationMeter
         return (double)least / budgeted.Runs;
     }
 
-    /// <summary>Without a collection in between: what it leaves of the thread's block of memory unused would count as allocated.</summary>
+    /// <summary>
+    /// Returns the bytes that the runs allocate. It prevents garbage collections meanwhile, because the unused rest of the thread's allocation block would then
+    /// count as allocated.
+    /// </summary>
     private static long AllocatedBy(IWorkload workload, int runs)
     {
         GC.TryStartNoGCRegion(RoundBytesMax);

@@ -3,10 +3,10 @@ using DEngine.Bench.Workloads;
 
 namespace DEngine.Bench.Budget;
 
-/// <summary>Holds every workload against its budget of allocated bytes, which do not depend on the machine.</summary>
+/// <summary>Checks every workload against its budget of allocated bytes. Allocations do not depend on the machine.</summary>
 internal static class BudgetCommand
 {
-    /// <summary>0 when every workload keeps to its budget, 1 when not, or when the file and the workloads do not match.</summary>
+    /// <summary>Returns 0 if every workload stays within its budget, or 1 if one does not or if the file does not match the workloads.</summary>
     public static int Run(string path)
     {
         Dictionary<string, double> budgets = BudgetFile.Read(path);

@@ -2,12 +2,12 @@ using System.Text.Json;
 
 namespace DEngine.Bench.Budget;
 
-/// <summary>bench/allocation-budget.json: for each workload the bytes that one run of it may allocate.</summary>
+/// <summary>Reads bench/allocation-budget.json, which lists the bytes that one run of each workload may allocate.</summary>
 internal static class BudgetFile
 {
     private const string Name = "bench/allocation-budget.json";
 
-    /// <summary>The file of the tree that this program was built from: what was copied beside it could be an older one.</summary>
+    /// <summary>Finds the file in the source tree from which this program was built. A copy next to the binary could be outdated.</summary>
     public static string Find()
     {
         for (DirectoryInfo? directory = new(AppContext.BaseDirectory); directory is not null; directory = directory.Parent)

@@ -4,18 +4,18 @@ using DEngine.Bench.Workloads;
 namespace DEngine.Bench.Cluster;
 
 /// <summary>
-/// Load on three real servers from a process of its own, and on three engines inside that process. Prints what it measures and has no targets.
+/// Generates load on three real servers from a separate process, and on three engines embedded in that process. It prints its measurements, and has no targets.
 /// </summary>
 internal sealed class ClusterCommand(TimeSpan duration)
 {
     private const int Many = 100;
 
-    /// <summary>Connections that the many workers of the native client share, each with a session of its own.</summary>
+    /// <summary>The number of connections that the native client's workers share. Each connection has its own session.</summary>
     private const int NativeConnections = 9;
 
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(2);
 
-    /// <summary>0 when all scenarios ran, 130 when interrupted.</summary>
+    /// <summary>Runs the scenarios. Returns 0 if all of them ran, or 130 if the run was interrupted.</summary>
     public static Task<int> RunAsync(string executable, TimeSpan duration) => UntilInterruptedAsync(async stop =>
     {
         var command = new ClusterCommand(duration);
@@ -34,7 +34,7 @@ internal sealed class ClusterCommand(TimeSpan duration)
             return 0;
         });
 
-    /// <summary>What the run comes to, or 130 when it was interrupted and has tidied up.</summary>
+    /// <summary>Runs a command, and returns its exit code, or 130 if it was interrupted and has cleaned up.</summary>
     public static async Task<int> UntilInterruptedAsync(Func<CancellationToken, Task<int>> run)
     {
         using var stop = new CancellationTokenSource();

@@ -14,10 +14,10 @@ internal sealed class EmbeddedCluster : IAsyncDisposable
     {
     }
 
-    /// <summary>Of each engine, the leader's first.</summary>
+    /// <summary>The engines' clients, with the leader's first.</summary>
     public IReadOnlyList<IKeyValueClient> Clients => [.. Engines.Select(engine => engine.Client)];
 
-    /// <summary>The leader first.</summary>
+    /// <summary>The engines, with the leader first.</summary>
     public IReadOnlyList<EmbeddedEngine> Engines => [.. _engines.OrderByDescending(engine => engine.IsLeader)];
 
     public static Task<EmbeddedCluster> StartAsync(CancellationToken cancellationToken) => StartAsync(services: null, cancellationToken);

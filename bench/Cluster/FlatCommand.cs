@@ -4,18 +4,22 @@ using DEngine.Bench.Etcd.Systems;
 
 namespace DEngine.Bench.Cluster;
 
-/// <summary>Puts at full speed over 20,000 keys, on three servers whose history is bounded by 64 MiB: history and log must not make a node grow.</summary>
+/// <summary>
+/// Puts at full speed to 20,000 keys, on three servers whose history is limited to 64 MiB, and checks that the history and the log do not make a node grow.
+/// </summary>
 internal static class FlatCommand
 {
     private const int Writers = 1000, IntervalsMax = 30;
 
-    /// <summary>Of the mean of the last third over that of the second. The first third warms up.</summary>
+    /// <summary>The maximum ratio of the mean in the last third of the run to the mean in the second third. The first third is the warm-up.</summary>
     private const double GrowthMax = 1.1;
 
-    /// <summary>Memory and disk rise and fall with collections and snapshots, so an interval has many readings.</summary>
+    /// <summary>
+    /// The time between readings. Memory and disk usage rise and fall with garbage collections and snapshots, so each interval has many readings.
+    /// </summary>
     private static readonly TimeSpan ReadingInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>0 if memory and disk of every node are flat and no put failed, else 1.</summary>
+    /// <summary>Returns 0 if every node's memory and disk usage is flat and no put failed, or 1 otherwise.</summary>
     public static async Task<int> RunAsync(string executable, TimeSpan duration, CancellationToken cancellationToken)
     {
         int third = Math.Min(IntervalsMax, (int)duration.TotalSeconds) / 3;
@@ -80,7 +84,7 @@ internal static class FlatCommand
         return isFlat;
     }
 
-    /// <summary>Of one node over some time.</summary>
+    /// <summary>The resource usage of one node over a period of time.</summary>
     private sealed record Usage(double MemoryMb, double MemoryMbMax, double DiskMb, double DiskMbMax, double PerSecond)
     {
         public static Usage Over(Usage[] intervals) => new(

@@ -6,10 +6,12 @@ namespace DEngine.Bench.Cluster;
 /// <summary>Ports on the loopback address that no process listens on.</summary>
 internal static class FreePorts
 {
-    /// <summary>Below the range that outgoing connections take theirs from.</summary>
+    /// <summary>The range of ports to use. It is below the ephemeral range of outgoing connections.</summary>
     private const int First = 20_000, Count = 10_000;
 
-    /// <summary>Each call goes on behind the last, because the ports of the last may not be in use yet.</summary>
+    /// <summary>
+    /// The offset of the last port that was tried. Each call continues after it, because the ports from the previous call may not be in use yet.
+    /// </summary>
     private static int _last = Random.Shared.Next(Count);
 
     public static int[] Take(int count)

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace DEngine.Bench.Cluster;
 
-/// <summary>Load over HTTP: a kept-open connection for each worker, to the nodes in turn.</summary>
+/// <summary>Generates load over HTTP, with a persistent connection for each worker. Workers are assigned to the nodes round-robin.</summary>
 internal sealed class HttpTarget(IReadOnlyList<string> endpoints) : IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(10) };

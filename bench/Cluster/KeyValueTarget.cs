@@ -2,7 +2,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Bench.Cluster;
 
-/// <summary>Load through <see cref="IKeyValueClient"/>s: workers are dealt out to them in turn.</summary>
+/// <summary>Generates load through <see cref="IKeyValueClient"/> instances. Workers are assigned to them round-robin.</summary>
 internal sealed class KeyValueTarget(params IReadOnlyList<IKeyValueClient> clients)
 {
     private const int FillWorkers = 500;
@@ -21,7 +21,7 @@ internal sealed class KeyValueTarget(params IReadOnlyList<IKeyValueClient> clien
             await clients[worker % clients.Count].PutAsync(Keys.Bytes[key], Keys.Value, cancellationToken);
     }));
 
-    /// <summary>So many of 100 requests are reads with the node's default consistency, and the others are puts.</summary>
+    /// <summary>Returns a mixed request. The given percentage of its calls are reads with the node's default consistency, and the rest are puts.</summary>
     public Request Mix(int worker, int readPercent)
     {
         IKeyValueClient client = clients[worker % clients.Count];
@@ -44,7 +44,10 @@ internal sealed class KeyValueTarget(params IReadOnlyList<IKeyValueClient> clien
         return async key => Keys.CheckRead((await client.GetAsync(Keys.Bytes[key], ReadConsistency.Linearizable))?.Value.Length);
     }
 
-    /// <summary>Compares the version of a key, and then puts it and a second one. The keys are stored, so every transaction must succeed.</summary>
+    /// <summary>
+    /// Returns a request for a transaction that compares the version of a key, and then puts that key and a second one. The keys already exist, so every
+    /// transaction must succeed.
+    /// </summary>
     public Request Transact(int worker)
     {
         IKeyValueClient client = clients[worker % clients.Count];

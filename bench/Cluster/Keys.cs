@@ -8,7 +8,10 @@ internal sealed class Keys
 {
     private readonly bool _areStored;
 
-    /// <summary>If the keys <paramref name="areStored"/> before the load begins, a read that does not find the value is a failure.</summary>
+    /// <summary>
+    /// Creates the keys. If <paramref name="areStored"/> is true, the caller must write them before the load begins, and a read that does not find the value is
+    /// a failure.
+    /// </summary>
     public Keys(int count, Func<int, string> name, int valueBytes, bool areStored)
     {
         _areStored = areStored;
@@ -18,7 +21,7 @@ internal sealed class Keys
         Value = Encoding.UTF8.GetBytes(ValueText);
     }
 
-    /// <summary>16 bytes each.</summary>
+    /// <summary>The default keys, which are 16 bytes each.</summary>
     public static Keys Default { get; } = new(Sizes.Keys, number => $"bench-key-{number:D6}", Sizes.Payload, areStored: false);
 
     public string[] Texts { get; }
@@ -29,10 +32,10 @@ internal sealed class Keys
 
     public byte[] Value { get; }
 
-    /// <summary>The second key of a transaction, far from the first.</summary>
+    /// <summary>Returns the second key of a transaction, which is far from the first.</summary>
     public int PartnerOf(int key) => (key + (Bytes.Length / 2)) % Bytes.Length;
 
-    /// <summary>Judges the length of the value that a read found; null is no value.</summary>
+    /// <summary>Checks the length of the value that a read returned. Null means that it found no value.</summary>
     public void CheckRead(int? valueBytes)
     {
         if (_areStored && valueBytes != Value.Length) throw new InvalidDataException("A read did not find the value that was written.");

@@ -6,13 +6,13 @@ using Microsoft.Win32.SafeHandles;
 
 namespace DEngine.Bench.Cluster;
 
-/// <summary>What the benches need from Linux and .NET does not offer, or only too coarsely.</summary>
+/// <summary>Linux facilities that the benchmarks need, and that .NET does not offer or offers only too coarsely.</summary>
 internal static class Linux
 {
     /// <summary>The unit of the times in /proc.</summary>
     private static readonly TimeSpan ClockTick = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Of the machine, whichever of them this process may use.</summary>
+    /// <summary>The number of processors in the machine, regardless of which ones this process may use.</summary>
     public static int Processors { get; } = File.ReadLines("/proc/stat").Count(line => line.StartsWith("cpu", StringComparison.Ordinal)) - 1;
 
     /// <summary>How long all processors together have been idle or waiting for a disk.</summary>
@@ -21,12 +21,14 @@ internal static class Linux
     /// <summary>Processor time of this process and of its children that have ended.</summary>
     public static TimeSpan FamilyTime => Ticks(File.ReadAllText("/proc/self/stat").Split(')')[^1], 11, 12, 13, 14);
 
-    /// <summary>Exact: Process.TotalProcessorTime counts in steps of 10 ms, about what a node at rest uses in a second.</summary>
+    /// <summary>
+    /// Returns a process's exact processor time. Process.TotalProcessorTime counts in steps of 10 ms, which is about what an idle node uses in a second.
+    /// </summary>
     public static TimeSpan ProcessorTime(int processId) => clock_getcpuclockid(processId, out int clock) == 0 && clock_gettime(clock, out TimeSpec time) == 0
         ? TimeSpan.FromTicks((time.Seconds * TimeSpan.TicksPerSecond) + (time.Nanoseconds / TimeSpan.NanosecondsPerTick))
         : throw new IOException($"Process {processId} has ended while it was measured.");
 
-    /// <summary>Processor time of the threads whose names begin so.</summary>
+    /// <summary>Returns the processor time of the threads whose names start with the given prefix.</summary>
     public static TimeSpan ThreadTime(int processId, string name)
     {
         long nanoseconds = 0;
@@ -39,14 +41,14 @@ internal static class Linux
             }
             catch (IOException)
             {
-                // A thread has ended during the walk.
+                // A thread exited during the enumeration.
             }
         }
 
         return TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick);
     }
 
-    /// <summary>The number behind <paramref name="name"/> in a file of /proc/PID, in that file's unit. Null: the process has ended.</summary>
+    /// <summary>Returns the number after <paramref name="name"/> in a file under /proc/PID, in that file's unit, or null if the process has exited.</summary>
     public static long? ProcessFigure(int processId, string file, string name)
     {
         try
@@ -60,7 +62,9 @@ internal static class Linux
         }
     }
 
-    /// <summary>What a file takes on the disk, which its length does not say if it has holes or reserved space. 0 if it is gone.</summary>
+    /// <summary>
+    /// Returns the disk space that a file occupies, which differs from its length if it has holes or preallocated space. Returns 0 if the file does not exist.
+    /// </summary>
     public static long AllocatedBytes(string path)
     {
         const int WorkingDirectory = -100, BlocksMask = 0x400, BlocksOffset = 48, BlockBytes = 512;
@@ -69,7 +73,10 @@ internal static class Linux
         return exists ? BitConverter.ToInt64(status, BlocksOffset) * BlockBytes : 0;
     }
 
-    /// <summary>A thread that is in a system call such as a sync stops only after that call. A process that has ended counts as stopped.</summary>
+    /// <summary>
+    /// Returns whether all of a process's threads are stopped. A thread in a system call such as a sync stops only after that call. A process that has exited
+    /// counts as stopped.
+    /// </summary>
     public static bool IsStopped(int processId)
     {
         try
@@ -78,12 +85,12 @@ internal static class Linux
         }
         catch (IOException)
         {
-            // A thread has ended during the walk, or the whole process has.
+            // A thread or the whole process exited during the enumeration.
             return !Directory.Exists($"/proc/{processId}");
         }
     }
 
-    /// <summary>Thread.Sleep knows only whole milliseconds.</summary>
+    /// <summary>Sleeps with microsecond resolution. Thread.Sleep supports only whole milliseconds.</summary>
     public static void Sleep(TimeSpan time)
     {
         if (time > TimeSpan.Zero) _ = usleep((uint)time.TotalMicroseconds);

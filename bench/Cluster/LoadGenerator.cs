@@ -3,18 +3,20 @@ using HdrHistogram;
 
 namespace DEngine.Bench.Cluster;
 
-/// <summary>Makes load, and measures it for the duration that follows the warm-up. Failures count during the warm-up too.</summary>
+/// <summary>Generates load, and measures it for the given duration after the warm-up. Failures count during the warm-up too.</summary>
 internal sealed class LoadGenerator(TimeSpan warmUp, TimeSpan duration, Func<IReadOnlyList<TimeSpan>> processorTimes)
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>A closed loop: a worker sends its next request when the one before has been answered.</summary>
+    /// <summary>Runs a closed loop, in which each worker sends its next request when the previous one has completed.</summary>
     public Task<LoadResult> RunAsync(Scenario scenario, CancellationToken cancellationToken) => MeasureAsync(
         (from, until) => Enumerable.Range(0, scenario.Workers)
             .Select(worker => Task.Run(() => WorkAsync(scenario, worker, from, until, cancellationToken), cancellationToken)),
         cancellationToken);
 
-    /// <summary>An open loop, on Linux: requests leave at fixed times, and a latency counts from when its request was due.</summary>
+    /// <summary>
+    /// Runs an open loop, in which requests are sent at fixed times and latency is measured from the scheduled send time. It works only on Linux.
+    /// </summary>
     public Task<LoadResult> RunPacedAsync(Scenario scenario, double perSecond, CancellationToken cancellationToken) => MeasureAsync(
         (from, until) =>
         [
@@ -41,7 +43,7 @@ internal sealed class LoadGenerator(TimeSpan warmUp, TimeSpan duration, Func<IRe
         LongHistogram all = LatencyHistograms.Create();
         foreach (Tally tally in tallies) all.Add(tally.Latencies);
 
-        // The processors are read over the time that really passed, the requests are counted over the time that was meant.
+        // Processor time is measured over the actual elapsed time, but requests are counted over the intended duration.
         double scale = duration / measured;
         return new LoadResult(
             all, tallies.Sum(tally => tally.Failed), duration, [.. after.Zip(before, (last, first) => (last - first) * scale)],

@@ -2,11 +2,11 @@ using HdrHistogram;
 
 namespace DEngine.Bench.Cluster;
 
-/// <summary>What came of a load.</summary>
-/// <param name="Latencies">Of the requests that succeeded.</param>
-/// <param name="Failed">Requests that did not.</param>
-/// <param name="Duration">How long was measured.</param>
-/// <param name="Processor">Processor time of each observed process in that time.</param>
+/// <summary>The result of a load run.</summary>
+/// <param name="Latencies">The latencies of the successful requests.</param>
+/// <param name="Failed">The number of failed requests.</param>
+/// <param name="Duration">The duration of the measurement.</param>
+/// <param name="Processor">The processor time of each observed process during the measurement.</param>
 /// <param name="Error">Why one of the failed requests failed.</param>
 internal sealed record LoadResult(LongHistogram Latencies, long Failed, TimeSpan Duration, IReadOnlyList<TimeSpan> Processor, string? Error)
 {

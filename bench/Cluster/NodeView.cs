@@ -2,10 +2,10 @@ using System.Text.Json;
 
 namespace DEngine.Bench.Cluster;
 
-/// <summary>What <c>GET /cluster</c> of a node says of itself.</summary>
+/// <summary>A node's own status, as reported by <c>GET /cluster</c>.</summary>
 internal sealed record NodeView(long FirstIndex, long CommitIndex, long AppliedIndex, long SnapshotIndex, bool Leads, long Voters, long Term)
 {
-    /// <summary>Null: it does not answer.</summary>
+    /// <summary>Requests a node's status. Returns null if the node does not respond.</summary>
     public static async Task<NodeView?> AskAsync(HttpClient http, string endpoint, CancellationToken cancellationToken)
     {
         try

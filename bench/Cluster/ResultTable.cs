@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace DEngine.Bench.Cluster;
 
-/// <summary>The results as a table in Markdown, a row at a time: the name when a scenario begins, the rest when it ends.</summary>
+/// <summary>Prints the results as a Markdown table, one row at a time: the name when a scenario begins, and the rest when it ends.</summary>
 internal static class ResultTable
 {
     public static void WriteHeader(params IReadOnlyList<string> processes)

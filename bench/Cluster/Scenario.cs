@@ -2,12 +2,12 @@ using DEngine.Bench.Workloads;
 
 namespace DEngine.Bench.Cluster;
 
-/// <summary>One request about the key of the given number.</summary>
+/// <summary>Sends one request for the key with the given number.</summary>
 internal delegate Task Request(int key);
 
-/// <summary>A load: so many workers, each with one request under way at a time.</summary>
-/// <param name="Name">For the table.</param>
-/// <param name="Workers">1 and up.</param>
-/// <param name="RequestOf">What each worker asks.</param>
-/// <param name="KeyCount">A request draws its key among so many.</param>
+/// <summary>A load with a number of workers, each of which has one request in progress at a time.</summary>
+/// <param name="Name">The name in the result table.</param>
+/// <param name="Workers">The number of workers, at least 1.</param>
+/// <param name="RequestOf">Returns the request that a given worker sends.</param>
+/// <param name="KeyCount">The number of keys from which each request picks one at random.</param>
 internal sealed record Scenario(string Name, int Workers, Func<int, Request> RequestOf, int KeyCount = Sizes.Keys);

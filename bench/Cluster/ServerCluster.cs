@@ -14,21 +14,21 @@ internal sealed class ServerCluster : IDisposable
     {
     }
 
-    /// <summary>HOST:PORT of each, the leader first.</summary>
+    /// <summary>The HOST:PORT of each server, with the leader first.</summary>
     public IReadOnlyList<string> Endpoints => [.. _servers.Select(server => server.Endpoint)];
 
-    /// <summary>Of each, the leader first.</summary>
+    /// <summary>The process id of each server, with the leader first.</summary>
     public IEnumerable<int> ProcessIds => _servers.Select(server => server.Id);
 
-    /// <summary>The leader first.</summary>
+    /// <summary>The servers, with the leader first.</summary>
     public IReadOnlyList<ServerProcess> Servers => _servers;
 
-    /// <summary>A follower, the same at every call; the last of <see cref="Endpoints"/>.</summary>
+    /// <summary>The follower that is last in <see cref="Endpoints"/>. It is always the same one.</summary>
     public ServerProcess LastFollower => _servers[^1];
 
     public static Task<ServerCluster> StartAsync(string executable, CancellationToken cancellationToken) => StartAsync(executable, "", cancellationToken);
 
-    /// <summary>With further lines of TOML in each node's file.</summary>
+    /// <summary>Starts the cluster with additional TOML lines in each node's configuration file.</summary>
     public static async Task<ServerCluster> StartAsync(string executable, string settings, CancellationToken cancellationToken)
     {
         var cluster = new ServerCluster();
@@ -45,10 +45,10 @@ internal sealed class ServerCluster : IDisposable
         }
     }
 
-    /// <summary>Of each, the leader first.</summary>
+    /// <summary>Returns the processor time of each server, with the leader first.</summary>
     public IReadOnlyList<TimeSpan> ProcessorTimes() => [.. _servers.Select(server => server.ProcessorTime)];
 
-    /// <summary>Of the files in a server's data directory. One may be deleted while they are listed.</summary>
+    /// <summary>Returns the total size of the files in a server's data directory. A file may be deleted while they are listed.</summary>
     public long DiskBytesOf(ServerProcess server) => _data[server].EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0);
 
     public void Dispose()
@@ -57,7 +57,9 @@ internal sealed class ServerCluster : IDisposable
         _directory.Delete(recursive: true);
     }
 
-    /// <summary>Writes the configuration of a node, counted from 0, into the directory that gets its data, and returns the file's path.</summary>
+    /// <summary>
+    /// Writes the configuration of the node with the given zero-based index into the directory that will hold its data, and returns the file's path.
+    /// </summary>
     public static string WriteConfig(string directory, IReadOnlyList<string> endpoints, int node, string settings = "", Func<string, string>? routeTo = null)
     {
         string members = string.Join(", ", endpoints.Select((endpoint, i) => $$"""{ id = {{i + 1}}, address = "{{routeTo?.Invoke(endpoint) ?? endpoint}}" }"""));

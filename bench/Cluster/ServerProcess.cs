@@ -4,7 +4,7 @@ using System.Threading.Channels;
 
 namespace DEngine.Bench.Cluster;
 
-/// <summary>One process of a node, started here and ended here.</summary>
+/// <summary>A node's process, which this class starts and terminates.</summary>
 internal sealed class ServerProcess : IDisposable
 {
     private const int OutputLinesMax = 20;
@@ -13,13 +13,13 @@ internal sealed class ServerProcess : IDisposable
     private readonly Queue<string> _output = new();
     private readonly Channel<string> _answers = Channel.CreateUnbounded<string>();
 
-    /// <summary>A `dengine` server.</summary>
+    /// <summary>Starts a <c>dengine</c> server.</summary>
     public ServerProcess(string executable, string configPath, string endpoint)
         : this(new ProcessStartInfo(executable, ["start", "--config", configPath]) { Environment = { ["LOG_LEVEL"] = "error" } }, endpoint)
     {
     }
 
-    /// <summary>Any program. If it <paramref name="answers"/>, its standard output is for <see cref="AskAsync"/>.</summary>
+    /// <summary>Starts an arbitrary program. If <paramref name="answers"/> is true, its standard output is reserved for <see cref="AskAsync"/>.</summary>
     public ServerProcess(ProcessStartInfo start, string endpoint, bool answers = false)
     {
         Endpoint = endpoint;
@@ -68,18 +68,18 @@ internal sealed class ServerProcess : IDisposable
         }
     }
 
-    /// <summary>Memory that it holds at the moment (VmRSS), in bytes.</summary>
+    /// <summary>The current resident memory (VmRSS), in bytes.</summary>
     public long ResidentBytes => Memory("VmRSS:");
 
-    /// <summary>The most that it has held (VmHWM), in bytes.</summary>
+    /// <summary>The peak resident memory (VmHWM), in bytes.</summary>
     public long PeakResidentBytes => Memory("VmHWM:");
 
-    /// <summary>The process stands still as it is, its connections open, until <see cref="Continue"/>.</summary>
+    /// <summary>Suspends the process, with its connections open, until <see cref="Continue"/> is called.</summary>
     public void Pause() => Signal("STOP", OperatingSystem.IsLinux() ? 19 : 17);
 
     public void Continue() => Signal("CONT", OperatingSystem.IsLinux() ? 18 : 19);
 
-    /// <summary>Writes a line to the process and returns the line that it answers.</summary>
+    /// <summary>Writes a line to the process, and returns the line that it writes in response.</summary>
     public async Task<string> AskAsync(string line, CancellationToken cancellationToken)
     {
         ThrowIfEnded();
@@ -93,7 +93,7 @@ internal sealed class ServerProcess : IDisposable
         return await _answers.Reader.ReadAsync(cancellationToken);
     }
 
-    /// <summary>For a program that ends by itself. Throws with its last lines unless its exit code is 0.</summary>
+    /// <summary>Waits for a program that exits by itself. Throws an exception with its last output lines unless its exit code is 0.</summary>
     public async Task WaitForSuccessAsync(CancellationToken cancellationToken)
     {
         await _process.WaitForExitAsync(cancellationToken);
@@ -104,12 +104,12 @@ internal sealed class ServerProcess : IDisposable
     {
         if (!_process.HasExited) return;
 
-        // Its last lines say why, and may still be in the pipe.
+        // Wait for the last output lines, which explain the exit and may still be in the pipe.
         _process.WaitForExit();
         lock (_output) throw new IOException($"The process of {Endpoint} ({_process.StartInfo.FileName}) ended with code {_process.ExitCode}:\n{string.Join('\n', _output)}");
     }
 
-    /// <summary>Its data is thrown away, so it need not stop in good order.</summary>
+    /// <summary>Kills the process. Its data is discarded, so it does not need a graceful shutdown.</summary>
     public void Dispose()
     {
         if (!_process.HasExited) _process.Kill();

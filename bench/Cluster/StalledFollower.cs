@@ -5,8 +5,8 @@ using System.Text.Json;
 namespace DEngine.Bench.Cluster;
 
 /// <summary>
-/// What writers lose when a follower stands still (SIGSTOP) with its connections open, and how long it takes to catch up when it goes on. Writers talk to
-/// the two other nodes, so that nothing is measured but what the leader pays for a peer that does not answer.
+/// Measures the throughput that writers lose when a follower is suspended (SIGSTOP) with its connections open, and how long the follower takes to catch up when
+/// it resumes. Writers use only the other two nodes, so the result shows only the leader's cost for an unresponsive peer.
 /// </summary>
 internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
 {
@@ -26,7 +26,7 @@ internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
             var target = new KeyValueTarget([.. clients]);
             var generator = new LoadGenerator(warmUp, duration, cluster.ProcessorTimes);
 
-            // Nothing but compiled code on all three nodes is compared.
+            // Warm up first, so that all three nodes run compiled code in every measurement.
             await generator.RunAsync(new Scenario("warm-up", Writers, target.Put), cancellationToken);
             ResultTable.WriteHeader("leader", "follower", "stopped one");
             double before = await MeasureAsync(generator, "all up", target, cancellationToken);
@@ -51,7 +51,7 @@ internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
         return result.PerSecond;
     }
 
-    /// <summary>How many entries the follower had missed.</summary>
+    /// <summary>Resumes the follower and waits for it to catch up. Returns how many entries it had missed.</summary>
     private static async Task<long> CatchUpAsync(ServerCluster cluster, double ratio, CancellationToken cancellationToken)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = CatchUpPatience };

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace DEngine.Bench.Commands;
 
-/// <summary>Times the restore of each history in an archive, from its first full backup to its last entry before the next one.</summary>
+/// <summary>Times the restore of each lineage in an archive, from its first full backup to the last entry before its next full backup.</summary>
 internal static class ReplayCommand
 {
     public static async Task<int> RunAsync(string location)

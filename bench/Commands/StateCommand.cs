@@ -10,7 +10,10 @@ using DEngine.Storage.Faster.KeyValue;
 
 namespace DEngine.Bench.Commands;
 
-/// <summary>What a key costs the two key-value stores: bytes on the managed heap beside FASTER's pages, time to put, time to read at random.</summary>
+/// <summary>
+/// Measures the cost of a key in the two key-value stores: bytes on the managed heap (excluding FASTER's pages), the time to put, and the time to read at
+/// random.
+/// </summary>
 internal static class StateCommand
 {
     private const int KeyBytes = 16;

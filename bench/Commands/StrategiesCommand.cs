@@ -5,8 +5,8 @@ using DEngine.Bench.Micro;
 namespace DEngine.Bench.Commands;
 
 /// <summary>
-/// <see cref="AcknowledgedPuts"/> by turns, a thousand puts at a time, so that what else the machine does meets all strategies alike: medians and their ratio
-/// to DiskFirst mean something on a busy machine too.
+/// Runs <see cref="AcknowledgedPuts"/> for each strategy in alternating turns of a thousand puts, so that other load on the machine affects all strategies
+/// equally. The medians and their ratios to DiskFirst are then meaningful even on a busy machine.
 /// </summary>
 internal static class StrategiesCommand
 {

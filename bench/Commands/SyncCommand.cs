@@ -5,8 +5,8 @@ using DEngine.Bench.Workloads;
 namespace DEngine.Bench.Commands;
 
 /// <summary>
-/// One entry and a sync, by turns in the write-ahead log and in the log on FASTER, so that whatever else the machine does meets both alike: medians and their
-/// ratio mean something on a busy machine too.
+/// Times one entry and a sync alternately in the write-ahead log and in the log on FASTER, so that other load on the machine affects both equally. The medians
+/// and their ratio are then meaningful even on a busy machine.
 /// </summary>
 internal static class SyncCommand
 {

@@ -7,8 +7,8 @@ using DEngine.Bench.Cluster;
 namespace DEngine.Bench.Distance;
 
 /// <summary>
-/// Passes connections on to an endpoint, and holds every byte for half a round trip. It has threads of its own, so the load in this process adds no delay.
-/// It takes whatever is sent, so it hides TCP's own windows and losses. The windows of the protocols above TCP show.
+/// Forwards connections to an endpoint, and delays every byte by half a round trip. It uses its own threads, so the load in this process adds no delay. It
+/// accepts whatever is sent, so it hides TCP's own windows and losses. The flow-control windows of the protocols above TCP still have their effect.
 /// </summary>
 internal sealed class DelayingRelay : IDisposable
 {
@@ -29,7 +29,7 @@ internal sealed class DelayingRelay : IDisposable
 
     public string Endpoint { get; }
 
-    /// <summary>An open connection ends when one of its sides does.</summary>
+    /// <summary>Stops listening. An open connection ends when one of its sides closes it.</summary>
     public void Dispose() => _listener.Dispose();
 
     private static void Run(Action work, params Socket[] closedAtEnd) => new Thread(() =>
@@ -40,7 +40,7 @@ internal sealed class DelayingRelay : IDisposable
         }
         catch (Exception error) when (error is SocketException or ObjectDisposedException)
         {
-            // One side has gone.
+            // One side has closed the connection.
         }
         finally
         {
@@ -63,7 +63,7 @@ internal sealed class DelayingRelay : IDisposable
             }
             catch (SocketException)
             {
-                // The node does not listen yet, and its peer tries again.
+                // The node is not listening yet. Its peer will retry.
                 caller.Dispose();
                 callee.Dispose();
             }

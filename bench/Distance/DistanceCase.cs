@@ -2,13 +2,15 @@ using static DEngine.Bench.Distance.DistantCluster;
 
 namespace DEngine.Bench.Distance;
 
-/// <summary>One line of the benchmark. A lone caller is judged by its median time, and several callers by their rate.</summary>
-/// <param name="Name">For the table, and for <c>--cases</c>.</param>
-/// <param name="Place">Of the callers.</param>
-/// <param name="Callers">Each waits for its answer. Ten share a connection.</param>
-/// <param name="Requests">Of all callers in one turn.</param>
-/// <param name="Send">One request.</param>
-/// <param name="LimitMs">The round trips that a lone request cannot do without; null for several callers.</param>
+/// <summary>One row of the benchmark. A single caller is measured by its median latency, and several callers by their throughput.</summary>
+/// <param name="Name">The name in the table, and for <c>--cases</c>.</param>
+/// <param name="Place">The location of the callers.</param>
+/// <param name="Callers">The number of callers. Each waits for its response, and every ten share a connection.</param>
+/// <param name="Requests">The total number of requests of all callers in one turn.</param>
+/// <param name="Send">Sends one request.</param>
+/// <param name="LimitMs">
+/// The total time, in milliseconds, of the round trips that a single request needs at least, or null for a case with several callers.
+/// </param>
 internal sealed record DistanceCase(string Name, Place Place, int Callers, int Requests, Func<IStoreConnection, Task> Send, int? LimitMs = null)
 {
     private const int HistoryEvents = 1000;
@@ -18,7 +20,7 @@ internal sealed record DistanceCase(string Name, Place Place, int Callers, int R
 
     public static IReadOnlyList<DistanceCase> All { get; } =
     [
-        // First, because etcd reads the later history of all keys for it.
+        // This case comes first, because etcd reads the later history of all keys for it.
         new("watch of 2 MB of history from afar", Place.Afar, 1, 2, store => store.WatchAsync(History, fromRevision: 1, HistoryEvents), AfarMs),
         new("put at the leader", Place.Leader, 1, 20, Put, PeersMs),
         new("put at a follower", Place.Follower, 1, 15, Put, 2 * PeersMs),

@@ -8,7 +8,7 @@ using Grpc.Core;
 
 namespace DEngine.Bench.Distance;
 
-/// <summary>DEngine beside etcd when the nodes are far from each other. bench/README.md has the method.</summary>
+/// <summary>Compares DEngine with etcd when the nodes are far apart. bench/README.md describes the method.</summary>
 internal sealed record DistanceCommand(string Etcd = "etcd", int Rounds = 6)
 {
     private const int CallersPerConnection = 10, WarmUpRounds = 2;
@@ -63,7 +63,7 @@ internal sealed record DistanceCommand(string Etcd = "etcd", int Rounds = 6)
         DistanceCase.All.Where(line => line.Name.Contains(words, StringComparison.Ordinal)).ToArray() is { Length: > 0 } cases ? cases
         : throw new ArgumentException($"No case has \"{words}\" in its name. The cases are: {string.Join(", ", DistanceCase.All.Select(line => line.Name))}.");
 
-    /// <summary>The median in ms of a lone caller, or the requests a second of several.</summary>
+    /// <summary>Returns the median latency in milliseconds for a single caller, or the requests per second for several callers.</summary>
     private static double FigureOf(DistanceCase line, IEnumerable<LoadOutcome> turns) => line.Callers == 1
         ? LatencyCounts.PercentileMs(turns.Select(turn => turn.Latencies), 50)
         : line.Requests / turns.Average(turn => turn.Seconds);
@@ -110,7 +110,7 @@ internal sealed record DistanceCommand(string Etcd = "etcd", int Rounds = 6)
                     LoadOutcome turn = rounds[^1][side] = await loads[side].RunAsync(line.Requests).WaitAsync(cancellationToken);
                     if (turn.Failed > 0) throw new IOException($"A request has failed in \"{line.Name}\". {turn.Error}");
 
-                    // No cluster is suspended, so what a turn leaves to do must not fall into the next.
+                    // No cluster is suspended between turns, so the work that a turn leaves behind must finish before the next turn.
                     if (line.Callers > 1) await sides[side].Cluster.SettleAsync(cancellationToken);
                 }
             }

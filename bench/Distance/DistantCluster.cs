@@ -2,7 +2,7 @@ using DEngine.Bench.Etcd.Systems;
 
 namespace DEngine.Bench.Distance;
 
-/// <summary>Where a caller is: beside the leader, beside a follower, or far from the leader that it asks.</summary>
+/// <summary>The location of a caller: next to the leader, next to a follower, or far from the leader that it uses.</summary>
 internal enum Place { Leader, Follower, Afar }
 
 /// <summary>Three nodes with default settings that reach each other through <see cref="DelayingRelay"/>s. The first one leads.</summary>
@@ -23,7 +23,7 @@ internal sealed class DistantCluster : IDisposable
 
     public string EndpointAt(Place place) => place == Place.Afar ? RelayTo(_group.Endpoints[0], AfarMs) : _group.Endpoints[place == Place.Leader ? 0 : 1];
 
-    /// <exception cref="IOException">The callers were not where their case says.</exception>
+    /// <exception cref="IOException">The leader has changed, so the callers were not at the location that their case specifies.</exception>
     public async Task CheckLeaderAsync(CancellationToken cancellationToken)
     {
         if (await _group.FindLeaderAsync(cancellationToken) != 0) throw new IOException($"The leader of {_group.Product.Name} has changed.");

@@ -6,7 +6,7 @@ using Grpc.Net.Client;
 
 namespace DEngine.Bench.Distance;
 
-/// <summary>By etcd's API. Its watches share one stream, as those of etcd's own client do.</summary>
+/// <summary>A connection that uses etcd's gRPC API. Its watches share one stream, as in etcd's own client.</summary>
 internal sealed class GrpcConnection : IStoreConnection
 {
     private readonly GrpcChannel _channel;
@@ -32,7 +32,7 @@ internal sealed class GrpcConnection : IStoreConnection
         AsyncDuplexStreamingCall<WatchRequest, WatchResponse> call = _watches ??= new Watch.WatchClient(_channel).Watch();
         await call.RequestStream.WriteAsync(new WatchRequest { Create = new() { Key = Wrap(key), StartRevision = fromRevision } });
 
-        // The end of the last watch is not waited for, so its answer may come first.
+        // The cancellation of the previous watch is not awaited, so its response may arrive first.
         WatchResponse created = await NextAsync();
         while (!created.Created) created = await NextAsync();
         if (created.Canceled) throw new InvalidDataException($"A watch is refused: {created.CancelReason}");

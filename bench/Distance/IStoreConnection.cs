@@ -1,16 +1,16 @@
 namespace DEngine.Bench.Distance;
 
-/// <summary>One connection to a node, by one of the clients that are compared. Each call checks its answer.</summary>
+/// <summary>One connection to a node, through one of the compared clients. Each call checks its response.</summary>
 internal interface IStoreConnection : IAsyncDisposable
 {
     Task PutAsync(byte[] key, byte[] value);
 
-    /// <summary>Linearizable.</summary>
+    /// <summary>Performs a linearizable read.</summary>
     Task GetAsync(byte[] key, int valueBytes);
 
-    /// <summary>Opens a watch, waits for its confirmation and for so many events, and ends it. One at a time.</summary>
-    /// <param name="key">To watch.</param>
-    /// <param name="fromRevision">0: from now on.</param>
-    /// <param name="events">To wait for.</param>
+    /// <summary>Opens a watch, waits for its confirmation and for the given number of events, and cancels it. Only one watch may be open at a time.</summary>
+    /// <param name="key">The key to watch.</param>
+    /// <param name="fromRevision">The first revision to watch, or 0 to start from now.</param>
+    /// <param name="events">The number of events to wait for.</param>
     Task WatchAsync(byte[] key, long fromRevision, int events);
 }

@@ -1,16 +1,16 @@
 namespace DEngine.Bench.Etcd;
 
-/// <summary>A figure of DEngine over the same figure of another case, both of the same rounds.</summary>
-/// <param name="Key">Its name in ratios.json; null if it is only shown.</param>
-/// <param name="Label">For people.</param>
+/// <summary>The ratio of a DEngine figure to the same figure of another case, measured in the same rounds.</summary>
+/// <param name="Key">The ratio's name in ratios.json, or null if it is only displayed.</param>
+/// <param name="Label">The display name.</param>
 /// <param name="Ours">DEngine's case.</param>
-/// <param name="Theirs">The case to compare with; null leaves the figure undivided.</param>
+/// <param name="Theirs">The case to compare with, or null to report the figure itself.</param>
 /// <param name="Figure">What is compared.</param>
 internal sealed record Ratio(string? Key, string Label, string Ours, string? Theirs, string Figure = Figure.PerSecond)
 {
     public string TheirFigure { get; init; } = Figure;
 
-    /// <summary>Theirs over ours.</summary>
+    /// <summary>Whether the ratio is the other case's figure divided by DEngine's.</summary>
     public bool IsInverted { get; init; }
 
     public bool IsAgainstEtcd => !Catalog.IsEtcds(Ours) && Theirs is not null && Catalog.IsEtcds(Theirs);
@@ -23,7 +23,7 @@ internal static class Catalog
 {
     public const string Machine = "machine", Expiry = "native-expiry", GrowthSmall = "growth-100k", GrowthLarge = "growth-1m";
 
-    /// <summary>What users of etcd's API do beside small puts, with TLS. The same client loads both systems.</summary>
+    /// <summary>The workloads that users of etcd's API run in addition to small puts, with TLS. The same client generates the load for both systems.</summary>
     private static readonly (string Label, LoadCase Load)[] Workloads =
     [
         ("puts, gRPC, 1,000 callers", new(Api.GrpcTls, Operation.Crowd, 1000)),
@@ -38,7 +38,7 @@ internal static class Catalog
         ("a page among a million keys", new(Api.GrpcTls, Operation.Seek, 1, Keys: 1_000_000, ValueBytes: 100)),
     ];
 
-    /// <summary>In the order of a run. Puts of 100 callers are first on each cluster, because they give the JIT the most to learn from.</summary>
+    /// <summary>The load cases, in execution order. Puts by 100 callers come first on each cluster, because they give the JIT the most profile data.</summary>
     public static IReadOnlyList<LoadCase> Loads { get; } =
     [
         .. Puts(Api.MemFirst),
@@ -116,7 +116,7 @@ internal static class Catalog
         new("local_read_per_second", "local reads a second", "local-eventual", null),
     ];
 
-    /// <summary>The lines that must not get worse than the reference's: each figure of DEngine that a ratio uses, and a few more.</summary>
+    /// <summary>The results that must not be worse than the reference build's: every DEngine figure that a ratio uses, and a few more.</summary>
     public static IReadOnlyList<(string Case, string Figure)> Judged { get; } =
     [
         .. Ratios.Select(ratio => (Case: ratio.Ours, ratio.Figure)).Where(line => IsOurs(line.Case) && line.Figure != Figure.MeanMs)
@@ -124,14 +124,14 @@ internal static class Catalog
             .Union([("memfirst-put-100", Figure.P99Ms), ("native-paced", Figure.P50Ms)]),
     ];
 
-    /// <summary>Puts and reads on every way in, which the filter "quick" selects.</summary>
+    /// <summary>The cases that the filter "quick" selects: puts and reads through every API.</summary>
     private static string[] Quick =>
     [
         "native-put-1", "native-put-100", "native-read-1", "native-read-100", "http-put-100", "http-read-100", "grpc-put-100", "grpc-read-100",
         "diskfirst-put-1", "diskfirst-put-100", "diskfirst-read-1", "diskfirst-read-100", "memfirst-put-100", "local-eventual",
     ];
 
-    /// <summary>The filter "check" selects those of DEngine's cases that have a key in ratios.json or are quick, without the slowest.</summary>
+    /// <summary>The cases that the filter "check" selects: DEngine's cases that have a key in ratios.json or are quick, except the slowest ones.</summary>
     private static IEnumerable<string> Check => Ratios.Where(ratio => ratio.Key is not null).Select(ratio => ratio.Ours).Union(Quick)
         .Where(name => IsOurs(name) && name is not (GrowthLarge or Expiry or "native-page" or "grpc-tls-seek"));
 
@@ -139,10 +139,12 @@ internal static class Catalog
 
     public static bool IsEtcds(string name) => name.StartsWith("etcd", StringComparison.Ordinal);
 
-    /// <summary>Each build has its own measurements of such a case.</summary>
+    /// <summary>Returns whether a case is one of DEngine's, which is measured separately for each build.</summary>
     public static bool IsOurs(string name) => !IsEtcds(name) && !name.StartsWith("dotnext", StringComparison.Ordinal) && name != Machine;
 
-    /// <summary>The case that a filter names, or else those whose names have all its words. "put-100" does not select put-1000.</summary>
+    /// <summary>
+    /// Selects, for each filter, the case with that name, or else the cases whose names contain all its words. "put-100" does not select put-1000.
+    /// </summary>
     /// <exception cref="ArgumentException">A filter selects nothing.</exception>
     public static IReadOnlySet<string> Select(IEnumerable<string> filters)
     {
@@ -154,7 +156,7 @@ internal static class Catalog
             selected.UnionWith(matches);
         }
 
-        // The machine is measured only by turns with the case that it is compared with.
+        // The machine is measured only in alternation with the case that it is compared with.
         if (selected.Contains(Machine)) selected.UnionWith(Ratios.Where(ratio => ratio.Theirs == Machine).Select(ratio => ratio.Ours));
         return selected;
     }

@@ -5,10 +5,13 @@ using DEngine.Bench.Etcd.Systems;
 
 namespace DEngine.Bench.Etcd;
 
-/// <summary>DEngine beside etcd on this machine. bench/README.md has the method.</summary>
+/// <summary>Compares DEngine with etcd on this machine. bench/README.md describes the method.</summary>
 internal static class EtcdCommand
 {
-    /// <summary>0 if every request succeeded; 1 if one failed, a line is worse than the release's, or the run could not finish; 2 if it could not begin.</summary>
+    /// <summary>
+    /// Runs the comparison. Returns 0 if every request succeeded. Returns 1 if a request failed, a result is worse than the release's, or the run could not
+    /// finish. Returns 2 if the run could not begin.
+    /// </summary>
     public static async Task<int> RunAsync(string executable, string directory, string[] arguments, CancellationToken cancellationToken)
     {
         EtcdOptions options;
@@ -28,7 +31,7 @@ internal static class EtcdCommand
             return 2;
         }
 
-        // A failed run must not leave an earlier one's results in their place.
+        // A failed run must not leave an earlier run's results in place.
         foreach (string name in (string[])["ratios.json", "results.json", "index.html"]) File.Delete(Path.Combine(options.Output, name));
         Console.WriteLine(machine);
         Console.WriteLine(options.Builds);

@@ -4,35 +4,40 @@ using DEngine.Bench.Etcd.Systems;
 namespace DEngine.Bench.Etcd;
 
 /// <summary>The command line of <see cref="EtcdCommand"/>.</summary>
-/// <param name="Builds">Each runs all of DEngine's cases.</param>
+/// <param name="Builds">The builds to compare. Each runs all of DEngine's cases.</param>
 /// <param name="Output">The directory for the results.</param>
-/// <param name="Data">The directory in which the nodes get a temporary one. Not the system's by default, which may be in memory, where a sync is free.</param>
+/// <param name="Data">
+/// The directory under which the nodes get a temporary data directory. The default is not the system's temporary directory, which may be in memory, where a
+/// sync costs nothing.
+/// </param>
 internal sealed record EtcdOptions(Contenders Builds, string Output, string Data)
 {
-    /// <summary>Null: etcd is left out.</summary>
+    /// <summary>The etcd executable, or null to leave etcd out.</summary>
     public string? Etcd { get; init; } = "etcd";
 
-    /// <summary>Of the cases that need new clusters each time.</summary>
+    /// <summary>The number of rounds of the cases that need new clusters each time.</summary>
     public int Rounds { get; init; } = 3;
 
-    /// <summary>Seconds for which a case is measured, for each of <see cref="Rounds"/>.</summary>
+    /// <summary>The seconds for which a case is measured in each of the <see cref="Rounds"/>.</summary>
     public double Window { get; init; } = 2.8;
 
-    /// <summary>Of each cluster in a case of load.</summary>
+    /// <summary>The number of turns that each cluster gets in a load case.</summary>
     public int Turns => Math.Max(1, (int)Math.Round(Rounds * Window / Statistics.Turns.Seconds));
 
     /// <summary>Seconds of load that a new DEngine cluster gets before it is measured, so that the JIT has finished.</summary>
     public double WarmUp { get; init; } = 5;
 
-    /// <summary>DEngine's clusters get puts before the warm-up until each of them compacts its history.</summary>
+    /// <summary>Whether DEngine's clusters receive puts before the warm-up, until each of them has compacted its history.</summary>
     public bool FillsHistory { get; init; }
 
-    /// <summary>A case also runs beside those of DEngine that it is compared with. The verdict on a build does not need them.</summary>
+    /// <summary>
+    /// Whether a case also runs together with the DEngine cases that it is compared with. The regression check of a build does not need them.
+    /// </summary>
     public bool HasOwnCounterparts { get; init; } = true;
 
     public IReadOnlySet<string> Cases { get; init; } = Catalog.Names.ToHashSet();
 
-    /// <exception cref="ArgumentException">The message says what is wrong.</exception>
+    /// <exception cref="ArgumentException">An argument is invalid. The message says why.</exception>
     public static EtcdOptions Parse(string executable, string directory, string[] arguments)
     {
         var options = new EtcdOptions(new Contenders(new Build(Path.GetFullPath(executable))), directory, directory);

@@ -1,12 +1,12 @@
 namespace DEngine.Bench.Etcd;
 
 /// <summary>
-/// How callers reach a store. Etcd and Grpc are one client, at etcd and at DEngine. With the last three they run in the leader's process. Service is the native
-/// client at a service of embedded nodes.
+/// How callers reach a store. Etcd and Grpc use the same client, against etcd and DEngine respectively. With the last three values, the callers run in the
+/// leader's process. Service uses the native client against a service on embedded nodes.
 /// </summary>
 internal enum Api { Etcd, Native, Http, Grpc, EtcdTls, NativeTls, GrpcTls, Service, DiskFirst, MemFirst, DotNext }
 
-/// <summary>Those from Fill to Subscribe are the <see cref="Workloads.EtcdWorkload"/>s.</summary>
+/// <summary>The operation of a load. The values from Fill to Subscribe are <see cref="Workloads.EtcdWorkload"/> operations.</summary>
 internal enum Operation
 {
     Put, Read, Paced, Txn, Event, Watches, Page, Order,
@@ -19,7 +19,7 @@ internal sealed record LoadCase(Api Api, Operation Operation, int Callers, int K
 {
     public const int UsualKeys = 20_000, UsualValueBytes = 256, PacedPerSecond = 4000;
 
-    /// <summary>The callers ask the second node, and not the leader.</summary>
+    /// <summary>Whether the callers use the second node instead of the leader.</summary>
     public bool IsAtFollower { get; init; }
 
     public bool IsEmbedded => Api is Api.DiskFirst or Api.MemFirst or Api.DotNext;
@@ -30,7 +30,7 @@ internal sealed record LoadCase(Api Api, Operation Operation, int Callers, int K
 
     public bool IsOurs => Api is not (Api.Etcd or Api.EtcdTls or Api.DotNext);
 
-    /// <summary>Such as native-put-100, grpc-tls-get-10k, local-lease or growth-1m.</summary>
+    /// <summary>The name of the case, such as native-put-100, grpc-tls-get-10k, local-lease or growth-1m.</summary>
     public string Name => (IsLocal ? $"local-{$"{Operation}"["Local".Length..]}"
         : IsWorkload ? $"{Way}-{Operation}{(Operation == Operation.Get ? $"-{ValueBytes / 1000}k" : "")}{(IsAtFollower ? "-follower" : "")}"
         : Keys != UsualKeys ? $"growth-{(Keys < 1_000_000 ? $"{Keys / 1000}k" : $"{Keys / 1_000_000}m")}"
@@ -39,12 +39,12 @@ internal sealed record LoadCase(Api Api, Operation Operation, int Callers, int K
 
     private string Way => $"{Api}".Replace("Tls", "-tls", StringComparison.Ordinal);
 
-    /// <summary>Cases for which this is equal can follow each other on one cluster.</summary>
+    /// <summary>Returns the kind of cluster that the case needs. Cases of the same kind can run one after another on one cluster.</summary>
     public ClusterKind ClusterKind() => new(Api, Keys, ValueBytes, Operation is Operation.Watches or Operation.Page ? Operation : null);
 }
 
-/// <param name="Api">Of its callers.</param>
-/// <param name="Keys">That it is filled with.</param>
-/// <param name="ValueBytes">Of each.</param>
-/// <param name="Beside">What stays open beside the load; null: nothing.</param>
+/// <param name="Api">The API that the cluster's callers use.</param>
+/// <param name="Keys">The number of keys that the cluster is filled with.</param>
+/// <param name="ValueBytes">The size of each value.</param>
+/// <param name="Beside">What stays open during the load, or null if nothing does.</param>
 internal readonly record struct ClusterKind(Api Api, int Keys, int ValueBytes, Operation? Beside);

@@ -4,17 +4,21 @@ using DEngine.Bench.Statistics;
 namespace DEngine.Bench.Etcd;
 
 /// <summary>One measurement of a case: a turn of load, a start, a failover.</summary>
-/// <param name="Case">One of <see cref="Catalog.Names"/>, for another build than today's with its <see cref="Systems.Build.Label"/>.</param>
-/// <param name="Figures">By the names in <see cref="Figure"/>.</param>
+/// <param name="Case">
+/// One of <see cref="Catalog.Names"/>. For any build except the current one, the name includes its <see cref="Systems.Build.Label"/>.
+/// </param>
+/// <param name="Figures">The measured values, keyed by the names in <see cref="Figure"/>.</param>
 /// <param name="OthersShare">The share of the machine that went to other processes meanwhile, 0 to 1.</param>
 internal sealed record Sample(string Case, IReadOnlyDictionary<string, double> Figures, double OthersShare)
 {
     public const double OthersShareMax = 0.1;
 
-    /// <summary>The case of load with which it took turns; etcd's puts, for example, take turns with several. Null for a case without turns of load.</summary>
+    /// <summary>
+    /// The load case with which this sample alternated, or null for a case without turns of load. For example, etcd's puts alternate with several cases.
+    /// </summary>
     public string? Contest { get; init; }
 
-    /// <summary>From 1; 0 is the warm-up, of which only the failures count.</summary>
+    /// <summary>The one-based round. Round 0 is the warm-up, of which only the failures count.</summary>
     public int Round { get; init; }
 
     public long Failed { get; init; }
@@ -22,10 +26,10 @@ internal sealed record Sample(string Case, IReadOnlyDictionary<string, double> F
     /// <summary>Why one of the failed requests failed.</summary>
     public string? Error { get; init; }
 
-    /// <summary>The node that got the load did not lead after the last turn.</summary>
+    /// <summary>Whether the node that received the load was no longer the leader after the last turn.</summary>
     public bool LeaderChanged { get; init; }
 
-    /// <summary>From <see cref="LatencyCounts.Take"/>.</summary>
+    /// <summary>The latencies, as returned by <see cref="LatencyCounts.Take"/>.</summary>
     [JsonIgnore]
     public int[]? Latencies { get; init; }
 
@@ -39,7 +43,7 @@ internal static class Figure
     public const string P99MsWithout = "p99_ms_without", GoneMs = "gone_ms";
     public const string NodesCpuUs = "nodes_cpu_us", GeneratorCpuUs = "generator_cpu_us";
 
-    /// <summary>The leader's loop and its collector bound the rate on a machine with cores to spare.</summary>
+    /// <summary>On a machine with spare cores, the leader's event loop and its garbage collector limit the throughput.</summary>
     public const string LoopUs = "loop_us", PauseUs = "pause_us", PerLoopSecond = "per_loop_second";
 
     public const string SyncMs = "sync_ms", RoundTripMs = "round_trip_ms", LimitMs = "limit_ms";
@@ -48,7 +52,7 @@ internal static class Figure
 
     public static bool IsRate(string figure) => figure is PerSecond or PerCpuSecond or PerLoopSecond;
 
-    /// <summary>The figure of several samples together. Each must have it.</summary>
+    /// <summary>Returns the combined figure of several samples. Every sample must have that figure.</summary>
     public static double Of(IEnumerable<Sample> samples, string figure) => figure switch
     {
         _ when IsRate(figure) => Turns.RateOf(samples.Select(sample => sample.Figures[figure])),

@@ -7,26 +7,26 @@ using DEngine.Bench.Etcd.Workloads;
 
 namespace DEngine.Bench.Etcd;
 
-/// <summary>What the bench asks of a <see cref="Worker"/>. An empty order only asks whether its engine leads.</summary>
+/// <summary>A request from the benchmark to a <see cref="Worker"/>. An empty request only asks whether the worker's engine is the leader.</summary>
 /// <param name="Load">A turn to run.</param>
-/// <param name="TransferTo">The node that is to lead.</param>
-/// <param name="IdleWatches">Where to open the idle watches. If they are open, they are checked.</param>
+/// <param name="TransferTo">The node to transfer leadership to.</param>
+/// <param name="IdleWatches">Where to open the idle watches. If they are already open, they are checked.</param>
 internal sealed record Order(LoadOrder? Load = null, uint? TransferTo = null, LoadOrder? IdleWatches = null);
 
 internal sealed record Reply(bool Leads, LoadOutcome? Outcome, TimeSpan? PauseTime = null);
 
 /// <summary>
-/// A child process of the bench: the load generator, or an embedded node with the callers in it. It runs on the libraries of one build.
-/// It answers each line of JSON with one line, and ends when its input ends.
+/// A child process of the benchmark, which is either the load generator or an embedded node with its callers. It runs on the libraries of one build. It
+/// responds to each line of JSON with one line, and exits when its input ends.
 /// </summary>
 internal static class Worker
 {
     public const string Command = "etcd-worker";
 
-    /// <summary>How long an answer may take.</summary>
+    /// <summary>The timeout for a response.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
-    /// <summary>Without a configuration it has no engine.</summary>
+    /// <summary>Starts a worker. Without a configuration file, the worker has no engine.</summary>
     public static ServerProcess Start(Build build, string? configPath, string endpoint, bool hasShop = false) =>
         Start(build, [Command, build.Libraries, .. new[] { configPath, hasShop ? Shop.Name : null }.OfType<string>()], isNode: configPath is not null, endpoint);
 
@@ -36,7 +36,8 @@ internal static class Worker
         if (Path.GetFileName(start.FileName) == "dotnet") start.ArgumentList.Add(typeof(Worker).Assembly.Location);
         foreach (string argument in arguments) start.ArgumentList.Add(argument);
 
-        // What the guide to embedding advises: no spinning in the pool, and 4 MiB for the youngest generation. The generator's open calls need more.
+        // Use the settings that the embedding guide recommends: no spinning in the thread pool, and 4 MiB for generation 0. The generator's outstanding calls
+        // need more.
         start.Environment.TryAdd("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", "0");
         start.Environment.TryAdd("DOTNET_GCGen0MaxBudget", isNode ? "400000" : "4000000");
         if (!isNode) start.Environment.TryAdd("DOTNET_GCgen0size", "4000000");
@@ -78,7 +79,7 @@ internal static class Worker
         });
     }
 
-    /// <summary>Blocks the main thread: waiting for input on the thread pool would take a thread from the load.</summary>
+    /// <summary>Serves requests on the main thread. Waiting for input on the thread pool would take a thread away from the load.</summary>
     public static int Serve(Func<Order, Reply> answer)
     {
         while (Console.ReadLine() is { } line) Console.WriteLine(JsonSerializer.Serialize(answer(JsonSerializer.Deserialize<Order>(line)!)));
@@ -93,7 +94,7 @@ internal static class Worker
         }
         catch (Exception error)
         {
-            // Not left unhandled: that would dump core.
+            // An unhandled exception would dump core.
             Console.Error.WriteLine($"{error.GetType().Name}: {error.Message}");
             return 1;
         }
@@ -107,7 +108,7 @@ internal static class Worker
         }
         catch (DEngineException)
         {
-            // The bench looks for the leader again, and repeats the order.
+            // The benchmark looks for the leader again, and retries the transfer.
         }
     }
 }

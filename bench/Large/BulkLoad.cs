@@ -2,10 +2,10 @@ using Google.Protobuf;
 
 namespace DEngine.Bench.Large;
 
-/// <summary>Writes and reads many keys as fast as a node takes them.</summary>
+/// <summary>Writes and reads many keys as fast as a node accepts them.</summary>
 internal sealed class BulkLoad(StoreClient client, Ledger ledger)
 {
-    /// <summary>One transaction of each writer.</summary>
+    /// <summary>The number of concurrent puts, which is one transaction for each writer.</summary>
     public const int PutsAtOnce = Writers * TransactionPuts;
 
     private const int TransactionPuts = 50, Writers = 4, Readers = 32;
@@ -13,16 +13,16 @@ internal sealed class BulkLoad(StoreClient client, Ledger ledger)
     /// <summary>Seeded, so that both systems get the same writes.</summary>
     private Random[] Randoms { get; init; } = [.. Enumerable.Range(1, Writers).Select(seed => new Random(seed))];
 
-    /// <summary>Goes on with the same sequence of keys over another connection.</summary>
+    /// <summary>Returns a load that continues the same sequence of keys over another connection.</summary>
     public BulkLoad On(StoreClient other) => new(other, ledger) { Randoms = Randoms };
 
-    /// <summary>Puts the keys from <paramref name="first"/> up to, but without, <paramref name="end"/>, in their order.</summary>
+    /// <summary>Puts the keys from <paramref name="first"/> up to, but not including, <paramref name="end"/>, in order.</summary>
     public Task FillAsync(int first, int end, CancellationToken cancellationToken) => Parallel.ForEachAsync(
         Enumerable.Range(first, end - first).Chunk(TransactionPuts),
         new ParallelOptions { MaxDegreeOfParallelism = Writers, CancellationToken = cancellationToken },
         async (keys, stop) => await client.PutAsync(ledger, keys, stop));
 
-    /// <summary>At least so many puts of random keys.</summary>
+    /// <summary>Performs at least the given number of puts to random keys.</summary>
     public Task OverwriteAsync(int puts, CancellationToken cancellationToken) => Parallel.ForAsync(
         0,
         Writers,
@@ -31,7 +31,7 @@ internal sealed class BulkLoad(StoreClient client, Ledger ledger)
         {
             for (int done = writer * TransactionPuts; done < puts; done += PutsAtOnce)
             {
-                // etcd refuses a transaction that puts a key twice.
+                // etcd rejects a transaction that puts a key twice.
                 var keys = new HashSet<int>();
                 while (keys.Count < TransactionPuts) keys.Add(ledger.DrawKey(Randoms[writer], writer, Writers));
                 await client.PutAsync(ledger, keys, stop);

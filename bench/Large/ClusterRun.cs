@@ -3,7 +3,7 @@ using DEngine.Bench.Etcd.Systems;
 
 namespace DEngine.Bench.Large;
 
-/// <summary>Three nodes under steady writes: a follower is away, the other is replaced, and a backup is saved and restored.</summary>
+/// <summary>Operates three nodes under steady writes: one follower is down for a while, the other is replaced, and a backup is saved and restored.</summary>
 internal sealed class ClusterRun : IDisposable
 {
     private const int Nodes = 3, Leader = 0, Away = 1, Replaced = 2;
@@ -36,7 +36,9 @@ internal sealed class ClusterRun : IDisposable
 
     private string Backup => Path.Combine(_data.FullName, "backup.snap");
 
-    /// <summary>What went wrong. The run goes on after an election or a transfer, and ends at any other failure.</summary>
+    /// <summary>
+    /// Runs all steps, and returns the failures. The run continues after an unexpected election or snapshot transfer, and ends at any other failure.
+    /// </summary>
     public static async Task<IReadOnlyList<string>> RunAsync(LargeOptions options, DirectoryInfo data, CancellationToken cancellationToken)
     {
         using var run = new ClusterRun(options, data);
@@ -70,20 +72,23 @@ internal sealed class ClusterRun : IDisposable
         for (int node = 0; node < Nodes; node++)
             await StepAsync($"verify every key on node {node + 1}", stop => _cluster.VerifyAsync(node, _ledger, stop), cancellationToken);
 
-        // The restored node gets the disk and the cores.
+        // Stop the cluster and delete its data, so that the restored node gets the disk and the cores.
         for (int node = 0; node < Nodes; node++) _group.Kill(node);
         for (int node = 0; node < Nodes; node++) Directory.Delete(_cluster.DataOf(node), recursive: true);
         await RestoreAsync(saved, cancellationToken);
     }
 
-    /// <summary>A follower that the fill has left behind would need a transfer for that reason, and not for being away.</summary>
+    /// <summary>
+    /// Fills the store, and waits for all nodes to catch up. A follower that the fill left behind would otherwise need a snapshot for that reason, and not
+    /// because it was down.
+    /// </summary>
     private async Task FillAsync(CancellationToken cancellationToken)
     {
         await new BulkLoad(_client, _ledger).FillAsync(0, _ledger.Keys, cancellationToken);
         for (int node = 0; node < Nodes; node++) await _cluster.CatchUpAsync(node, cancellationToken);
     }
 
-    /// <summary>A failure of the writes ends the work, and the other way round.</summary>
+    /// <summary>Runs the work under steady writes. A failure of the writes cancels the work, and vice versa.</summary>
     private async Task<Ledger> UnderLoadAsync(Func<CancellationToken, Task<Ledger>> work, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -96,7 +101,7 @@ internal sealed class ClusterRun : IDisposable
         return await working;
     }
 
-    /// <summary>Returns what the backup may hold.</summary>
+    /// <summary>Performs the operator's steps, and returns the versions that the backup may contain.</summary>
     private async Task<Ledger> OperateAsync(CancellationToken cancellationToken)
     {
         await StepAsync("steady writes", stop => Task.Delay(Undisturbed, stop), cancellationToken);
@@ -132,7 +137,8 @@ internal sealed class ClusterRun : IDisposable
         long voters = (await _cluster.ViewAsync(Leader, cancellationToken)).Voters;
         if (voters != Nodes) Fail($"The cluster has {voters} voters.");
 
-        // An empty node needs a transfer unless the leader still has its whole log. If none shows here, none would show in the catch-up either.
+        // An empty node needs a snapshot transfer unless the leader still has its entire log. If no transfer is detected here, none would have been detected
+        // during the catch-up either.
         if (_cluster.TransfersTo(Replaced) == transfers) _hasSeenNoTransfer = true;
     }
 
@@ -152,7 +158,7 @@ internal sealed class ClusterRun : IDisposable
         }
     }
 
-    /// <summary>Every election raises the term, also one that the same node wins.</summary>
+    /// <summary>Runs a step, and checks that no election happened. Every election raises the term, even one that the same node wins.</summary>
     private Task StepAsync(string name, Func<CancellationToken, Task> step, CancellationToken cancellationToken) => _steps.RunAsync(name, async () =>
     {
         await step(cancellationToken);

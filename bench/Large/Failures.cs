@@ -4,13 +4,16 @@ using Grpc.Core;
 
 namespace DEngine.Bench.Large;
 
-/// <summary>Turns what a node does wrong into a result, so that the figures up to there are still printed.</summary>
+/// <summary>Turns a node's failure into a result, so that the figures that were measured until then are still printed.</summary>
 internal static class Failures
 {
-    /// <summary>A node that dies closes its connections before it has ended, and Ctrl+C may reach a node before it is handled here.</summary>
+    /// <summary>
+    /// The time to wait before diagnosing a failure. A dying node closes its connections before it has exited, and Ctrl+C may reach a node before it is handled
+    /// here.
+    /// </summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
-    /// <summary>Why the work failed, or null. If a node has ended, its last lines are the reason.</summary>
+    /// <summary>Runs the work, and returns why it failed, or null if it succeeded. If a node has exited, its last output lines are the reason.</summary>
     public static async Task<string?> OfAsync(NodeGroup group, Func<Task> work, CancellationToken cancellationToken)
     {
         try

@@ -3,7 +3,7 @@ using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Large;
 
-/// <summary>The figures of single nodes as tables in Markdown: today's build beside etcd, and the builds beside each other.</summary>
+/// <summary>Prints the figures of single nodes as Markdown tables: the current build compared with etcd, and the builds compared with each other.</summary>
 internal sealed class FigureTable(IReadOnlyList<NodeFigures> columns, Contenders builds)
 {
     private static readonly (string Label, NodeFigure Figure)[] Rows =
@@ -23,7 +23,9 @@ internal sealed class FigureTable(IReadOnlyList<NodeFigures> columns, Contenders
         ("memory for each key after a start, bytes", NodeFigure.RestartedBytesPerKey),
     ];
 
-    /// <summary>The lines in which today's build is worse than the release. A figure that is measured only once has no error, and is not judged.</summary>
+    /// <summary>
+    /// The rows in which the current build is worse than the release. A figure that is measured only once has no error estimate, and is not checked.
+    /// </summary>
     public IEnumerable<string> Worse => builds.Release is null ? [] : Rows.Where(row => Compare(row.Figure, builds.Today)?.IsWorse is true).Select(row => row.Label);
 
     public void Write(int smallKeys)
@@ -55,7 +57,7 @@ internal sealed class FigureTable(IReadOnlyList<NodeFigures> columns, Contenders
     private static string Text(NodeFigures node, NodeFigure figure) =>
         node[figure].Count == 0 ? "" : Total(figure, node[figure]) is not 0 and double total ? Estimate.Text(total) : "0";
 
-    /// <summary>Over all of <paramref name="theirs"/> that have the figure.</summary>
+    /// <summary>Returns the ratio of a figure to the combined figure of all the nodes in <paramref name="theirs"/> that have it.</summary>
     private static Estimate? RatioOf(NodeFigure figure, NodeFigures ours, params NodeFigures[] theirs)
     {
         IReadOnlyList<double>[] references = [.. theirs.Select(node => node[figure]).Where(values => values.Count > 0)];

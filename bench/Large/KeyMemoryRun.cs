@@ -3,18 +3,21 @@ using DEngine.Bench.Etcd.Systems;
 namespace DEngine.Bench.Large;
 
 /// <summary>
-/// The memory for each key, as the growth of a node's anonymous memory between two counts of keys with small values, so that its fixed memory cancels out.
-/// It is read twice at each count: while running, and after kill -9 and a start, when the garbage and the cache that the fill left are gone.
+/// Measures the memory for each key as the growth of a node's anonymous memory between two key counts with small values, so that the node's fixed memory
+/// cancels out. Memory is read twice at each count: while the node is running, and after kill -9 and a restart, when the garbage and the cache from the fill
+/// are gone.
 /// </summary>
 internal static class KeyMemoryRun
 {
-    /// <summary>The default leaves up to 270,000 of these values in the log and in memory, and another number at each count.</summary>
+    /// <summary>
+    /// The setting for a short log. The default would leave up to 270,000 of these values in the log and in memory, and a different number at each key count.
+    /// </summary>
     public const string ShortLog = "raft.snapshot.max_log_bytes_before_snapshot=2097152";
 
-    /// <summary>For a snapshot or checkpoint that the last writes have begun.</summary>
+    /// <summary>The time to wait for a snapshot or checkpoint that the last writes have triggered.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(2);
 
-    /// <summary>The lower of the two counts.</summary>
+    /// <summary>Returns the lower of the two key counts.</summary>
     public static int Few(int keys) => keys / 4;
 
     public static async Task RunAsync(Product product, int keys, DirectoryInfo data, NodeFigures figures, CancellationToken cancellationToken)

@@ -3,13 +3,18 @@ using DEngine.Bench.Etcd.Systems;
 
 namespace DEngine.Bench.Large;
 
-/// <summary>Data beyond memory, seen from outside the processes: the figures of one node, or the operations of three.</summary>
+/// <summary>
+/// Benchmarks data that is larger than memory, as observed from outside the processes. It measures either the figures of one node or operations on three nodes.
+/// </summary>
 internal static class LargeCommand
 {
-    /// <summary>etcd's default of 2 GiB would end the overwrites of 1 GB.</summary>
+    /// <summary>The minimum backend quota for etcd. Its default of 2 GiB would be exceeded while overwriting 1 GB of data.</summary>
     private const long EtcdQuotaBytesMin = 8L << 30;
 
-    /// <summary>0 if all went well; 1 after a refusal, a lost write, a failed step or a line that is worse than the release's; 2 if the run could not begin.</summary>
+    /// <summary>
+    /// Runs the benchmark. Returns 0 on success. Returns 1 after a rejected request, a lost write, a failed step or a result that is worse than the release's.
+    /// Returns 2 if the run could not begin.
+    /// </summary>
     public static async Task<int> RunAsync(string executable, string directory, string[] arguments, CancellationToken cancellationToken)
     {
         LargeOptions options;

@@ -4,40 +4,40 @@ using DEngine.Bench.Etcd.Systems;
 namespace DEngine.Bench.Large;
 
 /// <summary>The command line of <see cref="LargeCommand"/>.</summary>
-/// <param name="Builds">A cluster is of today's build only.</param>
-/// <param name="Data">The directory in which the nodes get a temporary one.</param>
-/// <param name="IsCluster">Three nodes and their operations, in place of the figures of one node.</param>
+/// <param name="Builds">The builds to measure. A cluster runs only the current build.</param>
+/// <param name="Data">The directory under which the nodes get a temporary data directory.</param>
+/// <param name="IsCluster">Whether to run operations on three nodes, instead of measuring the figures of one node.</param>
 internal sealed record LargeOptions(Contenders Builds, string Data, bool IsCluster)
 {
     private const string Cluster = "--cluster";
 
-    /// <summary>Of keys and values, in millions of bytes.</summary>
+    /// <summary>The total size of the keys and values, in millions of bytes.</summary>
     public int DataMb { get; init; } = IsCluster ? 2_000 : 1_000;
 
-    /// <summary>Null: none.</summary>
+    /// <summary>The nodes' heap limit, or null for no limit.</summary>
     public int? HeapLimitMib { get; init; } = IsCluster ? 384 : 512;
 
-    /// <summary>FIELD=VALUE, as <c>dengine start</c> takes them.</summary>
+    /// <summary>Settings in the form FIELD=VALUE, as <c>dengine start</c> accepts them.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
 
-    /// <summary>Null: etcd is left out.</summary>
+    /// <summary>The etcd executable, or null to leave etcd out.</summary>
     public string? Etcd { get; init; } = IsCluster ? null : "etcd";
 
-    /// <summary>Keys of the run that measures the memory for each key. 0 leaves it out.</summary>
+    /// <summary>The number of keys in the run that measures the memory for each key. 0 skips that run.</summary>
     public int SmallKeys { get; init; } = 1_000_000;
 
-    /// <summary>Of the cluster's steady writes.</summary>
+    /// <summary>The rate of the cluster's steady writes.</summary>
     public int PutsPerSecond { get; init; } = 500;
 
-    /// <summary>How long the killed follower stays away.</summary>
+    /// <summary>How long the killed follower stays down.</summary>
     public int DownSeconds { get; init; } = 60;
 
     public ServerProduct Server => ServerOf(Builds.Today);
 
-    /// <summary>A cluster's log is at the level "info", which names a received snapshot.</summary>
+    /// <summary>Returns the server product for a build. A cluster logs at the level "info", at which a received snapshot is logged.</summary>
     public ServerProduct ServerOf(Build build) => new(build.With(Settings.Reverse())) { HeapLimitMib = HeapLimitMib, LogLevel = IsCluster ? "info" : "error" };
 
-    /// <exception cref="ArgumentException">The message says what is wrong.</exception>
+    /// <exception cref="ArgumentException">An argument is invalid. The message says why.</exception>
     public static LargeOptions Parse(string executable, string directory, string[] arguments)
     {
         var options = new LargeOptions(new Contenders(new Build(Path.GetFullPath(executable))), directory, arguments.Contains(Cluster));

@@ -2,10 +2,12 @@ using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Large;
 
-/// <summary>One node of each product is filled, overwritten, killed, started and verified. All get the same writes, by <see cref="Turns"/>.</summary>
+/// <summary>
+/// Fills, overwrites, kills, restarts and verifies one node of each product. All nodes get the same writes, in alternating <see cref="Turns"/>.
+/// </summary>
 internal static class LargeRounds
 {
-    /// <summary>Three times the data, with a compaction after each quarter of the data.</summary>
+    /// <summary>How much is overwritten, in quarters of the data. That is three times the data, with a compaction after each quarter.</summary>
     private const int OverwrittenQuarters = 12;
 
     private const int PutsPerTurn = 5000, Starts = 5;

@@ -1,7 +1,8 @@
 namespace DEngine.Bench.Large;
 
 /// <summary>
-/// The versions that a store may hold of each key: Acknowledged &lt;= stored &lt;= Sent, where 0 is no value. A key has one writer at a time.
+/// Tracks the versions that a store may hold for each key: Acknowledged &lt;= stored &lt;= Sent, where version 0 means no value. A key has one writer at a
+/// time.
 /// </summary>
 internal sealed record Ledger(int ValueBytes, int[] Acknowledged, int[] Sent)
 {
@@ -11,7 +12,7 @@ internal sealed record Ledger(int ValueBytes, int[] Acknowledged, int[] Sent)
 
     public int StoredKeys => Acknowledged.Count(version => version > 0);
 
-    /// <summary>Acknowledged ones: each raises a version by one.</summary>
+    /// <summary>The number of acknowledged puts. Each one increments a version by one.</summary>
     public long Puts => Acknowledged.Sum(version => (long)version);
 
     public static Ledger OfKeys(int keys, int valueBytes) => new(valueBytes, new int[keys], new int[keys]);
@@ -19,10 +20,13 @@ internal sealed record Ledger(int ValueBytes, int[] Acknowledged, int[] Sent)
     public static Ledger OfLargeValues(int dataMb) =>
         OfKeys((int)Math.Ceiling(dataMb * 1e6 / (Records.KeyBytes + Records.LargeValueBytes)), Records.LargeValueBytes);
 
-    /// <summary>A random one of the keys that belong to this writer: those that leave its number when divided by the count of writers.</summary>
+    /// <summary>Returns a random key that belongs to this writer, which is a key whose remainder modulo the number of writers is the writer's number.</summary>
     public int DrawKey(Random random, int writer, int writers) => (random.Next((Keys - writer + writers - 1) / writers) * writers) + writer;
 
-    /// <summary>What a backup that <paramref name="save"/> makes may hold: all that was acknowledged before, and nothing that is sent afterwards.</summary>
+    /// <summary>
+    /// Runs <paramref name="save"/>, and returns the versions that its backup may contain: everything that was acknowledged before it, and nothing that is sent
+    /// after it.
+    /// </summary>
     public async Task<Ledger> AroundAsync(Func<Task> save)
     {
         int[] before = [.. Acknowledged];

@@ -4,7 +4,7 @@ namespace DEngine.Bench.Large;
 
 internal enum NodeFigure
 {
-    /// <summary>Keys and values that were acknowledged, and verified after kill -9.</summary>
+    /// <summary>The size of the keys and values that were acknowledged, and verified after kill -9.</summary>
     ServedMb,
     WritingMemoryMb,
     RestartedMemoryMb,
@@ -24,7 +24,7 @@ internal enum NodeFigure
     RestartedBytesPerKey,
 }
 
-/// <summary>What one node of a product has shown.</summary>
+/// <summary>The figures that were measured on one node of a product.</summary>
 internal sealed class NodeFigures(Product product)
 {
     private readonly Dictionary<NodeFigure, List<double>> _rounds = [];
@@ -38,7 +38,7 @@ internal sealed class NodeFigures(Product product)
     /// <summary>One value for each round, or one for the whole run. Empty if the run did not get that far.</summary>
     public IReadOnlyList<double> this[NodeFigure figure] => _rounds.GetValueOrDefault(figure) ?? [];
 
-    /// <summary>Null adds nothing.</summary>
+    /// <summary>Adds a value of a figure. A null value is ignored.</summary>
     public void Add(NodeFigure figure, double? value)
     {
         if (value is null) return;

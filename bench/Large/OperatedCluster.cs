@@ -3,21 +3,23 @@ using DEngine.Bench.Etcd.Systems;
 
 namespace DEngine.Bench.Large;
 
-/// <summary>What an operator does with the nodes of a group, and sees of them. Nodes are counted from 0, and the first one leads.</summary>
+/// <summary>
+/// An operator's actions on the nodes of a group, and the operator's view of them. Nodes are numbered from 0, and the first one is the leader.
+/// </summary>
 internal sealed class OperatedCluster(ServerProduct product, NodeGroup group, StepTable steps, string label) : IDisposable
 {
-    /// <summary>A follower has caught up when it is no further behind than this: under steady writes it is never level.</summary>
+    /// <summary>A follower counts as caught up when it lags by no more than this time. Under steady writes, it never catches up completely.</summary>
     private static readonly TimeSpan Lag = TimeSpan.FromMilliseconds(200);
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(10) };
     private readonly HashSet<ServerProcess> _watched = [];
 
-    /// <summary>The options of a command that asks the leader. The default timeout is too short for gigabytes.</summary>
+    /// <summary>The options for a command that is sent to the leader. The default timeout is too short for gigabytes.</summary>
     public string[] AtLeader => ["--endpoints", group.Endpoints[0], "--timeout", $"{group.Patience.TotalSeconds}"];
 
     public string DataOf(int node) => Path.Combine(group.Root, "db", $"{node + 1}");
 
-    /// <summary>Starts the nodes that do not run.</summary>
+    /// <summary>Starts the nodes that are not running.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {
         group.Launch();
@@ -51,7 +53,10 @@ internal sealed class OperatedCluster(ServerProduct product, NodeGroup group, St
         TimeSpan.Zero,
         cancellationToken);
 
-    /// <summary>Snapshots that the node has received, across restarts. No metric counts them, so this reads EngineLog.SnapshotReceived in its log.</summary>
+    /// <summary>
+    /// Returns the number of snapshots that the node has received, across restarts. No metric counts them, so this searches the node's log files for
+    /// EngineLog.SnapshotReceived.
+    /// </summary>
     public int TransfersTo(int node) => Directory.EnumerateFiles(Path.Combine(group.Root, "logs", $"{node + 1}"), "d.log*")
         .SelectMany(File.ReadLines)
         .Count(line => line.Contains("Received a snapshot", StringComparison.Ordinal));

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace DEngine.Bench.Large;
 
-/// <summary>Single puts of random keys at a steady rate, each entered in the ledger. A writer that was held up makes up for it.</summary>
+/// <summary>Sends individual puts of random keys at a steady rate, and records each in the ledger. A writer that was delayed catches up afterward.</summary>
 internal sealed class PacedLoad(StoreClient client, Ledger ledger, int putsPerSecond)
 {
     private const int Writers = 16;
@@ -12,14 +12,14 @@ internal sealed class PacedLoad(StoreClient client, Ledger ledger, int putsPerSe
     private TimeSpan _longest;
     private volatile bool _isStopping;
 
-    /// <summary>Until <see cref="Stop"/>, or the first put that fails.</summary>
+    /// <summary>Runs until <see cref="Stop"/> is called, or until a put fails.</summary>
     public Task RunAsync(CancellationToken cancellationToken) => Parallel.ForAsync(
         0, Writers, new ParallelOptions { MaxDegreeOfParallelism = Writers, CancellationToken = cancellationToken }, WriteAsync);
 
-    /// <summary>Puts that are under way still get their answers.</summary>
+    /// <summary>Stops sending puts. The puts that are in progress still complete.</summary>
     public void Stop() => _isStopping = true;
 
-    /// <summary>The acknowledged puts since the last call, and the longest time that one of them took.</summary>
+    /// <summary>Returns the number of acknowledged puts since the last call, and the longest time that one of them took.</summary>
     public (long Puts, TimeSpan Longest) Take()
     {
         lock (_gate)

@@ -2,7 +2,7 @@ using DEngine.Bench.Cluster;
 
 namespace DEngine.Bench.Large;
 
-/// <summary>The highest value of something that is sampled: Linux keeps no peak of anonymous memory or of a directory.</summary>
+/// <summary>Tracks the peak of a value by sampling it. Linux records no peak for anonymous memory or for the size of a directory.</summary>
 internal sealed class PeakMeter : IDisposable
 {
     private readonly Func<long> _read;
@@ -16,15 +16,15 @@ internal sealed class PeakMeter : IDisposable
         _timer = new Timer(_ => Sample(), null, TimeSpan.Zero, interval);
     }
 
-    /// <summary>RssAnon in bytes, which leaves out the files that the system can take back. 0 if the process has ended.</summary>
+    /// <summary>Returns RssAnon in bytes, which excludes file-backed memory that the system can reclaim. Returns 0 if the process has exited.</summary>
     public static long AnonymousBytes(int processId) => Linux.ProcessFigure(processId, "status", "RssAnon:") * 1024 ?? 0;
 
     public static PeakMeter OfMemory(int processId) => new(() => AnonymousBytes(processId), TimeSpan.FromMilliseconds(20));
 
-    /// <summary>Bytes allocated to its files. A file that is deleted but still open is not seen.</summary>
+    /// <summary>Creates a meter for the bytes that are allocated to a directory's files. A file that is deleted but still open is not counted.</summary>
     public static PeakMeter OfDisk(string directory) => new(() => DiskBytes(directory), TimeSpan.FromMilliseconds(100));
 
-    /// <summary>The peak since the last call.</summary>
+    /// <summary>Returns the peak since the last call.</summary>
     public long Take()
     {
         lock (_gate)
@@ -45,7 +45,7 @@ internal sealed class PeakMeter : IDisposable
         }
         catch (DirectoryNotFoundException)
         {
-            // A directory was renamed or removed during the walk. The next sample counts.
+            // A directory was renamed or removed during the enumeration, so rely on the next sample.
             return 0;
         }
     }

@@ -11,7 +11,7 @@ internal static class Records
 
     public static ByteString Key(int key) => ByteString.CopyFromUtf8($"key-{key:D12}");
 
-    /// <summary>Begins with its version. The rest is SplitMix64, which no store can compress.</summary>
+    /// <summary>Returns a value that begins with its version. The rest is SplitMix64 output, which no store can compress.</summary>
     public static ByteString Value(int key, int version, int bytes)
     {
         byte[] value = new byte[(bytes + 7) & ~7];
@@ -28,7 +28,7 @@ internal static class Records
         return UnsafeByteOperations.UnsafeWrap(value.AsMemory(0, bytes));
     }
 
-    /// <summary>Null if the bytes are no <see cref="Value"/> of this key.</summary>
+    /// <summary>Returns the version of a value, or null if the bytes are not a <see cref="Value"/> of this key.</summary>
     public static int? VersionOf(int key, ByteString value, int bytes) =>
         BinaryPrimitives.TryReadInt32LittleEndian(value.Span, out int version) && value.Span.SequenceEqual(Value(key, version, bytes).Span) ? version : null;
 }

@@ -5,7 +5,8 @@ using DEngine.Bench.Etcd.Systems;
 namespace DEngine.Bench.Large;
 
 /// <summary>
-/// One node's part in <see cref="LargeRounds"/>. It is suspended between the steps. After a failure it gets no more writes, but what it has acknowledged is still verified.
+/// One node's part in <see cref="LargeRounds"/>. The node is suspended between steps. After a failure it gets no more writes, but what it has acknowledged is
+/// still verified.
 /// </summary>
 internal sealed class SingleNodeRun : IDisposable
 {
@@ -34,7 +35,7 @@ internal sealed class SingleNodeRun : IDisposable
         TakeTurnAsync(end - first, () => _load.FillAsync(first, end, cancellationToken), cancellationToken);
 
     /// <param name="puts">A multiple of <see cref="BulkLoad.PutsAtOnce"/>.</param>
-    /// <param name="compacts">All history is dropped afterwards, within the turn.</param>
+    /// <param name="compacts">Whether to compact all history afterward, within the same turn.</param>
     /// <param name="cancellationToken">Ends the run.</param>
     public Task OverwriteAsync(int puts, bool compacts, CancellationToken cancellationToken) => TakeTurnAsync(
         puts,
@@ -45,7 +46,7 @@ internal sealed class SingleNodeRun : IDisposable
         },
         cancellationToken);
 
-    /// <summary>Records the turns so far. Each gets its share of the background work that is left, as if that had run on all processors.</summary>
+    /// <summary>Records the turns so far. Each turn is charged its share of the remaining background work, as if that work had run on all processors.</summary>
     public Task EndTurnsAsync(NodeFigure rate, NodeFigure? processor, CancellationToken cancellationToken) => StepAsync(
         async () =>
         {
@@ -60,7 +61,7 @@ internal sealed class SingleNodeRun : IDisposable
         },
         cancellationToken);
 
-    /// <summary>Records what the first process has cost.</summary>
+    /// <summary>Records the resource usage of the node's first process.</summary>
     public void EndWriting()
     {
         if (_group.Nodes is not [{ } node]) return;
@@ -71,7 +72,7 @@ internal sealed class SingleNodeRun : IDisposable
         _figures.Add(NodeFigure.Retries, _client.Retries);
     }
 
-    /// <summary>Kills the node right after some writes, and times its start.</summary>
+    /// <summary>Kills the node right after some writes, and times its restart.</summary>
     public Task RestartAsync(int puts, CancellationToken cancellationToken) => StepAsync(
         async () =>
         {
@@ -106,7 +107,7 @@ internal sealed class SingleNodeRun : IDisposable
         _group.Dispose();
     }
 
-    /// <summary>Kills the node if it runs. Returns the time from its start to its first read.</summary>
+    /// <summary>Kills the node if it is running, and starts it. Returns the time from the start to the first successful read.</summary>
     private async Task<TimeSpan> LaunchAsync(CancellationToken cancellationToken)
     {
         _group.Kill(0);

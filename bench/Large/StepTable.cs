@@ -10,7 +10,7 @@ internal sealed class StepTable(PacedLoad load) : IDisposable
 
     private readonly List<(string Name, PeakMeter Meter)> _meters = [];
 
-    /// <summary>The step that runs, or ran last.</summary>
+    /// <summary>The name of the current or most recent step.</summary>
     public string Current { get; private set; } = "";
 
     public static void WriteHeader()
@@ -20,16 +20,16 @@ internal sealed class StepTable(PacedLoad load) : IDisposable
         Console.WriteLine($"|{new string('-', NameWidth + 2)}|--------:|--------------:|------------:|---|");
     }
 
-    /// <summary>Processes of the same name share a figure.</summary>
+    /// <summary>Starts to track a process's peak memory. Processes with the same name share one figure.</summary>
     public void Watch(string name, ServerProcess process) => _meters.Add((name, PeakMeter.OfMemory(process.Id)));
 
-    /// <summary>The name is printed when the step begins, and the rest when it ends, also by a failure.</summary>
+    /// <summary>Runs a step. Its name is printed when it begins, and the rest of the row when it ends, even if it fails.</summary>
     public async Task RunAsync(string name, Func<Task> step)
     {
         Current = name;
         Console.Write($"| {name,-NameWidth} | ");
 
-        // A process that has ended since the last step is no part of this one.
+        // Reset the peaks, so that a process that has exited since the last step is not reported in this one.
         foreach ((_, PeakMeter meter) in _meters) meter.Take();
         var clock = Stopwatch.StartNew();
         try

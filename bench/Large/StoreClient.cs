@@ -8,7 +8,9 @@ using Grpc.Net.Client;
 
 namespace DEngine.Bench.Large;
 
-/// <summary>One connection to one node by etcd's API, which both systems serve. It repeats what is refused as overloaded, and nothing else.</summary>
+/// <summary>
+/// One connection to one node through etcd's API, which both systems serve. It retries requests that are rejected as overloaded, and no others.
+/// </summary>
 internal sealed class StoreClient : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2), RetryPause = TimeSpan.FromMilliseconds(20);
@@ -23,14 +25,14 @@ internal sealed class StoreClient : IDisposable
         _store = new KV.KVClient(_channel);
     }
 
-    /// <summary>Answers "overloaded" so far.</summary>
+    /// <summary>The number of "overloaded" responses so far.</summary>
     public long Retries => Interlocked.Read(ref _retries);
 
-    /// <summary>DEngine gives etcd's text as the status, and its own reason in a trailer.</summary>
+    /// <summary>Describes an error. DEngine returns etcd's text as the status, and its own reason in a trailer.</summary>
     public static string Describe(RpcException error) => $"{error.StatusCode}: {error.Status.Detail}"
         + string.Concat(error.Trailers.Where(entry => entry.IsBinary).Select(entry => $" ({Encoding.UTF8.GetString(entry.ValueBytes)})"));
 
-    /// <summary>Starts the nodes that do not run, and waits until the first one answers a linearizable read.</summary>
+    /// <summary>Starts the nodes that are not running, and waits until the first one serves a linearizable read.</summary>
     public static async Task StartAndReadAsync(NodeGroup group, CancellationToken cancellationToken)
     {
         await group.StartAsync(cancellationToken);
@@ -38,7 +40,7 @@ internal sealed class StoreClient : IDisposable
 
         async Task<bool> ReadsAsync()
         {
-            // A connection of its own for each attempt, so that no back-off of a channel is in the time.
+            // Use a new connection for each attempt, so that the measured time includes no channel backoff.
             using var client = new StoreClient(group.Endpoints[0]);
             try
             {
@@ -52,7 +54,7 @@ internal sealed class StoreClient : IDisposable
         }
     }
 
-    /// <summary>Puts the next version of each of these different keys in one transaction.</summary>
+    /// <summary>Puts the next version of each key in one transaction. The keys must be distinct.</summary>
     public async Task PutAsync(Ledger ledger, IReadOnlyCollection<int> keys, CancellationToken cancellationToken)
     {
         var request = new TxnRequest();
@@ -66,7 +68,7 @@ internal sealed class StoreClient : IDisposable
         foreach (int key in keys) ledger.Acknowledged[key] = ledger.Sent[key];
     }
 
-    /// <summary>Null: no value. A read that <paramref name="isLocal"/> shows this node's own state.</summary>
+    /// <summary>Returns a key's value, or null if it has none. If <paramref name="isLocal"/> is true, the read returns this node's own state.</summary>
     public async Task<ByteString?> GetAsync(int key, bool isLocal, CancellationToken cancellationToken)
     {
         var request = new RangeRequest { Key = Records.Key(key), Serializable = isLocal };
@@ -100,7 +102,7 @@ internal sealed class StoreClient : IDisposable
             }
             catch (RpcException error) when (error.Status.Detail == "etcdserver: too many requests" && Stopwatch.GetElapsedTime(begun) < Patience)
             {
-                // Told by its text: a full store has the same status code.
+                // The error is recognized by its text, because a full store has the same status code.
                 Interlocked.Increment(ref _retries);
                 await Task.Delay(RetryPause, cancellationToken);
             }

@@ -5,28 +5,28 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Bench.Micro;
 
-/// <summary>When a put counts as kept.</summary>
+/// <summary>The persistence strategy and flush policy with which puts are acknowledged.</summary>
 public enum KeptWhen
 {
-    /// <summary>DiskFirst: synced.</summary>
+    /// <summary>DiskFirst, which syncs a put before it is acknowledged.</summary>
     Synced,
 
-    /// <summary>MemFirst, synced at once behind the acknowledgement.</summary>
+    /// <summary>MemFirst, synced immediately after the acknowledgement.</summary>
     FlushedAtOnce,
 
-    /// <summary>MemFirst, synced behind 100 entries or 20 ms: the defaults of a batch.</summary>
+    /// <summary>MemFirst, synced after 100 entries or 20 ms, which are the defaults for batching.</summary>
     FlushedBy100,
 
-    /// <summary>MemFirst, synced behind 1,000 entries or 100 ms.</summary>
+    /// <summary>MemFirst, synced after 1,000 entries or 100 ms.</summary>
     FlushedBy1000,
 
-    /// <summary>MemFirst, synced every 2 ms: the threshold of 5,000 entries is never reached.</summary>
+    /// <summary>MemFirst, synced every 2 ms. Its threshold of 5,000 entries is never reached.</summary>
     FlushedEvery2Ms,
 }
 
 /// <summary>
-/// Acknowledged puts of one engine, without a network, by persistence strategy and flush policy. Its data is in the directory for temporary files: a file
-/// system in memory there would make a sync free.
+/// Measures the acknowledged puts of one engine, without a network, for each persistence strategy and flush policy. The data is in the temporary directory, so
+/// an in-memory file system there would make syncs free.
 /// </summary>
 [MedianColumn]
 [MemoryDiagnoser]
@@ -39,7 +39,7 @@ public class AcknowledgedPuts : IDisposable
     [ParamsAllValues]
     public KeptWhen Kept { get; set; }
 
-    /// <summary>Each with one put under way at a time.</summary>
+    /// <summary>The number of writers, each of which has one put in progress at a time.</summary>
     [Params(1, 100)]
     public int Writers { get; set; }
 

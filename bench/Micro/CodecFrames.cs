@@ -3,7 +3,7 @@ using DEngine.Bench.Workloads;
 
 namespace DEngine.Bench.Micro;
 
-/// <summary>Encoding, and parsing with decoding; checksums included.</summary>
+/// <summary>Measures the encoding of frames, and their parsing and decoding, including checksums.</summary>
 [MemoryDiagnoser]
 public class CodecFrames
 {

@@ -4,27 +4,30 @@ using DEngine.Bench.Workloads;
 namespace DEngine.Bench.Micro;
 
 /// <summary>
-/// Logs on disk, in the directory for temporary files: a file system in memory there would make a sync free. The two kinds side by side, so that one run gives
-/// the ratio.
+/// Measures appends to logs on disk. Both kinds of log are measured in one run, which gives their ratio. The logs are in the temporary directory, so an
+/// in-memory file system there would make syncs free.
 /// </summary>
 [MemoryDiagnoser]
 public class DurableAppend : IDisposable
 {
     private LogSync? _log;
 
-    /// <summary>The log on FASTER, or the write-ahead log.</summary>
+    /// <summary>Whether to use the log on FASTER instead of the write-ahead log.</summary>
     [Params(false, true)]
     public bool IsFaster { get; set; }
 
-    /// <summary>DiskFirst with one writer.</summary>
+    /// <summary>Sets up the pattern of DiskFirst with one writer.</summary>
     [GlobalSetup(Target = nameof(EntryAndSync))]
     public void SetUpEntry() => _log = new LogSync(batches: 1, entriesPerBatch: 1, IsFaster);
 
-    /// <summary>DiskFirst with many writers, or 100 entries gathered in one pass.</summary>
+    /// <summary>Sets up the pattern of DiskFirst with many writers, in which 100 entries are batched in one pass.</summary>
     [GlobalSetup(Target = nameof(BatchOf100AndSync))]
     public void SetUpBatch() => _log = new LogSync(batches: 1, Sizes.SyncThreshold, IsFaster);
 
-    /// <summary>Each entry written at once, the sync behind 100 of them: threshold 100, or an interval that so many meet.</summary>
+    /// <summary>
+    /// Sets up a pattern in which each entry is written immediately and the log is synced after every 100. That corresponds to a flush threshold of 100, or a
+    /// flush interval in which that many entries arrive.
+    /// </summary>
     [GlobalSetup(Target = nameof(HundredEntriesAndSync))]
     public void SetUpHundred() => _log = new LogSync(Sizes.SyncThreshold, entriesPerBatch: 1, IsFaster);
 

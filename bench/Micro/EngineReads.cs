@@ -5,7 +5,10 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Bench.Micro;
 
-/// <summary>One caller reads among 10,000 keys of one engine. A linearizable read needs no other node here: <see cref="RaftNodeStep"/> has the round.</summary>
+/// <summary>
+/// Measures one caller's reads among 10,000 keys of a single engine. A linearizable read needs no other node here. <see cref="RaftNodeStep"/> measures the
+/// confirmation round.
+/// </summary>
 [MemoryDiagnoser]
 public class EngineReads : IDisposable
 {

@@ -11,7 +11,7 @@ public class EngineTransactions : IDisposable
 
     private SingleEngine _engine = null!;
 
-    /// <summary>Each with one transaction under way at a time.</summary>
+    /// <summary>The number of writers, each of which has one transaction in progress at a time.</summary>
     [Params(1, 100)]
     public int Writers { get; set; }
 

@@ -4,12 +4,12 @@ using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Micro;
 
-/// <summary>flush.svg: the rates of <see cref="AcknowledgedPuts"/>, with one panel for each number of writers.</summary>
+/// <summary>Renders flush.svg, which shows the rates of <see cref="AcknowledgedPuts"/>, with one panel for each number of writers.</summary>
 internal static class FlushPlot
 {
     private const int Margin = 20, Top = 70;
 
-    /// <param name="reports">Of that benchmark, each with results.</param>
+    /// <param name="reports">The reports of that benchmark. Each must have results.</param>
     public static string Render(IReadOnlyList<BenchmarkReport> reports)
     {
         IGrouping<int, BenchmarkReport>[] panels = [.. reports.GroupBy(static report => (int)report.BenchmarkCase.Parameters[nameof(AcknowledgedPuts.Writers)])];

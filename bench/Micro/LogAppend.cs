@@ -3,7 +3,7 @@ using DEngine.Bench.Workloads;
 
 namespace DEngine.Bench.Micro;
 
-/// <summary>The log in memory.</summary>
+/// <summary>Measures the in-memory log.</summary>
 [MemoryDiagnoser]
 public class LogAppend
 {

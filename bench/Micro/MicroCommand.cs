@@ -3,10 +3,10 @@ using BenchmarkDotNet.Running;
 
 namespace DEngine.Bench.Micro;
 
-/// <summary>The benchmarks of single pieces.</summary>
+/// <summary>Runs the microbenchmarks.</summary>
 internal static class MicroCommand
 {
-    /// <param name="arguments">BenchmarkDotNet's own; none: all benchmarks.</param>
+    /// <param name="arguments">BenchmarkDotNet's own arguments. Without any, all benchmarks run.</param>
     public static int Run(string[] arguments)
     {
         var config = new ShortConfig();

@@ -3,7 +3,9 @@ using DEngine.Bench.Workloads;
 
 namespace DEngine.Bench.Micro;
 
-/// <summary>What consensus itself costs, without encoding, disk and network. A node's log is not cut, so every iteration has new ones.</summary>
+/// <summary>
+/// Measures the cost of consensus itself, without encoding, disk and network. The nodes' logs are never compacted, so every iteration creates new nodes.
+/// </summary>
 [MemoryDiagnoser]
 public class RaftNodeStep
 {

@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Bench.Micro;
 
-/// <summary>What a snapshot costs the loop with as many sessions as there may be, each with as many replies as it may remember.</summary>
+/// <summary>Measures what a snapshot costs the event loop with the maximum number of sessions, each with the maximum number of remembered replies.</summary>
 [MemoryDiagnoser]
 public class SessionCapture
 {

@@ -7,7 +7,8 @@ using BenchmarkDotNet.Toolchains.InProcess.Emit;
 namespace DEngine.Bench.Micro;
 
 /// <summary>
-/// Short, and in this process: minutes for everything, no compiler needed. For numbers to publish, ask for more with BenchmarkDotNet's own options.
+/// A configuration for short, in-process runs, so that all benchmarks take minutes and need no compiler. For numbers to publish, request longer runs with
+/// BenchmarkDotNet's own options.
 /// </summary>
 internal sealed class ShortConfig : ManualConfig
 {

@@ -4,7 +4,7 @@ using DEngine.Simulation.Runs;
 
 namespace DEngine.Bench.Micro;
 
-/// <summary>What a simulated second costs: the mean is wall time for one second of a cluster of three, on one core.</summary>
+/// <summary>Measures the cost of a simulated second. The mean is the wall-clock time to simulate one second of a three-node cluster on one core.</summary>
 [MemoryDiagnoser]
 public class SimulatedTime
 {
@@ -14,7 +14,7 @@ public class SimulatedTime
     private readonly RunPlan _steady = SpeedPlan.Steady(TimeSpan.FromSeconds(LoadSeconds));
     private readonly RunPlan _idle = SpeedPlan.Idle(TimeSpan.FromSeconds(IdleSeconds));
 
-    /// <summary>100 operations a second.</summary>
+    /// <summary>Simulates a load of 100 operations per second.</summary>
     [Benchmark(OperationsPerInvoke = LoadSeconds)]
     public RunResult SteadyLoad() => Passed(_steady);
 

@@ -3,13 +3,15 @@ using DEngine.Configuration;
 
 namespace DEngine.Bench.Micro;
 
-/// <summary>A cluster of one, with its data in the directory for temporary files. It blocks, because BenchmarkDotNet awaits no setup within the process.</summary>
+/// <summary>
+/// A single-node cluster with its data in the temporary directory. Its methods block, because BenchmarkDotNet does not await setup methods in in-process runs.
+/// </summary>
 internal sealed class SingleEngine : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-bench-");
     private readonly EmbeddedEngine _engine;
 
-    /// <param name="persistence">Null: MemFirst, so that no sync hides what is measured.</param>
+    /// <param name="persistence">The persistence options, or null for MemFirst, so that no sync hides what is being measured.</param>
     public SingleEngine(PersistenceOptions? persistence = null)
     {
         string address = $"127.0.0.1:{FreePorts.Take(1)[0]}";

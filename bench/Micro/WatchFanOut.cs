@@ -3,7 +3,7 @@ using DEngine.Bench.Cluster;
 
 namespace DEngine.Bench.Micro;
 
-/// <summary>From a put at one engine with MemFirst until every watch of its key has the event.</summary>
+/// <summary>Measures the time from a put on one MemFirst engine until every watch of its key has received the event.</summary>
 [MemoryDiagnoser]
 public class WatchFanOut : IDisposable
 {
@@ -20,7 +20,7 @@ public class WatchFanOut : IDisposable
         var options = new KeyWatchOptions { WithProgress = true };
         _watches = [.. Enumerable.Range(0, Watches).Select(_ => _engine.Client.WatchAsync(KeyRange.Key(Keys.Default.Bytes[0]), options).GetAsyncEnumerator())];
 
-        // A watch has begun when its first progress has come.
+        // A watch has started once its first progress notification has arrived.
         foreach (IAsyncEnumerator<WatchBatch> watch in _watches) watch.MoveNextAsync().AsTask().GetAwaiter().GetResult();
     }
 

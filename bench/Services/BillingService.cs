@@ -1,11 +1,11 @@
 namespace DEngine.Bench.Services;
 
-/// <summary>Makes the calls with some numbers.</summary>
+/// <summary>A command that makes the external calls with a range of numbers.</summary>
 internal sealed record Bill(int First, int Count) : ICommand<bool>;
 
 internal sealed record Charge(int Number) : ICall<int>;
 
-/// <summary>Its state counts the calls that have ended.</summary>
+/// <summary>A service whose state counts the external calls that have completed.</summary>
 internal sealed class BillingService : ReplicatedService<int>
 {
     public BillingService()

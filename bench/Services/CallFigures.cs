@@ -4,7 +4,7 @@ using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Services;
 
-/// <summary>The figures of calls to the outside world, on three engines in this process. It is also the bank.</summary>
+/// <summary>Measures external calls on three engines in this process. This class also plays the bank that is called.</summary>
 internal sealed class CallFigures : ICallHandler<Charge, int>
 {
     private const string Name = "billing";

@@ -5,10 +5,16 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Bench.Services;
 
-/// <summary>Embedded callers of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>. It uses only released API, so it also runs on a release's libraries.</summary>
+/// <summary>
+/// Embedded callers of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>. This class uses only released APIs, so it also runs on a release's
+/// libraries.
+/// </summary>
 internal static class MachineLoad
 {
-    /// <summary>Starts a cluster on the DEngine libraries of a directory. The result measures commands a second, and stops the cluster.</summary>
+    /// <summary>
+    /// Starts a cluster on the DEngine libraries in a directory. Returns a function that measures commands per second, and an object that stops the cluster
+    /// when it is disposed.
+    /// </summary>
     public static Task<(Func<Task<double>> Measure, IAsyncDisposable Cluster)> StartOnAsync(string directory, CancellationToken cancellationToken) =>
         BuildLibraries.Call<Task<(Func<Task<double>>, IAsyncDisposable)>>(directory, typeof(MachineLoad), nameof(StartAsync), cancellationToken);
 

@@ -4,12 +4,15 @@ using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Services;
 
-/// <summary>Compares two things of this process by <see cref="Turns"/>. The reference has two turns in each round.</summary>
+/// <summary>Compares two things within this process in alternating <see cref="Turns"/>. The reference gets two turns in each round.</summary>
 internal static class Pairing
 {
     private const int Callers = 100, RequestsPerTurn = 10_000;
 
-    /// <summary>The result takes one turn of 100 callers, and returns its requests a second. It throws an <see cref="IOException"/> if a request fails.</summary>
+    /// <summary>
+    /// Returns a function that runs one turn with 100 callers, and returns its requests per second. That function throws an <see cref="IOException"/> if a
+    /// request fails.
+    /// </summary>
     public static Func<Task<double>> RateOf(Func<int, Request> requestOf)
     {
         var load = new TurnLoad(new Scenario("", Callers, requestOf));
@@ -20,12 +23,12 @@ internal static class Pairing
 
     /// <summary>Returns a row of the table: the label, both figures, their ratio, and the reference's ratio to itself.</summary>
     /// <param name="label">What is compared.</param>
-    /// <param name="warmUps">Rounds that do not count.</param>
-    /// <param name="rounds">Those that do.</param>
-    /// <param name="total">Makes one figure of those of several turns.</param>
+    /// <param name="warmUps">The number of rounds that do not count.</param>
+    /// <param name="rounds">The number of rounds that count.</param>
+    /// <param name="total">Combines the figures of several turns into one.</param>
     /// <param name="ours">Measures one turn.</param>
     /// <param name="theirs">Measures one turn of the reference.</param>
-    /// <param name="cancellationToken">Ends the comparison after the present turn.</param>
+    /// <param name="cancellationToken">Ends the comparison after the current turn.</param>
     public static async Task<string[]> CompareAsync(
         string label, int warmUps, int rounds, Func<IEnumerable<double>, double> total, Func<Task<double>> ours, Func<Task<double>> theirs, CancellationToken cancellationToken)
     {

@@ -4,7 +4,7 @@ namespace DEngine.Bench.Services;
 
 internal static class Rest
 {
-    /// <summary>Lets the replicas compare their states, and then measures this process's CPU, in ms a second.</summary>
+    /// <summary>Lets the replicas compare their states, and then measures this process's CPU time in milliseconds per second.</summary>
     public static async Task<double> MeasureAsync(CancellationToken cancellationToken)
     {
         await Task.Delay(TimeSpan.FromSeconds(6), cancellationToken);

@@ -5,7 +5,7 @@ using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Services;
 
-/// <summary>The figures of services, on three engines in this process. bench/README.md has the method.</summary>
+/// <summary>Measures replicated services on three engines in this process. bench/README.md describes the method.</summary>
 internal static class ServicesCommand
 {
     private const string Name = "values";
@@ -13,8 +13,8 @@ internal static class ServicesCommand
 
     private static readonly string[] Columns = ["figure", "measured", "reference", "ratio", "reference over itself"];
 
-    /// <summary>0 if every timer has fired without an election, else 1.</summary>
-    /// <param name="release">The directory of a release's libraries; null: none is compared.</param>
+    /// <summary>Runs the benchmark. Returns 0 if every timer fired without an election, or 1 otherwise.</summary>
+    /// <param name="release">The directory of a release's libraries, or null to skip the comparison.</param>
     /// <param name="cancellationToken">Ends the run.</param>
     public static async Task<int> RunAsync(string? release, CancellationToken cancellationToken)
     {
@@ -75,7 +75,7 @@ internal static class ServicesCommand
         }
     }
 
-    /// <summary>Changes all timers, and then measures.</summary>
+    /// <summary>Changes all timers, and then measures the idle CPU time.</summary>
     private static async Task<double> RestAfterAsync(Func<int, Task> changeFrom, CancellationToken cancellationToken)
     {
         for (int first = 0; first < Timers; first += TimersPerCommand) await changeFrom(first);

@@ -2,19 +2,21 @@ using System.Collections.Immutable;
 
 namespace DEngine.Bench.Services;
 
-/// <summary>The same work as a put.</summary>
+/// <summary>A command that does the same work as a put.</summary>
 internal sealed record Set(string Key, string Value) : ICommand<bool>;
 
-/// <summary>Sets the timers with some numbers, spread over the second that begins at a time of the cluster. The reply is the present time.</summary>
+/// <summary>
+/// Sets the timers with a range of numbers, spread over the second that begins at the given cluster time. The reply is the current cluster time.
+/// </summary>
 internal sealed record SetTimers(int First, int Count, TimeSpan At) : ICommand<TimeSpan>;
 
 internal sealed record CancelTimers(int First, int Count) : ICommand<bool>;
 
 internal sealed record Ring;
 
-/// <param name="Values">By key.</param>
-/// <param name="Rings">Timers that have fired.</param>
-/// <param name="LastRingAt">The cluster's time of the last one.</param>
+/// <param name="Values">The stored values, by key.</param>
+/// <param name="Rings">The number of timers that have fired.</param>
+/// <param name="LastRingAt">The cluster time at which the last timer fired.</param>
 internal sealed record ValueState(ImmutableSortedDictionary<string, string> Values, int Rings, TimeSpan LastRingAt);
 
 internal sealed class ValueService : ReplicatedService<ValueState>

@@ -7,7 +7,7 @@ using DEngine.Bench.Large;
 
 namespace DEngine.Bench.Sqlite;
 
-/// <summary>Three processes of examples/sqlite, each in a heap of 512 MiB. Nodes count from 1.</summary>
+/// <summary>Three processes of examples/sqlite, each with a heap limit of 512 MiB. Nodes are numbered from 1.</summary>
 internal sealed class ShopCluster(string executable, CancellationToken stop) : IDisposable
 {
     public static readonly int[] Nodes = [1, 2, 3];
@@ -28,7 +28,7 @@ internal sealed class ShopCluster(string executable, CancellationToken stop) : I
 
     public string LogOf(int node) => File.ReadAllText(Path.Combine(Folder, $"{node}.log"));
 
-    /// <summary>Of the node that has had the most since the last call.</summary>
+    /// <summary>Returns the highest peak memory of any node since the last call.</summary>
     public long TakePeakMemory() => _running.Values.Max(static node => node.Memory.Take());
 
     public void Start(int node)
@@ -62,10 +62,10 @@ internal sealed class ShopCluster(string executable, CancellationToken stop) : I
         return node;
     }
 
-    /// <summary>Repeats a command until it is acknowledged, so it may take effect more than once.</summary>
+    /// <summary>Retries a command until it is acknowledged, so it may take effect more than once.</summary>
     public Task CommandAsync(int node, string path, object body) => UntilAsync(async () => (await SendAsync(WebOf(node, path), body)).Status == HttpStatusCode.OK);
 
-    /// <summary>Waits until a node answers a query, and gives the newest order's id.</summary>
+    /// <summary>Waits until a node responds to a query, and returns the id of the newest order.</summary>
     public async Task<long> NewestOrderAsync(int node)
     {
         (HttpStatusCode Status, string Body) answer = (default, "");
@@ -74,7 +74,7 @@ internal sealed class ShopCluster(string executable, CancellationToken stop) : I
         return rows.RootElement.GetProperty("values")[0][0].GetInt64();
     }
 
-    /// <exception cref="IOException">A node has ended, or the time is over.</exception>
+    /// <exception cref="IOException">A node has exited, or the wait has timed out.</exception>
     public async Task UntilAsync(Func<Task<bool>> isSo)
     {
         for (long began = Stopwatch.GetTimestamp(); !await isSo(); await Task.Delay(Pause, stop))

@@ -12,7 +12,7 @@ internal sealed class SqliteRun(ShopCluster cluster, int megabytes)
     private long _peakMemory;
     private int _transfers;
 
-    /// <summary>At most 50, and less in a small trial run.</summary>
+    /// <summary>The amount of data that a stopped follower misses: 50 MB, or less in a small trial run.</summary>
     private int MissedMegabytes => Math.Min(50, megabytes);
 
     public static async Task<int> RunAsync(string executable, string releasedExecutable, int megabytes, CancellationToken stop)
@@ -104,7 +104,9 @@ internal sealed class SqliteRun(ShopCluster cluster, int megabytes)
 
     private async Task<int> FollowerAsync() => (await cluster.LeaderAsync() % 3) + 1;
 
-    /// <summary>A node gets the whole state in the leader's snapshot, or from a peer after its replica has halted.</summary>
+    /// <summary>
+    /// Counts a node's full state transfers. A node receives the full state either in the leader's snapshot, or from a peer after its replica has halted.
+    /// </summary>
     private int CountTransfers(int node) => cluster.LogOf(node).Split('\n')
         .Count(static line => line.Contains("Received a snapshot", StringComparison.Ordinal) || line.Contains("runs again", StringComparison.Ordinal));
 

@@ -3,20 +3,21 @@ using System.Globalization;
 namespace DEngine.Bench.Statistics;
 
 /// <summary>A figure that was computed from some rounds of measurement, with its standard error.</summary>
-/// <param name="Value">From all rounds.</param>
-/// <param name="Error">Null if there was only one round.</param>
-/// <param name="Rounds">How many there were.</param>
+/// <param name="Value">The figure, computed from all rounds.</param>
+/// <param name="Error">The standard error, or null if there was only one round.</param>
+/// <param name="Rounds">The number of rounds.</param>
 internal sealed record Estimate(double Value, double? Error, int Rounds)
 {
-    /// <summary>Student's t for 95% of both sides, for 2 to 10 rounds. It is close to 2 for more.</summary>
+    /// <summary>Student's t values for a two-sided 95% interval, for 2 to 10 rounds. For more rounds, the value is close to 2.</summary>
     private static readonly double[] FewRoundsFactors = [12.7, 4.3, 3.2, 2.8, 2.6, 2.4, 2.4, 2.3, 2.3];
 
-    /// <summary>The truth is this close to <see cref="Value"/> in 19 of 20 runs.</summary>
+    /// <summary>The 95% margin of error. The true value is this close to <see cref="Value"/> in 19 of 20 runs.</summary>
     public double? Margin => Error * (Rounds - 2 is >= 0 and int i && i < FewRoundsFactors.Length ? FewRoundsFactors[i] : 2);
 
     /// <summary>
-    /// Uses the jackknife: the figure is computed again without each round, and the error follows from how much that changes it. This works for a ratio of
-    /// sums and for a percentile alike. A round holds both sides of a ratio, so a slow moment of the machine that hits both adds no error.
+    /// Estimates a figure and its error with the jackknife: the figure is recomputed with each round left out, and the error follows from how much it changes.
+    /// This works for a ratio of sums as well as for a percentile. A round contains both sides of a ratio, so a slowdown of the machine that affects both adds
+    /// no error.
     /// </summary>
     /// <returns>Null if there is no round, or the figure is not a number.</returns>
     public static Estimate? Of<TRound>(IReadOnlyList<TRound> rounds, Func<IReadOnlyList<TRound>, double> figureOf)
@@ -33,7 +34,7 @@ internal sealed record Estimate(double Value, double? Error, int Rounds)
 
     public static Estimate? OfMean(IReadOnlyList<double> values) => Of(values, some => some.Average());
 
-    /// <summary>For people: no more decimals than a measurement deserves.</summary>
+    /// <summary>Formats a value for display, with no more decimals than a measurement justifies.</summary>
     public static string Text(double value) => Text(value, like: value);
 
     public Estimate Inverse() => new(1 / Value, Error / (Value * Value), Rounds);

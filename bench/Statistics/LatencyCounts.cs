@@ -2,17 +2,22 @@ using System.Diagnostics;
 
 namespace DEngine.Bench.Statistics;
 
-/// <summary>Counts latencies from any thread, in buckets that are each 1% wider than the last. It is cheap to send, because it is used inside measured processes.</summary>
+/// <summary>
+/// Counts latencies from any thread, in buckets that are each 1% wider than the previous one. The counts are cheap to send, because this class is used inside
+/// the measured processes.
+/// </summary>
 internal sealed class LatencyCounts
 {
     private const double BucketsPerE = 100;
 
-    /// <summary>From a nanosecond to three hours.</summary>
+    /// <summary>The number of buckets, which covers one nanosecond to about three hours.</summary>
     private const int Buckets = 3000;
 
     private readonly int[] _counts = new int[Buckets];
 
-    /// <summary>Of all the latencies together, which is not the mean of each part's percentile. Not a number if there are none.</summary>
+    /// <summary>
+    /// Returns the percentile of all the latencies together, which is not the mean of each part's percentile. Returns NaN if there are no latencies.
+    /// </summary>
     /// <param name="parts">Results of <see cref="Take"/>.</param>
     /// <param name="percentile">Above 0, and at most 100.</param>
     public static double PercentileMs(IEnumerable<int[]> parts, double percentile)
@@ -32,14 +37,14 @@ internal sealed class LatencyCounts
         return double.NaN;
     }
 
-    /// <summary>Takes two <see cref="Stopwatch"/> timestamps.</summary>
+    /// <summary>Records the latency between two <see cref="Stopwatch"/> timestamps.</summary>
     public void Add(long begun, long ended)
     {
         double nanoseconds = Math.Max(1, (ended - begun) * (1e9 / Stopwatch.Frequency));
         Interlocked.Increment(ref _counts[Math.Min(Buckets - 1, (int)(Math.Log(nanoseconds) * BucketsPerE))]);
     }
 
-    /// <summary>Returns the number and the count of each bucket that is not empty, and empties all.</summary>
+    /// <summary>Returns the index and the count of each non-empty bucket, and clears all buckets.</summary>
     public int[] Take()
     {
         var pairs = new List<int>();

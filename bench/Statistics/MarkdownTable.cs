@@ -3,10 +3,10 @@ namespace DEngine.Bench.Statistics;
 /// <summary>A table that can be read in a terminal and pasted into the manual.</summary>
 internal static class MarkdownTable
 {
-    /// <summary>Writes nothing if there are no rows.</summary>
-    /// <param name="titles">One for each column.</param>
-    /// <param name="rows">Each has as many cells.</param>
-    /// <param name="textColumns">So many are aligned to the left. The others have numbers.</param>
+    /// <summary>Writes the table, or nothing if there are no rows.</summary>
+    /// <param name="titles">The title of each column.</param>
+    /// <param name="rows">The rows, each with one cell for each column.</param>
+    /// <param name="textColumns">The number of leading columns that are left-aligned text. The others contain numbers.</param>
     public static void Write(string[] titles, IReadOnlyList<string[]> rows, int textColumns)
     {
         if (rows.Count == 0) return;

@@ -1,9 +1,9 @@
 namespace DEngine.Bench.Statistics;
 
-/// <summary>What is compared takes short turns in a random order, so that a machine that gets slower or faster affects all sides alike.</summary>
+/// <summary>Lets the compared sides take short turns in random order, so that changes in the machine's speed affect all sides equally.</summary>
 internal static class Turns
 {
-    /// <summary>The aim for one turn. A turn is a fixed amount of work, so a slower side takes longer.</summary>
+    /// <summary>The target duration of one turn. A turn is a fixed amount of work, so a slower side takes longer.</summary>
     public const double Seconds = 0.35;
 
     public static T[] Shuffled<T>(IEnumerable<T> sides)
@@ -13,6 +13,8 @@ internal static class Turns
         return order;
     }
 
-    /// <summary>The rate of all turns together, if each had the same work. A turn with a checkpoint counts with its whole time, which a median would hide.</summary>
+    /// <summary>
+    /// Returns the combined rate of turns that each did the same work. A turn with a checkpoint counts with its full time, which a median would hide.
+    /// </summary>
     public static double RateOf(IEnumerable<double> rates) => 1 / rates.Average(rate => 1 / rate);
 }

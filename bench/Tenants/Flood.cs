@@ -7,8 +7,8 @@ using System.Text.Json.Nodes;
 namespace DEngine.Bench.Tenants;
 
 /// <summary>
-/// The noisy tenant, in a process of its own. It sends puts and grants leases without a pause, by the native client and over HTTP, where it ignores Retry-After.
-/// It also opens connections and keeps them. It runs until its standard input ends.
+/// The noisy tenant, which runs in its own process. It sends puts and grants leases without pause, through the native client and over HTTP, where it ignores
+/// Retry-After. It also opens connections and keeps them open. It runs until its standard input ends.
 /// </summary>
 internal static class Flood
 {
@@ -56,7 +56,10 @@ internal static class Flood
         }
     }
 
-    /// <summary>Once it has them all, it replaces the oldest a hundred times a second, so it also takes every place that the node frees.</summary>
+    /// <summary>
+    /// Opens connections and holds them. Once it has them all, it replaces the oldest one a hundred times per second, so it also takes every connection slot
+    /// that the node frees.
+    /// </summary>
     private static async Task LeakAsync(string endpoint, string token, int connections)
     {
         byte[] request = Encoding.ASCII.GetBytes($"GET /get?key={User}/0 HTTP/1.1\r\nHost: node\r\nAuthorization: Bearer {token}\r\n\r\n");
@@ -77,7 +80,7 @@ internal static class Flood
             }
             catch (SocketException)
             {
-                // The node has turned it away.
+                // The node has rejected the connection.
             }
         }
     }

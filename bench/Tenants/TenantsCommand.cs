@@ -5,24 +5,27 @@ using DEngine.Bench.Statistics;
 namespace DEngine.Bench.Tenants;
 
 /// <summary>
-/// A quiet tenant beside a <see cref="Flood"/> on one node. During the flood the quiet one connects and is served, and root sets quotas by the command line.
-/// Then the quiet one's latency is measured by turns: beside the flood, and alone while the flood's process is stopped.
+/// Measures a quiet tenant that shares one node with a <see cref="Flood"/>. During the flood, the quiet tenant connects and is served, and root sets quotas
+/// with the CLI. The quiet tenant's latency is then measured alternately during the flood and alone, while the flood's process is suspended.
 /// </summary>
 internal static class TenantsCommand
 {
     public const string Password = "secret";
 
-    /// <summary>More than the node has places for.</summary>
+    /// <summary>The default number of the flood's connections, which is more than the node has slots for.</summary>
     public const int ConnectionsDefault = 2000;
 
     private const string Quiet = "quiet";
     private const int Rounds = 8;
     private const double RatioMax = 3;
 
-    /// <summary>The runtime takes three quarters of a container of 512 MiB.</summary>
+    /// <summary>The node's heap limit. The runtime would use three quarters of a 512 MiB container.</summary>
     private const long HeapBytes = 384 << 20;
 
-    /// <summary>After a stop the flood's requests drain, and after a start it uses up the second's worth of requests that it has saved.</summary>
+    /// <summary>
+    /// The unmeasured and measured parts of a turn. After the flood is suspended its requests have to drain, and after it resumes it uses up the second's worth
+    /// of request quota that it has saved.
+    /// </summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(0.6), Turn = TimeSpan.FromSeconds(1.4);
 
     private static readonly string[][] Orders =
@@ -94,7 +97,7 @@ internal static class TenantsCommand
         if (command.ExitCode != 0) throw new IOException($"Beside the flood, root's command ended with code {command.ExitCode}.");
     }
 
-    /// <summary>One put at a time, with a pause between. A refusal ends the benchmark.</summary>
+    /// <summary>Measures the latency of one put at a time, with a pause between puts. A rejection aborts the benchmark.</summary>
     private static async Task<int[]> MeasureAsync(DEngineClient quiet, CancellationToken cancellationToken)
     {
         var latencies = new LatencyCounts();

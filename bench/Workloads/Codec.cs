@@ -6,7 +6,7 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Bench.Workloads;
 
-/// <summary>Frames of the two messages of which there are most.</summary>
+/// <summary>Encodes and decodes frames of the two most frequent messages.</summary>
 internal sealed class Codec
 {
     private readonly FrameBuffer _heartbeat = new();

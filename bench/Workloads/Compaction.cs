@@ -4,16 +4,18 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Bench.Workloads;
 
-/// <summary>Keeps the history of a workload's store steady, with the entry that a leader writes.</summary>
+/// <summary>Keeps the history of a workload's store at a steady size, by using the compaction entry that a leader would write.</summary>
 internal static class Compaction
 {
-    /// <summary>Puts between two compactions, about as many as with default settings. A round of the budget has one compaction.</summary>
+    /// <summary>
+    /// The number of puts between two compactions, which is about the same as with default settings. Each round of the allocation budget has one compaction.
+    /// </summary>
     public const int Interval = 10_000;
 
-    /// <summary>The payload of an entry that keeps the last interval.</summary>
+    /// <summary>Returns the payload of an entry that compacts everything but the last interval.</summary>
     public static ReadOnlyMemory<byte> PayloadAt(long index) => new StoreCommand.Maintain(Math.Max(0, index - Interval), QuotaBytes: 0).Encode().Fill(0, 0, 0);
 
-    /// <summary>After a compaction. A workload without history, or with one that grows, would measure something else.</summary>
+    /// <summary>Checks the size of the history after a compaction. A workload without history, or with growing history, would measure something else.</summary>
     public static void Check(IStore store) =>
         Invariant.Holds(store.Engine.Keys.Changes.Count is >= Interval / 2 and < 2 * Interval, "the store keeps about one interval of history");
 }

@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Bench.Workloads;
 
-/// <summary>A follower takes an append request, has it on its disk and acknowledges it.</summary>
+/// <summary>A follower receives an append request, persists it and acknowledges it.</summary>
 internal sealed class FollowerAppend : IWorkload
 {
     private readonly RaftPass _pass = new();

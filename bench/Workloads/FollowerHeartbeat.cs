@@ -13,7 +13,7 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Bench.Workloads;
 
-/// <summary>A whole node takes a heartbeat's frame and sends the frame of its answer.</summary>
+/// <summary>A complete node receives a heartbeat frame, and sends its response frame.</summary>
 internal sealed class FollowerHeartbeat : IWorkload, INetwork, IPersistence, ISnapshotPort, IReplySink, INodeObserver
 {
     private readonly FrameBuffer _frame = new();

@@ -1,8 +1,10 @@
 namespace DEngine.Bench.Workloads;
 
-/// <summary>A piece of the hot path in its steady state: measured for time by the benchmarks and for allocated bytes by the budget. One thread.</summary>
+/// <summary>
+/// A part of the hot path in its steady state. The benchmarks measure its time, and the allocation budget measures its allocated bytes. It runs on one thread.
+/// </summary>
 internal interface IWorkload
 {
-    /// <summary>Does it once more.</summary>
+    /// <summary>Runs the workload once.</summary>
     void Run();
 }

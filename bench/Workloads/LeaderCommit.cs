@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Bench.Workloads;
 
-/// <summary>A leader of three takes one proposal, sends it, has it on its disk, hears from both followers and commits it.</summary>
+/// <summary>The leader of three nodes accepts one proposal, sends it, persists it, receives both followers' acknowledgements and commits it.</summary>
 internal sealed class LeaderCommit : IWorkload
 {
     private readonly RaftPass _pass = new();

@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Bench.Workloads;
 
-/// <summary>A leader of three takes one linearizable read, starts a round for it and releases it when a follower has confirmed.</summary>
+/// <summary>The leader of three nodes accepts one linearizable read, starts a round for it, and releases it when a follower has confirmed the round.</summary>
 internal sealed class LeaderRead : IWorkload
 {
     private readonly RaftPass _pass = new();

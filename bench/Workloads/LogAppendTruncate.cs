@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Bench.Workloads;
 
-/// <summary>An entry is added to a log of 512 and removed again.</summary>
+/// <summary>Appends an entry to a log of 512 entries, and removes it again.</summary>
 internal sealed class LogAppendTruncate : IWorkload
 {
     private const int Held = 512;

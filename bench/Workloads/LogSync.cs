@@ -7,7 +7,7 @@ using DEngine.Storage.Wal;
 
 namespace DEngine.Bench.Workloads;
 
-/// <summary>Batches written to a log on the real disk, and one sync behind them.</summary>
+/// <summary>Writes batches to a log on the real disk, followed by one sync.</summary>
 internal sealed class LogSync : IWorkload, IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-bench-");
@@ -18,9 +18,9 @@ internal sealed class LogSync : IWorkload, IDisposable
     private readonly ILogStorage _log;
     private long _index;
 
-    /// <param name="batches">Writes before the sync.</param>
-    /// <param name="entriesPerBatch">Entries in each.</param>
-    /// <param name="isFaster">A log on FASTER; else the write-ahead log.</param>
+    /// <param name="batches">The number of writes before the sync.</param>
+    /// <param name="entriesPerBatch">The number of entries in each write.</param>
+    /// <param name="isFaster">Whether to use the log on FASTER instead of the write-ahead log.</param>
     public LogSync(int batches, int entriesPerBatch, bool isFaster = false)
     {
         _batches = batches;

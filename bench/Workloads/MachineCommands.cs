@@ -11,7 +11,9 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Bench.Workloads;
 
-/// <summary>Applies one command to a named state machine again and again, from one client session. The replica's journal is trimmed as by snapshots.</summary>
+/// <summary>
+/// Repeatedly applies one command to a named state machine, from one client session. The replica's journal is trimmed as snapshots would trim it.
+/// </summary>
 internal sealed class MachineCommands : IWorkload, IDisposable
 {
     private const string Name = "counter";
@@ -34,7 +36,7 @@ internal sealed class MachineCommands : IWorkload, IDisposable
         Invariant.Holds(registered, "a session is registered");
     }
 
-    /// <summary>The state machine allocates nothing, so all that is measured is the engine's.</summary>
+    /// <summary>Creates a workload whose state machine allocates nothing, so that all measured allocations are the engine's.</summary>
     public static MachineCommands OfCustomMachine() => new(new Echo(), CommandBuffer.Copy([.. NamePrefix.Of(Name), .. new byte[Sizes.Payload]]));
 
     public static MachineCommands OfService()

@@ -7,12 +7,12 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Bench.Workloads;
 
-/// <summary>A <see cref="RaftNode"/> with a world around it that has no latency and keeps nothing.</summary>
+/// <summary>A <see cref="RaftNode"/> in an environment that has no latency and stores nothing.</summary>
 internal sealed class RaftPass
 {
     public static readonly NodeId Self = new(1), Second = new(2), Third = new(3);
 
-    /// <summary>Entries for which the log has room from the start: it is never cut here, and its growing is not what is measured.</summary>
+    /// <summary>The log's initial capacity in entries. The log is never compacted here, and its growth is not what is being measured.</summary>
     public const int EntriesMax = 1 << 17;
 
     private readonly RaftOptions _options = new();
@@ -26,7 +26,7 @@ internal sealed class RaftPass
 
     public RaftNode Raft { get; }
 
-    /// <summary>An instant, a microsecond after the one before.</summary>
+    /// <summary>Advances the time by a microsecond, and returns it.</summary>
     public TimeSpan Now() => _now += TimeSpan.FromMicroseconds(1);
 
     /// <summary>Wins an election and commits the first entry of the term.</summary>
@@ -48,7 +48,7 @@ internal sealed class RaftPass
 
     public void Accept(NodeId from, long index) => Raft.OnAppendAccepted(from, new AppendAccepted(Raft.Term, Raft.Log[index].Position, Round: 0), Now());
 
-    /// <summary>Ends a pass as the node's loop does; what was to be sent is dropped, what was to be written has its ticket.</summary>
+    /// <summary>Ends a pass as the node's event loop does. Outgoing messages are dropped, and pending writes get their ticket.</summary>
     public void Leave()
     {
         Raft.FinishPass(Now());

@@ -9,7 +9,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Bench.Workloads;
 
-/// <summary>Puts to one key from one client session, each acknowledging the replies before it; published every 100, with history and its compaction.</summary>
+/// <summary>
+/// Puts to one key from one client session, with each put acknowledging the earlier replies. The state is published every 100 puts, and history is kept and
+/// compacted.
+/// </summary>
 internal sealed class SessionPuts : IWorkload
 {
     private static readonly EntryStamp Stamp = new(TimeSpan.Zero, FeatureLevel.Second);

@@ -1,17 +1,17 @@
 namespace DEngine.Bench.Workloads;
 
-/// <summary>How large things are wherever nothing else is said.</summary>
+/// <summary>The default sizes in the benchmarks.</summary>
 internal static class Sizes
 {
-    /// <summary>Bytes of an entry's payload, and of a value.</summary>
+    /// <summary>The size in bytes of an entry's payload, and of a value.</summary>
     public const int Payload = 100;
 
-    /// <summary>Entries of a large append request.</summary>
+    /// <summary>The number of entries in a large append request.</summary>
     public const int AppendEntries = 16;
 
-    /// <summary>Entries under one sync: the threshold of the example's flush policy.</summary>
+    /// <summary>The number of entries that one sync covers, which is the threshold of the example's flush policy.</summary>
     public const int SyncThreshold = 100;
 
-    /// <summary>Keys in a store.</summary>
+    /// <summary>The number of keys in a store.</summary>
     public const int Keys = 10_000;
 }

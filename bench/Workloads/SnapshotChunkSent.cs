@@ -9,7 +9,7 @@ using DEngine.Storage.Snapshots;
 
 namespace DEngine.Bench.Workloads;
 
-/// <summary>A leader's part of one message of a snapshot: read on the snapshots' thread, put into a frame by the loop.</summary>
+/// <summary>The leader's work for one snapshot message, which is read on the snapshot thread and put into a frame by the event loop.</summary>
 internal sealed class SnapshotChunkSent : IWorkload, IDisposable
 {
     private const int ChunkBytes = 1 << 20;

@@ -7,10 +7,10 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Bench.Workloads;
 
-/// <summary>Puts to keys that a store of 10,000 has, spread over all of it, with history and its compaction.</summary>
+/// <summary>Puts to existing keys, spread across a store of 10,000 keys. History is kept and compacted.</summary>
 internal sealed class StorePuts : IWorkload
 {
-    /// <summary>Has no divisor in common with the number of keys, so that every key has its turn.</summary>
+    /// <summary>A stride that is coprime with the number of keys, so that every key is visited.</summary>
     private const int Stride = 7919;
 
     private readonly KeyValueStore _store = new();
@@ -21,7 +21,9 @@ internal sealed class StorePuts : IWorkload
     private long _puts;
     private long _index;
 
-    /// <param name="runLength">After how many puts the state is published; 0: never again, so that all puts are of one run.</param>
+    /// <param name="runLength">
+    /// The number of puts after which the state is published. With 0, it is not published again after setup, so all puts belong to one run.
+    /// </param>
     public StorePuts(int runLength)
     {
         _runLength = runLength;

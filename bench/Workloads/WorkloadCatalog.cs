@@ -1,9 +1,9 @@
 namespace DEngine.Bench.Workloads;
 
-/// <summary>Everything that has a budget.</summary>
+/// <summary>All the workloads that have an allocation budget.</summary>
 internal static class WorkloadCatalog
 {
-    /// <summary>In the order in which a write meets them.</summary>
+    /// <summary>The workloads, in the order in which a write passes through them.</summary>
     public static IReadOnlyList<BudgetedWorkload> All { get; } =
     [
         new("step/leader-commit", 10_000, static () => new LeaderCommit()),

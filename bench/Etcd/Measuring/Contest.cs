@@ -6,30 +6,36 @@ using DEngine.Bench.Statistics;
 namespace DEngine.Bench.Etcd.Measuring;
 
 /// <summary>A cluster and the load that it gets in a <see cref="Contest"/>.</summary>
-/// <param name="Cluster">Its processes.</param>
+/// <param name="Cluster">The cluster's processes.</param>
 /// <param name="Load">The contest's case, or one that it is compared with.</param>
-/// <param name="IsNew">The cluster has not been started yet.</param>
+/// <param name="IsNew">Whether the cluster has not been started yet.</param>
 internal sealed record Entrant(LoadedCluster Cluster, LoadCase Load, bool IsNew)
 {
-    /// <summary>Entrants for which this is equal get the same number of requests. Those are all of DEngine's, but etcd would take ten times as long for them.</summary>
+    /// <summary>
+    /// The entrant's group. Entrants in the same group get the same number of requests. DEngine's clusters share one group, but etcd is separate because it
+    /// would take ten times as long for that many requests.
+    /// </summary>
     public string WorkGroup => Load is { IsOurs: true, IsLocal: false } ? "ours" : Load.Name;
 }
 
 /// <summary>
-/// One case of load on each build, beside the cases that it is compared with. In each round every cluster has one short turn, in a random order.
-/// DEngine's clusters get equal work from their start on, so their checkpoints, compactions and collections fall alike.
+/// Runs one load case on each build, together with the cases that it is compared with. In each round, every cluster gets one short turn, in random order.
+/// DEngine's clusters get the same work from startup onward, so their checkpoints, compactions and garbage collections occur at the same points.
 /// </summary>
 internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants, EtcdOptions options, DirectoryInfo data, Results results)
 {
-    /// <summary>Callers start and stop together in a turn. With fewer requests for each, the rate would mostly be that of the ramps.</summary>
+    /// <summary>
+    /// The minimum number of requests for each caller in a turn. Callers start and stop together, so with fewer requests the ramp-up and ramp-down would
+    /// dominate the rate.
+    /// </summary>
     private const int RequestsPerCallerMin = 10;
 
     private const int FillCallers = 100, FillKeysPerTurn = 20_000;
 
-    /// <summary>The share of the warm-up for a cluster that has run another case before, or that has no JIT but its generator's.</summary>
+    /// <summary>The fraction of the warm-up that is used for a cluster that has already run another case, or whose only JIT is in its load generator.</summary>
     private const double ShortWarmUp = 0.3;
 
-    /// <summary>For one turn, by <see cref="Entrant.WorkGroup"/>.</summary>
+    /// <summary>The number of requests in one turn, keyed by <see cref="Entrant.WorkGroup"/>.</summary>
     private readonly Dictionary<string, int> _requests = entrants.DistinctBy(entrant => entrant.WorkGroup)
         .ToDictionary(entrant => entrant.WorkGroup, entrant => RequestsAt(entrant.Load, perSecond: entrant.Load.IsLocal ? 100_000 : 300));
 
@@ -48,7 +54,7 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
         results.Announce($"{subject.Name}: warming up");
         await WarmUpAsync(cancellationToken);
 
-        // The turns are charged with the work that they leave, so they must not get the work that the warm-up has left.
+        // The measured turns are charged for the work that they leave behind, so the warm-up's leftover work must finish first.
         await SettleAsync(cancellationToken);
         results.Announce($"{subject.Name}: measuring");
         Dictionary<Entrant, List<Sample>> turns = entrants.ToDictionary(entrant => entrant, _ => new List<Sample>());
@@ -72,7 +78,7 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
     private async Task<Sample> TakeTurnAsync(Entrant entrant, CancellationToken cancellationToken) =>
         await entrant.Cluster.TakeTurnAsync(entrant.Load, _requests[entrant.WorkGroup], firstKey: null, cancellationToken) with { Contest = subject.Name };
 
-    /// <summary>Also by turns, so that no cluster is suspended for as long as its election timeout.</summary>
+    /// <summary>Fills the new clusters. They take turns here too, so that no cluster is suspended for as long as its election timeout.</summary>
     private async Task FillAsync(Entrant[] fresh, CancellationToken cancellationToken)
     {
         for (int first = 0; fresh.Any(entrant => first < entrant.Load.Keys); first += FillKeysPerTurn)
@@ -107,7 +113,7 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
         if (turn.Failed > 0) throw new IOException($"The cluster of {entrant.Cluster.Product.Label(subject.Name)} could not be filled. {turn.Error}");
     }
 
-    /// <summary>The memory for each further key, where a build has two clusters with different numbers of keys.</summary>
+    /// <summary>Measures the memory for each additional key, if a build has two clusters with different numbers of keys.</summary>
     private async Task MeasureKeysAsync(CancellationToken cancellationToken)
     {
         foreach (Entrant large in entrants.Where(entrant => entrant.Load.Name == Catalog.GrowthLarge))
@@ -120,7 +126,7 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
         }
     }
 
-    /// <summary>Gives the JIT its time, and finds the number of requests that makes a turn.</summary>
+    /// <summary>Gives the JIT time to finish, and determines the number of requests in a turn.</summary>
     private async Task WarmUpAsync(CancellationToken cancellationToken)
     {
         IGrouping<string, Entrant>[] groups = [.. entrants.GroupBy(entrant => entrant.WorkGroup)];
@@ -151,7 +157,7 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
         bool leads = await cluster.LeadsAtFirstAsync(cancellationToken);
         Sample[] charged = [.. turns.Select(turn => LoadedCluster.Charge(turn, entrant.Load, left.TotalSeconds / requests) with { LeaderChanged = !leads })];
 
-        // Asking for the pauses costs a node some work, so they are known only for all turns together, and have no error.
+        // Querying the GC pauses costs a node some work, so they are measured only for all turns together, and have no error estimate.
         if (!entrant.Load.IsLocal && await cluster.PauseTimeAsync(cancellationToken) - _pausedBefore[entrant] is { } paused)
             charged[0] = charged[0].With(Figure.PauseUs, paused.TotalMicroseconds / requests);
         results.Add(charged);

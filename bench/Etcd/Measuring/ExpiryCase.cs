@@ -5,24 +5,27 @@ using DEngine.Bench.Etcd.Systems;
 namespace DEngine.Bench.Etcd.Measuring;
 
 /// <summary>
-/// Paced puts while 100,000 keys expire within one second, beside the same puts before those keys exist. DEngine only.
-/// Keys also expire in a suspended cluster, so this case cannot be cut into short turns.
+/// Compares paced puts while 100,000 keys expire within one second with the same puts before those keys exist. It runs only on DEngine. Keys also expire while
+/// a cluster is suspended, so this case cannot be split into short turns.
 /// </summary>
 internal sealed class ExpiryCase(IKeyValueClient client)
 {
     private const int Keys = 100_000, TrialKeys = 10_000, Writers = 500, PacedCallers = 100, PutsPerSecond = 2000, AttemptsMax = 3;
     private const string Prefix = "expiring/";
 
-    /// <summary>Has no divisor in common with the number of keys: they do not end in their order.</summary>
+    /// <summary>A stride that is coprime with the number of keys, so that the keys do not expire in key order.</summary>
     private const long Stride = 7919;
 
-    /// <summary>A time to live begins at the leader, a little after it was computed. The rest of the second is for that.</summary>
+    /// <summary>
+    /// The period over which the keys are set to expire. A time to live starts at the leader, a little after it was computed, and the rest of the second allows
+    /// for that.
+    /// </summary>
     private static readonly TimeSpan EndsWithin = TimeSpan.FromMilliseconds(900);
 
-    /// <summary>The second, and a little for the last deletions.</summary>
+    /// <summary>The measured window: the second of expiry, and a little more for the last deletions.</summary>
     private static readonly TimeSpan Window = TimeSpan.FromMilliseconds(1200);
 
-    /// <summary>Between the last of the keys and the first expiry, so that the puts do not meet the work of writing them.</summary>
+    /// <summary>The pause between writing the last key and the first expiry, so that the puts do not overlap with the work of writing the keys.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan TimeToLiveMin = TimeSpan.FromMilliseconds(100), Patience = TimeSpan.FromSeconds(30);
@@ -60,8 +63,11 @@ internal sealed class ExpiryCase(IKeyValueClient client)
         return new Sample(cluster.Product.Label(Catalog.Expiry), figures, others.Read()) { Failed = without.Failed + during.Failed, Error = without.Error ?? during.Error };
     }
 
-    /// <summary>The end must be chosen before the first key is written. A trial tells how long the writing takes, and has the nodes compile the expiry.</summary>
-    /// <returns>When the first key ends.</returns>
+    /// <summary>
+    /// Writes the keys so that they expire together. The expiry time must be chosen before the first key is written, so a trial first measures how long the
+    /// writing takes. The trial also makes the nodes compile the expiry code.
+    /// </summary>
+    /// <returns>The time at which the first key expires.</returns>
     private async Task<TimeSpan> WriteKeysInTimeAsync()
     {
         TimeSpan begun = _clock.Elapsed;
@@ -78,7 +84,7 @@ internal sealed class ExpiryCase(IKeyValueClient client)
         throw new TimeoutException($"In {AttemptsMax} attempts the keys were not written before they were to end.");
     }
 
-    /// <summary>Stops at the first key that gets no time to live.</summary>
+    /// <summary>Writes the keys. Each writer stops at the first key for which the function returns no time to live.</summary>
     private Task WriteAsync(int keys, Func<int, TimeSpan?> timeToLiveOf) => Task.WhenAll(Enumerable.Range(0, Writers).Select(async writer =>
     {
         for (int key = writer; key < keys && timeToLiveOf(key) is { } timeToLive; key += Writers)

@@ -4,12 +4,15 @@ using DEngine.Bench.Etcd.Systems;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
-/// <summary>What a cluster costs that has had no warm-up, and a command that never has one.</summary>
+/// <summary>Measures the cost of a cluster that has had no warm-up, and of a CLI command, which never has one.</summary>
 internal static class FreshCluster
 {
     private const int Writers = 4, Transactions = 1000, Commands = 10;
 
-    /// <summary>The nodes' CPU from their start on, for each of their first requests by gRPC: transactions and reads, as Kubernetes sends them.</summary>
+    /// <summary>
+    /// Measures the nodes' CPU time since startup, divided by the number of their first gRPC requests. The requests are transactions and reads, as Kubernetes
+    /// sends them.
+    /// </summary>
     public static async Task<Sample> MeasureColdAsync(NodeGroup cluster, CancellationToken cancellationToken)
     {
         var others = new OthersMeter(() => cluster.Nodes.Aggregate(Linux.ProcessorTime(Environment.ProcessId), (sum, node) => sum + node.ExactProcessorTime));
@@ -27,7 +30,7 @@ internal static class FreshCluster
         return new Sample(cluster.Product.Label($"{cluster.Product.Name}-cold"), new Dictionary<string, double> { [Figure.NodesCpuUs] = microseconds }, others.Read());
     }
 
-    /// <summary>The median time of a whole process that gets one key.</summary>
+    /// <summary>Measures the median run time of a CLI process that gets one key.</summary>
     public static async Task<Sample> MeasureCommandAsync(NodeGroup cluster, CancellationToken cancellationToken)
     {
         string leader = cluster.Endpoints[await cluster.FindLeaderAsync(cancellationToken)];

@@ -6,10 +6,12 @@ using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
-/// <summary>The cases that need new clusters each time: rest, start, failover, expiry, and the first requests and commands.</summary>
+/// <summary>Runs the cases that need new clusters each time: idling, startup, failover, expiry, and the first requests and commands.</summary>
 internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, Results results)
 {
-    /// <summary>In each round. Random election timeouts decide much of these times, so one of each would say little.</summary>
+    /// <summary>
+    /// The numbers of repetitions in each round. Random election timeouts largely determine these times, so a single measurement would say little.
+    /// </summary>
     private const int Kills = 4, SingleStarts = 5;
 
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(5), ProbePatience = TimeSpan.FromSeconds(30);
@@ -24,7 +26,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
 
         results.Announce("failover, start, rest and expiry: new clusters for each");
 
-        // Not counted: this process compiles its clients.
+        // These startups are not counted. They make this process compile its clients.
         foreach (Product product in _products) await StartAsync(product, 1, cancellationToken);
         if (Selected("rest").Length > 0) await RestAsync(cancellationToken);
         for (int round = 1; round <= options.Rounds * SingleStarts; round++)
@@ -64,11 +66,13 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
         Terminal.WriteProgress(results, [sample], $"round {round}");
     }
 
-    /// <summary>In a random order. etcd takes part in each case that DEngine does.</summary>
+    /// <summary>Returns the products that run a case, in random order. etcd takes part in every case that DEngine does.</summary>
     private Product[] Selected(string what) =>
         Turns.Shuffled(_products.Where(product => options.Cases.Contains($"{product.Name}-{what}") || options.Cases.Contains($"dengine-{what}")));
 
-    /// <summary>The clusters rest at the same time: they leave the machine nearly idle, and settle only once.</summary>
+    /// <summary>
+    /// Measures idle clusters. They all idle at the same time, because they leave the machine nearly idle, and then need to settle only once.
+    /// </summary>
     private async Task RestAsync(CancellationToken cancellationToken)
     {
         results.Announce("at rest: starting three nodes of each, and letting them settle");
@@ -142,10 +146,10 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
         await cluster.StartAsync(cancellationToken);
         return await WithCallersAsync(cluster, async callers =>
         {
-            // A write through each node shows that the one killed last is back, and leaves every caller connected.
+            // A write through each node shows that the previously killed node is back, and leaves every caller connected.
             foreach (Callers caller in callers) await ProbeAsync(cluster, [caller], cancellationToken);
 
-            // Of random length, so that the kill falls anywhere between two heartbeats.
+            // Wait for a random time, so that the kill falls anywhere between two heartbeats.
             await Task.Delay(Random.Shared.Next(300, 400), cancellationToken);
             int leader = await cluster.FindLeaderAsync(cancellationToken);
             long killed = Stopwatch.GetTimestamp();
@@ -168,7 +172,8 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
     }
 
     /// <summary>
-    /// The timestamp of the first acknowledged put. Puts leave at a fixed interval without waiting for earlier ones, so no client's timeout is in the time.
+    /// Returns the timestamp of the first acknowledged put. Puts are sent at a fixed interval without waiting for earlier ones, so the time includes no client
+    /// timeout.
     /// </summary>
     private static async Task<long> ProbeAsync(NodeGroup cluster, Callers[] callers, CancellationToken cancellationToken)
     {

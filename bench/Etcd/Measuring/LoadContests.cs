@@ -3,7 +3,10 @@ using DEngine.Bench.Etcd.Systems;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
-/// <summary>Runs a <see cref="Contest"/> for each chosen case of load. Cases of one kind follow each other on the same clusters, so that those warm up once.</summary>
+/// <summary>
+/// Runs a <see cref="Contest"/> for each selected load case. Cases of the same kind run one after another on the same clusters, so that those warm up only
+/// once.
+/// </summary>
 internal sealed class LoadContests(EtcdOptions options, DirectoryInfo data, Results results)
 {
     private TlsFiles? _tls;
@@ -15,7 +18,7 @@ internal sealed class LoadContests(EtcdOptions options, DirectoryInfo data, Resu
         foreach (IEnumerable<LoadCase> kind in contests.GroupBy(load => load.ClusterKind())) await RunAsync(kind, cancellationToken);
     }
 
-    /// <summary>The cases that it is compared with. dotNext's take part only if they are chosen.</summary>
+    /// <summary>Returns the cases that a load case is compared with. The dotNext cases take part only if they are selected.</summary>
     private IEnumerable<LoadCase> CounterpartsOf(LoadCase load) => Catalog.Loads.Where(other =>
         other != load && Catalog.Ratios.Any(ratio => ratio.Ours == load.Name && ratio.Theirs == other.Name)
         && (other.IsOurs ? options.HasOwnCounterparts : other.Api == Api.DotNext ? options.Cases.Contains(other.Name) : options.Etcd is not null));

@@ -3,8 +3,8 @@ using DEngine.Bench.Etcd.Workloads;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
-/// <summary>Carries out the orders of load inside a <see cref="Worker"/>. What it opens lasts until the process ends.</summary>
-/// <param name="connect">Makes the callers of a case.</param>
+/// <summary>Executes load requests inside a <see cref="Worker"/>. Whatever it opens stays open until the process exits.</summary>
+/// <param name="connect">Creates the callers of a case.</param>
 /// <param name="embedded">The worker's own engine, if it has one.</param>
 internal sealed class LoadServer(Func<LoadOrder, Callers> connect, IKeyValueClient? embedded)
 {
@@ -13,7 +13,7 @@ internal sealed class LoadServer(Func<LoadOrder, Callers> connect, IKeyValueClie
     private ILoadSession? _session;
     private Watches? _idle;
 
-    /// <summary>Blocks the calling thread, which sends paced puts and local reads itself.</summary>
+    /// <summary>Executes a request. It blocks the calling thread, which itself sends the paced puts and performs the local reads.</summary>
     public LoadOutcome? Serve(Order order)
     {
         if (order.IdleWatches is { } watches) HoldWatchesAsync(watches).GetAwaiter().GetResult();
@@ -28,7 +28,10 @@ internal sealed class LoadServer(Func<LoadOrder, Callers> connect, IKeyValueClie
         return _session.RunAsync(load).GetAwaiter().GetResult();
     }
 
-    /// <summary>Keys and prefixes by turns. They lie between the written keys, so that no single comparison rules them all out.</summary>
+    /// <summary>
+    /// Returns the range of an idle watch, alternating between single keys and prefixes. The ranges lie between the written keys, so that no single comparison
+    /// rules them all out.
+    /// </summary>
     private static KeyRange IdleRange(int number)
     {
         string name = $"{Callers.Keys.Texts[number * Callers.Keys.Texts.Length / IdleWatches]}/";

@@ -11,7 +11,7 @@ internal interface ILoadSession : IAsyncDisposable
     Task<LoadOutcome> RunAsync(LoadOrder order);
 }
 
-/// <summary>Small puts, reads and transactions, which every way in has.</summary>
+/// <summary>A session of small puts, reads and transactions, which every API supports.</summary>
 internal sealed class LoadSession : ILoadSession
 {
     private readonly Callers _callers;
@@ -29,7 +29,7 @@ internal sealed class LoadSession : ILoadSession
 
     public LoadCase Case { get; }
 
-    /// <summary>Takes over the callers.</summary>
+    /// <summary>Opens a session, which takes ownership of the callers.</summary>
     public static async Task<LoadSession> OpenAsync(LoadOrder order, Callers callers) => new(
         order, callers, order.Case.Operation == Operation.Event ? await Watches.OpenAsync(order.Case.Api, order.Endpoint, [KeyRange.Key(Callers.Keys.Bytes[0])]) : null);
 
@@ -47,7 +47,10 @@ internal sealed class LoadSession : ILoadSession
         await _callers.DisposeAsync();
     }
 
-    /// <summary>One writer puts one key. The next put leaves when both the answer and the event have come, whichever is first.</summary>
+    /// <summary>
+    /// Waits for the event of a put, and returns its arrival time. One writer puts one key, and sends the next put when both the response and the event have
+    /// arrived, in either order.
+    /// </summary>
     private async Task<long> ArrivalAsync(long sent) =>
         await _watch!.NextArrivalAsync() is long arrived && arrived > sent ? arrived : throw new InvalidDataException("A put had two events.");
 }

@@ -4,10 +4,13 @@ using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
-/// <summary>Three nodes and the processes that load them. All of them are suspended between the calls of this class.</summary>
+/// <summary>Three nodes and the processes that generate their load. All of them are suspended between calls to this class.</summary>
 internal sealed class LoadedCluster : IDisposable
 {
-    /// <summary>Before paced puts, whose p99 would else show the timers that ran out during the suspension. Other loads must not give background work free time.</summary>
+    /// <summary>
+    /// How long the nodes run before paced puts begin. The p99 would otherwise include the timers that expired during the suspension. Other loads get no such
+    /// pause, because it would give background work free time.
+    /// </summary>
     private static readonly TimeSpan WakeUp = TimeSpan.FromMilliseconds(20);
 
     private readonly LoadCase _kind;
@@ -17,10 +20,10 @@ internal sealed class LoadedCluster : IDisposable
     /// <summary>The idle watches have a process of their own, so that the generator's garbage collector does not have to trace them.</summary>
     private readonly ServerProcess? _watcher;
 
-    /// <param name="product">What the nodes are.</param>
-    /// <param name="client">The build whose client makes the load.</param>
-    /// <param name="kind">One of the cases that it will get.</param>
-    /// <param name="data">Gets a directory for the nodes.</param>
+    /// <param name="product">The product that the nodes run.</param>
+    /// <param name="client">The build whose client generates the load.</param>
+    /// <param name="kind">One of the cases that the cluster will run.</param>
+    /// <param name="data">The directory in which a subdirectory for the nodes is created.</param>
     public LoadedCluster(Product product, Build client, LoadCase kind, DirectoryInfo data)
     {
         _kind = kind;
@@ -44,7 +47,10 @@ internal sealed class LoadedCluster : IDisposable
         _group.Suspend(Clients);
     }
 
-    /// <summary>The nodes are suspended with their background work unfinished. That work goes on in their next turn, as it would under steady load.</summary>
+    /// <summary>
+    /// Runs one turn of load. Afterward the nodes are suspended with their background work unfinished. That work continues in their next turn, as it would
+    /// under steady load.
+    /// </summary>
     public async Task<Sample> TakeTurnAsync(LoadCase load, int requests, int? firstKey, CancellationToken cancellationToken)
     {
         (TimeSpan nodes, TimeSpan clients) = (_group.ProcessorTime, ClientsTime());
@@ -85,14 +91,14 @@ internal sealed class LoadedCluster : IDisposable
     /// <inheritdoc cref="Product.PauseTimeAsync"/>
     public Task<TimeSpan?> PauseTimeAsync(CancellationToken cancellationToken) => AwakeAsync(() => Product.PauseTimeAsync(_group.Nodes[0], cancellationToken));
 
-    /// <summary>Also throws if an idle watch has ended.</summary>
+    /// <summary>Returns whether the first node is the leader. Throws an exception if an idle watch has ended.</summary>
     public Task<bool> LeadsAtFirstAsync(CancellationToken cancellationToken) => AwakeAsync(async () =>
     {
         await HoldWatchesAsync(cancellationToken);
         return await Product.LeadsAsync(_group.Nodes[0], cancellationToken);
     });
 
-    /// <summary>For DEngine only.</summary>
+    /// <summary>Returns whether the cluster has compacted its history. It works only for DEngine.</summary>
     public Task<bool> HasCompactedAsync(CancellationToken cancellationToken) => AwakeAsync(async () =>
     {
         await using DEngineClient client = OpenClient();
@@ -107,7 +113,7 @@ internal sealed class LoadedCluster : IDisposable
         }
     });
 
-    /// <summary>The mean resident bytes of a node after a compaction of all history. For DEngine only.</summary>
+    /// <summary>Compacts all history, and returns the mean resident bytes of a node. It works only for DEngine.</summary>
     public Task<double> ResidentBytesAsync(CancellationToken cancellationToken) => AwakeAsync(async () =>
     {
         await using DEngineClient client = OpenClient();

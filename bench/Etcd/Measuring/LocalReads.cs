@@ -6,12 +6,12 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
-/// <summary>Reads on one thread that need no other node, from the embedded leader or from a bare dictionary with the same keys and values.</summary>
+/// <summary>Single-threaded reads that need no other node, either from the embedded leader or from a plain dictionary with the same keys and values.</summary>
 internal static class LocalReads
 {
     private static readonly Lazy<Func<byte[], int?>> Bare = new(() => FromDictionary(Callers.Keys));
 
-    /// <summary>A read that fails ends the run.</summary>
+    /// <summary>Performs the reads. A failed read aborts the run.</summary>
     public static LoadOutcome Run(LoadOrder order, IKeyValueClient client)
     {
         Func<byte[], int?> read = order.Case.Operation switch
@@ -41,7 +41,7 @@ internal static class LocalReads
 
     private static Func<byte[], int?> FromDictionary(Keys keys)
     {
-        // Copies, as a store has: with the caller's own arrays the comparison would find its key in the cache.
+        // Copy the keys and values, as a store does. With the caller's own arrays, the comparison would find its key in the CPU cache.
         Dictionary<byte[], byte[]> dictionary = keys.Bytes.ToDictionary(key => key.ToArray(), _ => keys.Value.ToArray(), new BytesComparer());
         return key => dictionary.TryGetValue(key, out byte[]? value) ? value.Length : null;
     }

@@ -6,7 +6,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
-/// <summary>The least that a replicated write can take on this machine: one sync, and one round trip on loopback.</summary>
+/// <summary>Measures the minimum time of a replicated write on this machine: one sync, and one round trip over the loopback interface.</summary>
 internal static class MachineLimit
 {
     private const int RecordBytes = 300, RecordsMax = 10_000;
@@ -24,7 +24,8 @@ internal static class MachineLimit
     {
         using SafeFileHandle file = File.OpenHandle(path, FileMode.Create, FileAccess.Write, options: FileOptions.DeleteOnClose);
 
-        // The blocks exist beforehand, so that a sync writes no metadata. A page at a time: one long write makes large pages, which are synced whole.
+        // Allocate the blocks first, so that a sync writes no metadata. Write one page at a time, because one long write creates large pages, which are synced
+        // as a whole.
         byte[] page = new byte[Environment.SystemPageSize], record = new byte[RecordBytes];
         for (long offset = 0; offset < RecordBytes * RecordsMax; offset += page.Length) RandomAccess.Write(file, page, offset);
         RandomAccess.FlushToDisk(file);

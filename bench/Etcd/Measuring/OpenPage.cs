@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
-/// <summary>Makes the live page's requests without a browser, which would take the nodes' processors.</summary>
+/// <summary>Sends the live page's requests without a browser, which would take processor time from the nodes.</summary>
 internal sealed class OpenPage(string endpoint) : IDisposable
 {
     /// <summary>The page lists keys every two seconds.</summary>
@@ -13,7 +13,7 @@ internal sealed class OpenPage(string endpoint) : IDisposable
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{endpoint}/ui/") };
 
-    /// <summary>Runs only during turns.</summary>
+    /// <summary>A clock that runs only during turns.</summary>
     private readonly Stopwatch _clock = new();
 
     private string _known = "";

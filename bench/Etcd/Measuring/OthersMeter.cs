@@ -3,7 +3,10 @@ using DEngine.Bench.Cluster;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
-/// <summary>The share of the machine that was neither idle nor ours since the meter was made. Time that a hypervisor takes counts as that of others.</summary>
+/// <summary>
+/// Measures the fraction of the machine's processor time that was neither idle nor used by the benchmark since the meter was created. Time that a hypervisor
+/// steals counts as that of other processes.
+/// </summary>
 internal sealed class OthersMeter(Func<TimeSpan> ourTime)
 {
     private readonly TimeSpan _accounted = ourTime() + Linux.IdleTime;

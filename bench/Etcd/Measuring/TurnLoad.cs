@@ -12,11 +12,13 @@ internal sealed class TurnLoad(Scenario scenario)
     private long _failed;
     private volatile string? _error;
 
-    /// <summary>Returns the timestamp at which the request just answered has had its effect. Null: the time of the answer counts.</summary>
+    /// <summary>
+    /// A function that returns the timestamp at which the request that just completed had its effect. If it is null, the time of the response is used.
+    /// </summary>
     public Func<long, Task<long>>? EffectOf { get; init; }
 
-    /// <summary>A closed loop: a caller sends its next request when the one before has been answered.</summary>
-    /// <param name="requests">Of all callers together.</param>
+    /// <summary>Runs a closed loop, in which each caller sends its next request when the previous one has completed.</summary>
+    /// <param name="requests">The total number of requests of all callers.</param>
     /// <param name="firstKey">See <see cref="LoadOrder.FirstKey"/>.</param>
     public Task<LoadOutcome> RunAsync(int requests, int? firstKey = null)
     {
@@ -25,7 +27,7 @@ internal sealed class TurnLoad(Scenario scenario)
         {
             while (_error is null && Interlocked.Increment(ref taken) is int number && number <= requests)
             {
-                // Not SendAsync: its state would be allocated for each request, inside an embedded node.
+                // Do not call SendAsync here. Its state machine would be allocated for each request, inside an embedded node.
                 try
                 {
                     long sent = Stopwatch.GetTimestamp();
@@ -40,7 +42,10 @@ internal sealed class TurnLoad(Scenario scenario)
         }))));
     }
 
-    /// <summary>An open loop, on Linux: requests leave at fixed times, and a latency counts from when its request was due. It blocks the calling thread while it sends.</summary>
+    /// <summary>
+    /// Runs an open loop, in which requests are sent at fixed times and latency is measured from the scheduled send time. It blocks the calling thread while it
+    /// sends, and works only on Linux.
+    /// </summary>
     public Task<LoadOutcome> RunPacedAsync(int requests, double perSecond) => TimeAsync(() =>
     {
         var sent = new List<Task>(requests);

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace DEngine.Bench.Etcd.Reporting;
 
-/// <summary>ratios.json, a flat object in which a key that was not measured is null; and results.json, which has everything.</summary>
+/// <summary>Writes ratios.json, a flat object in which an unmeasured key is null, and results.json, which contains everything.</summary>
 internal static class JsonFiles
 {
     private static readonly JsonSerializerOptions Format = new() { WriteIndented = true, PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };

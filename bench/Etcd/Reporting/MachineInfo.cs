@@ -3,7 +3,7 @@ using DEngine.Bench.Cluster;
 
 namespace DEngine.Bench.Etcd.Reporting;
 
-/// <summary>What a run ran on.</summary>
+/// <summary>Describes the machine on which a benchmark ran.</summary>
 internal sealed record MachineInfo(string Processor, int Cores, long MemoryBytes, string System, string FileSystem, string Runtime, string EtcdVersion)
 {
     public static MachineInfo Read(string etcdVersion, string dataDirectory) => new(

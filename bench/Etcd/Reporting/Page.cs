@@ -3,10 +3,10 @@ using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Etcd.Reporting;
 
-/// <summary>index.html: page.html with the results in the places that it marks. It needs no script and no other file.</summary>
+/// <summary>Renders index.html, by inserting the results at the placeholders in page.html. The page needs no script and no other file.</summary>
 internal static class Page
 {
-    /// <summary>A row of a plot, by the word in the name of its case.</summary>
+    /// <summary>The rows of a plot, each identified by a word in the name of its case.</summary>
     private static readonly (string Word, string Label)[] Rows =
     [
         ("etcd", "etcd"), ("dengine", "DEngine"), ("http", "HTTP"), ("grpc", "gRPC"), ("native", "native client"),

@@ -10,18 +10,18 @@ internal static class Plots
 
     private const int LabelWidth = 130, ValueWidth = 62;
 
-    /// <summary>The ratios' logarithmic scale.</summary>
+    /// <summary>The width and margin of the ratios' logarithmic scale.</summary>
     private const int ScaleWidth = 380, ScaleMargin = 14;
 
     private static readonly double[] Ticks = [0.1, 0.3, 1, 3, 10, 30, 100];
 
-    /// <summary>A figure of <see cref="BarRows"/>. Empty if there are no rows.</summary>
+    /// <summary>Returns a figure element that contains <see cref="BarRows"/>, or an empty string if there are no rows.</summary>
     public static string Bars(string title, string unit, IReadOnlyList<(string Label, string Colour, Estimate Estimate)> rows) => rows.Count == 0 ? "" : $"""
         <figure><figcaption>{title}<small>{unit}</small></figcaption>
         <svg viewBox="0 0 {Width} {rows.Count * RowHeight}" role="img" aria-label="{title}, {unit}">{BarRows(rows)}</svg></figure>
         """;
 
-    /// <summary>A bar from zero for each figure, and dots one standard error to each side.</summary>
+    /// <summary>Draws a bar from zero for each value, with dots one standard error to each side.</summary>
     public static string BarRows(IReadOnlyList<(string Label, string Colour, Estimate Estimate)> rows)
     {
         double scale = (Width - LabelWidth - ValueWidth) / Math.Max(rows.Max(row => row.Estimate.Value + (row.Estimate.Error ?? 0)), 1e-9);
@@ -42,7 +42,7 @@ internal static class Plots
 
     public static string RatioAxis() => Scale(string.Concat(Ticks.Select(tick => $"""<text class="tick" x="{X(tick):0.#}" y="25">{tick}</text>""")));
 
-    /// <summary>A bar from 1 to the ratio, and a line one standard error to each side.</summary>
+    /// <summary>Draws a bar from 1 to the ratio, with a line that extends one standard error to each side.</summary>
     public static string Ratio(Estimate estimate, string colour)
     {
         string grid = string.Concat(Ticks.Select(tick => $"""<path class="{(tick == 1 ? "one" : "grid")}" d="M{X(tick):0.#} 0v40"/>"""));

@@ -4,13 +4,16 @@ using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Etcd.Reporting;
 
-/// <summary>One figure of one case, of a build beside the reference.</summary>
+/// <summary>One figure of one case, compared between a build and the reference build.</summary>
 internal sealed record ComparedLine(string Case, string Figure, Comparison Comparison, bool Disturbed);
 
-/// <summary>The samples of a run, and what follows from them.</summary>
+/// <summary>The samples of a run, and the results that are derived from them.</summary>
 internal sealed class Results(EtcdOptions options, MachineInfo machine)
 {
-    /// <summary>Paced puts may wait for others to share their round, so their median is judged by how much it rises and not by its ratio.</summary>
+    /// <summary>
+    /// The allowed increase of the paced puts' median, in milliseconds. Paced puts may wait for other puts to share their round, so their median is checked by
+    /// its absolute increase instead of its ratio.
+    /// </summary>
     private const double PacedMedianRiseMsMax = 0.5;
 
     private const double NoiseMax = 0.15;
@@ -26,14 +29,14 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
 
     public TimeSpan Elapsed => Stopwatch.GetElapsedTime(_begun);
 
-    /// <summary>Those of the rounds, and those of the warm-up in which a request failed.</summary>
+    /// <summary>The samples of the measured rounds, and the warm-up samples in which a request failed.</summary>
     public IReadOnlyList<Sample> Samples => _samples;
 
     public long Failed => _samples.Sum(sample => sample.Failed);
 
     public bool Disturbed => Series.Any(IsDisturbed);
 
-    /// <summary>Today's judged lines. Empty without a release.</summary>
+    /// <summary>The current build's regression-checked figures, compared with the release. The list is empty if there is no release.</summary>
     public IReadOnlyList<ComparedLine> BesideRelease => options.Builds.Release is null ? [] : BesideReference(options.Builds.Today);
 
     private IEnumerable<Sample> Measured => _samples.Where(sample => sample.Round > 0);
@@ -44,7 +47,9 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
 
     public void Add(params IEnumerable<Sample> samples) => _samples.AddRange(samples.Where(sample => sample.Round > 0 || sample.Failed > 0));
 
-    /// <summary>A figure of a case, from its own contest if it has had one, and else from the first in which it took part.</summary>
+    /// <summary>
+    /// Returns a figure of a case. It comes from the case's own contest if it had one, and otherwise from the first contest in which it took part.
+    /// </summary>
     public Estimate? Of(string name, string figure, Build? build = null, string? contest = null)
     {
         string label = LabelOf(name, build);
@@ -52,7 +57,7 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
         return Estimate.Of([.. Rounds(contest, figure, label).Select(round => round.ToArray())], rounds => Figure.Of(rounds.SelectMany(round => round), figure));
     }
 
-    /// <summary>Null if its two sides have had no round together.</summary>
+    /// <summary>Returns the value of a ratio, or null if its two sides have no round in common.</summary>
     public Estimate? Of(Ratio ratio, Build? build = null)
     {
         string? contest = ContestOf(ratio.Ours);
@@ -63,7 +68,9 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
                 (ours, theirs) => ratio.IsInverted ? theirs / ours : ours / theirs);
     }
 
-    /// <summary>A build's figure over the reference's. Both clusters of the reference count, unless the build is the second of them.</summary>
+    /// <summary>
+    /// Returns a build's figure divided by the reference's. Both clusters of the reference are used, unless the build is itself the second of them.
+    /// </summary>
     public Estimate? OverReference(string name, string figure, Build build) => WithReference(name, figure, build, (ours, theirs) => ours / theirs);
 
     public Estimate? MinusReference(string name, string figure, Build build) => WithReference(name, figure, build, (ours, theirs) => ours - theirs);
@@ -76,7 +83,7 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
            select new ComparedLine(line.Case, line.Figure, comparison, IsDisturbed(line.Case)),
     ];
 
-    /// <summary>Null if the line was not measured on both sides.</summary>
+    /// <summary>Compares a build's figure with the reference's. Returns null if the figure was not measured on both sides.</summary>
     public Comparison? Compare(string name, string figure, Build build)
     {
         if (OverReference(name, figure, build) is not { } ratio) return null;
@@ -87,12 +94,12 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
 
     public bool IsDisturbed(Ratio ratio) => IsDisturbed(ratio.Ours) || (ratio.Theirs is not null && ContestOf(ratio.Ours) is null && IsDisturbed(ratio.Theirs));
 
-    /// <summary>Says whether any side of this case was disturbed.</summary>
+    /// <summary>Returns whether any side of this case was disturbed.</summary>
     public bool IsDisturbed(string name) => Series
         .Where(series => series.Key.Contest is { } contest ? contest == name : options.Builds.All.Any(build => build.Label(name) == series.Key.Case))
         .Any(IsDisturbed);
 
-    /// <summary>Sentences about how far the figures can be trusted.</summary>
+    /// <summary>Returns statements about how far the figures can be trusted.</summary>
     public IEnumerable<(string Text, bool IsWarning)> Verdicts()
     {
         foreach (Build build in options.Builds.Others)
@@ -124,7 +131,10 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
             yield return ("The data was in memory, where a sync is free. Name a directory on a disk with --data.", true);
     }
 
-    /// <summary>By the mean, because the system counts idle time in steps of 10 ms, which is too coarse for one turn.</summary>
+    /// <summary>
+    /// Returns whether a series was disturbed. It uses the mean, because the operating system counts idle time in steps of 10 ms, which is too coarse for one
+    /// turn.
+    /// </summary>
     private static bool IsDisturbed(IEnumerable<Sample> series) =>
         series.Average(sample => sample.OthersShare) > Sample.OthersShareMax || series.Any(sample => sample.LeaderChanged);
 

@@ -2,7 +2,7 @@ using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Etcd.Reporting;
 
-/// <summary>ratios.svg: every named comparison with etcd in one picture, turned so that right is better.</summary>
+/// <summary>Renders ratios.svg, which shows every named comparison with etcd in one picture, oriented so that further right is better.</summary>
 internal static class SummaryPlot
 {
     private const int Width = 760, LabelWidth = 360, RowHeight = 22, Top = 44;

@@ -3,10 +3,10 @@ using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Etcd.Reporting;
 
-/// <summary>The progress of a run, and its results as tables in Markdown.</summary>
+/// <summary>Prints the progress of a run, and its results as Markdown tables.</summary>
 internal static class Terminal
 {
-    /// <summary>Those that the builds are compared by, in the order of the table.</summary>
+    /// <summary>The figures by which the builds are compared, in the order of the table.</summary>
     private static readonly string[] Compared =
     [
         Figure.PerSecond, Figure.PerCpuSecond, Figure.PerLoopSecond, Figure.NodesCpuUs, Figure.LoopUs, Figure.PauseUs, Figure.P50Ms, Figure.P99Ms,
@@ -15,7 +15,7 @@ internal static class Terminal
 
     public static void WriteProgress(Results results, string text) => Console.WriteLine($"{(int)results.Elapsed.TotalMinutes}:{results.Elapsed:ss}  {text}");
 
-    /// <summary>The samples are of one case and one build.</summary>
+    /// <summary>Prints the figures of samples that all belong to one case and one build.</summary>
     public static void WriteProgress(Results results, IReadOnlyList<Sample> samples, string note)
     {
         IEnumerable<string> figures =
@@ -46,7 +46,7 @@ internal static class Terminal
         foreach ((string text, bool isWarning) in results.Verdicts()) Console.WriteLine(isWarning ? $"WARNING: {text}" : text);
     }
 
-    /// <summary>Each figure of the reference, its ratio to itself, and the figure and ratio of each other build.</summary>
+    /// <summary>Prints each figure of the reference and its ratio to itself, followed by the figure and ratio of each other build.</summary>
     private static void WriteBuilds(Results results)
     {
         Contenders builds = results.Options.Builds;

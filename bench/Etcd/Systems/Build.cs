@@ -2,13 +2,15 @@ using System.Reflection;
 
 namespace DEngine.Bench.Etcd.Systems;
 
-/// <summary>One DEngine that is measured: today's, a release, or a variant.</summary>
+/// <summary>One build of DEngine that is measured: the current one, a release or a variant.</summary>
 /// <param name="Server">Path of <c>dengine</c>.</param>
 internal sealed record Build(string Server)
 {
     public const string Today = "today";
 
-    /// <summary>Marks a directory of libraries. The core would not, because the simulator puts it beside a native server.</summary>
+    /// <summary>
+    /// The file that identifies a directory of libraries. The core assembly would not work for that, because the simulator copies it next to a native server.
+    /// </summary>
     private const string Hosting = "DEngine.Hosting.dll";
 
     private const string Compiled = "bin/Release/net10.0";
@@ -18,17 +20,20 @@ internal sealed record Build(string Server)
     /// <summary>The directory of the client and the embedded engine that its <see cref="Worker"/>s use.</summary>
     public string Libraries { get; init; } = WithLibraries(DirectoryOf(Server)) ?? AppContext.BaseDirectory;
 
-    /// <summary>For its nodes.</summary>
+    /// <summary>The environment variables for the build's nodes.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Variables { get; init; } = [];
 
-    /// <summary>The reference once more, to show what differs between equal clusters.</summary>
+    /// <summary>Whether this is a second copy of the reference, which shows the variation between identical clusters.</summary>
     public bool IsTwin { get; private init; }
 
     public bool IsNative => !File.Exists(Path.Combine(DirectoryOf(Server), "dengine.dll"));
 
-    /// <param name="text">DIRECTORY, and behind commas any VARIABLE=VALUE or section.field=VALUE. The directory has the server and its libraries, or is a built clone.</param>
-    /// <param name="name">Null: its version.</param>
-    /// <exception cref="ArgumentException">The message says what is wrong.</exception>
+    /// <param name="text">
+    /// DIRECTORY, optionally followed by comma-separated VARIABLE=VALUE or section.field=VALUE assignments. The directory contains the server and its
+    /// libraries, or is a built clone.
+    /// </param>
+    /// <param name="name">The name of the build, or null to use its version.</param>
+    /// <exception cref="ArgumentException">The text is invalid. The message says why.</exception>
     public static Build Parse(string text, string? name = null)
     {
         string[] parts = text.Split(',');
@@ -44,7 +49,10 @@ internal sealed record Build(string Server)
         IEnumerable<string> Below(params string[] paths) => paths.Select(path => Path.GetFullPath(path, directory));
     }
 
-    /// <summary>A name with a dot is a field of the configuration, and becomes the variable that sets it. An earlier value of a name holds.</summary>
+    /// <summary>
+    /// Returns the build with additional variables. A name with a dot is a configuration field, and is converted to the variable that sets it. An earlier value
+    /// for the same name takes precedence.
+    /// </summary>
     /// <exception cref="ArgumentException">An assignment is not NAME=VALUE.</exception>
     public Build With(IEnumerable<string> assignments) => this with
     {

@@ -3,7 +3,9 @@ using System.Runtime.Loader;
 
 namespace DEngine.Bench.Etcd.Systems;
 
-/// <summary>Runs this program's code on the DEngine libraries of a directory, so that every build gets the same load. That code may use only released API.</summary>
+/// <summary>
+/// Runs this program's code on the DEngine libraries in a directory, so that every build gets the same load. That code may use only released APIs.
+/// </summary>
 internal sealed class BuildLibraries(string directory) : AssemblyLoadContext
 {
     /// <summary>Calls a public static method. Its parameters and its result must be types of .NET itself.</summary>

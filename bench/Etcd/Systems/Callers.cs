@@ -13,7 +13,7 @@ internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Fu
 
     public static Keys Keys { get; } = KeysOf(LoadCase.UsualKeys);
 
-    /// <summary>Only the native client can have another number of keys.</summary>
+    /// <summary>Connects the callers to a node. Only the native client supports a different number of keys.</summary>
     public static Callers Connect(Api api, string endpoint, int callers, TlsFiles? tls = null, int keys = LoadCase.UsualKeys)
     {
         IEnumerable<int> connections = Enumerable.Range(0, (callers + CallersPerConnection - 1) / CallersPerConnection);
@@ -34,12 +34,12 @@ internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Fu
         return new Callers(target.Put, target.Get, target.Transact, () => Task.CompletedTask);
     }
 
-    /// <summary>One HTTP/2 connection, opened by the first call.</summary>
+    /// <summary>Creates one HTTP/2 channel, which connects on its first call.</summary>
     public static GrpcChannel OpenChannel(string endpoint, TlsFiles? tls = null) => GrpcChannel.ForAddress(
         $"{(tls is null ? "http" : "https")}://{endpoint}",
         new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler { UseProxy = false, SslOptions = tls?.ClientOptions() }, DisposeHttpClient = true });
 
-    /// <summary>A client that stays with one node.</summary>
+    /// <summary>Creates a client that uses only one node.</summary>
     public static DEngineClient OpenClient(string endpoint) => new(new DEngineClientOptions { Endpoints = [endpoint], DiscoversMembers = false });
 
     public Request Put(int caller) => put(caller);
@@ -59,7 +59,7 @@ internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Fu
         return new Callers(target.Put, target.Get, target.Transact, () => Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask())));
     }
 
-    /// <summary>Their puts are orders.</summary>
+    /// <summary>Creates callers whose put requests place orders with the shop service.</summary>
     private static Callers Orders(DEngineClient[] clients) => new(
         caller => Shop.RequestOf(clients[caller % clients.Length].Service(Shop.Name)), _ => throw new NotSupportedException("These callers only order."), transact: null,
         () => Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask())));

@@ -1,7 +1,7 @@
 namespace DEngine.Bench.Etcd.Systems;
 
 /// <summary>The builds of DEngine in one run, as the options --release, --with and --set name them.</summary>
-/// <param name="Today">The one whose figures are published.</param>
+/// <param name="Today">The current build, whose figures are published.</param>
 internal sealed record Contenders(Build Today)
 {
     public Build? Release { get; init; }
@@ -11,14 +11,17 @@ internal sealed record Contenders(Build Today)
     /// <summary>The others are compared with this build.</summary>
     public Build Reference => Release ?? Today;
 
-    /// <summary>Those that are compared with the reference.</summary>
+    /// <summary>The builds that are compared with the reference.</summary>
     public IReadOnlyList<Build> Others => Release is null ? Variants : [Today, .. Variants];
 
-    /// <summary>The reference is in twice.</summary>
+    /// <summary>All the builds, including the reference twice.</summary>
     public IReadOnlyList<Build> All => [Reference, Reference.Twin(), .. Others];
 
-    /// <param name="text">NAME=DIRECTORY, as <see cref="Build.Parse"/> takes it. Without a directory before the first comma it is today's build.</param>
-    /// <exception cref="ArgumentException">The message says what is wrong.</exception>
+    /// <param name="text">
+    /// NAME=DIRECTORY, with the directory in the form that <see cref="Build.Parse"/> accepts. If there is no directory before the first comma, the current
+    /// build is used.
+    /// </param>
+    /// <exception cref="ArgumentException">The text is invalid. The message says why.</exception>
     public Contenders With(string text)
     {
         if (text.Split('=', 2) is not [{ Length: > 0 } name, { Length: > 0 } rest] || All.Any(build => build.Name == name))

@@ -10,23 +10,25 @@ using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 
 namespace DEngine.Bench.Etcd.Systems;
 
-/// <summary>A <see cref="Worker"/> with the least that makes a store of dotNext's Raft: its TCP transport, its log, flushed for each commit, and a dictionary.</summary>
+/// <summary>
+/// A <see cref="Worker"/> with a minimal store on dotNext's Raft: its TCP transport, its log, which is flushed for each commit, and a dictionary.
+/// </summary>
 internal static class DotNextNode
 {
     public const string Command = "dotnext-worker";
 
     private const int KeyBytes = 8, CallersMax = 100;
 
-    /// <param name="directory">For log and snapshots.</param>
-    /// <param name="own">Its address.</param>
-    /// <param name="members">The addresses of all.</param>
+    /// <param name="directory">The directory for the log and snapshots.</param>
+    /// <param name="own">The node's own address.</param>
+    /// <param name="members">The addresses of all members.</param>
     public static int Serve(string directory, string own, string[] members)
     {
-        // Its leader cannot name a successor, so the first node is quicker to campaign.
+        // A dotNext leader cannot name a successor, so the first node gets a shorter election timeout.
         int timeout = own == members[0] ? 500 : 1500;
         RaftCluster.TcpConfiguration configuration = Configure(own, own, members, timeout);
 
-        // Its default chunk has 4 KiB, which costs a new file for every few puts. Its log in private memory is no faster than this mapped one.
+        // The default chunk size of 4 KiB would create a new file every few puts. dotNext's log in private memory is no faster than this memory-mapped one.
         var options = new WriteAheadLog.Options { Location = Path.Combine(directory, "log"), ConcurrencyLevel = CallersMax, ChunkSize = 1 << 20 };
         var store = new Store(Directory.CreateDirectory(Path.Combine(directory, "snapshots")));
         store.RestoreAsync().AsTask().GetAwaiter().GetResult();

@@ -2,14 +2,14 @@ using DEngine.Bench.Cluster;
 
 namespace DEngine.Bench.Etcd.Systems;
 
-/// <summary>dotNext's Raft, one <see cref="DotNextNode"/> to a process.</summary>
+/// <summary>dotNext's Raft, with one <see cref="DotNextNode"/> in each process.</summary>
 internal sealed class DotNextProduct(Build today) : Product
 {
     public override string Name => "embedded dotNext";
 
     public override Api Api => Api.DotNext;
 
-    /// <summary>Its heartbeats follow from its election timeout, which therefore stays short.</summary>
+    /// <summary>Always false. dotNext derives its heartbeat interval from its election timeout, so that timeout has to stay short.</summary>
     public override bool SurvivesSuspension => false;
 
     public override ServerProcess Start(ClusterLayout layout, int node) =>
@@ -17,6 +17,6 @@ internal sealed class DotNextProduct(Build today) : Product
 
     public override async Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken) => (await node.AskAsync(new Order(), cancellationToken)).Leads;
 
-    /// <summary>Its leader can only resign, and any node may follow.</summary>
+    /// <summary>Makes the leader resign, which is all that dotNext supports. Any node may become the next leader.</summary>
     public override Task HandOverAsync(ServerProcess leader, ServerProcess first, CancellationToken cancellationToken) => leader.AskAsync(new Order(TransferTo: 1), cancellationToken);
 }

@@ -2,7 +2,7 @@ using DEngine.Bench.Cluster;
 
 namespace DEngine.Bench.Etcd.Systems;
 
-/// <summary>Engines embedded in <see cref="Worker"/>s, one to a process.</summary>
+/// <summary>Engines that are embedded in <see cref="Worker"/> processes, one in each process.</summary>
 internal sealed class EmbeddedProduct(Build build, Api api) : Product
 {
     private const string MemFirst = """

@@ -15,8 +15,8 @@ internal sealed class EtcdProduct(string executable) : Product
 
     private static DateTime Deadline => DateTime.UtcNow.AddSeconds(2);
 
-    /// <param name="etcd">Null: etcd is left out.</param>
-    /// <param name="makeVariable">The command and variable that take the option --etcd, for the advice.</param>
+    /// <param name="etcd">The etcd executable, or null if etcd is left out.</param>
+    /// <param name="makeVariable">The make command and variable that accept the --etcd option, for use in the error message.</param>
     /// <exception cref="ArgumentException">The program cannot be started, or is not etcd.</exception>
     public static string VersionOf(string? etcd, string makeVariable)
     {
@@ -59,7 +59,7 @@ internal sealed class EtcdProduct(string executable) : Product
         return new ServerProcess(new ProcessStartInfo(executable, arguments), layout.Endpoints[node]);
     }
 
-    /// <summary>etcdctl lies beside etcd.</summary>
+    /// <summary>Returns the command that runs etcdctl, which is in the same directory as etcd.</summary>
     public override ProcessStartInfo GetCommand(string directory, string endpoint, string key) =>
         new(Path.Combine(Path.GetDirectoryName(executable) ?? "", "etcdctl"), ["get", key, "--endpoints", endpoint]);
 

@@ -21,7 +21,10 @@ internal static class Login
 
     public static DEngineClient OpenClient(string endpoint, TlsFiles tls) => new(Anonymous(endpoint, tls) with { User = User, Password = Password });
 
-    /// <summary>All clients log in at once, before the clock starts, and the hash of a password is slow on purpose.</summary>
+    /// <summary>
+    /// Returns options without credentials, and with a long timeout. All clients authenticate at the same time, before the measurement starts, and password
+    /// hashing is slow by design.
+    /// </summary>
     public static DEngineClientOptions Anonymous(string endpoint, TlsFiles tls) => new()
     {
         Endpoints = [endpoint],

@@ -8,7 +8,7 @@ namespace DEngine.Bench.Etcd.Systems;
 /// <summary>The processes of one cluster, on free ports and with a directory of their own. Disposing of it kills them and removes the directory.</summary>
 internal sealed class NodeGroup : IDisposable
 {
-    /// <summary>Nodes that together use less of one processor during <see cref="SettleInterval"/> are at rest.</summary>
+    /// <summary>The fraction of one processor below which the nodes together count as idle, measured over <see cref="SettleInterval"/>.</summary>
     private const double RestingShare = 0.1;
 
     private static readonly TimeSpan SettleInterval = TimeSpan.FromMilliseconds(150), SettleMax = TimeSpan.FromSeconds(10);
@@ -27,27 +27,27 @@ internal sealed class NodeGroup : IDisposable
 
     public Product Product { get; }
 
-    /// <summary>For a start or an election.</summary>
+    /// <summary>The timeout for a startup or an election.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>Holds the files of all nodes.</summary>
+    /// <summary>The directory that holds the files of all nodes.</summary>
     public string Root => _layout.Directory;
 
     public IReadOnlyList<string> Endpoints => _layout.Endpoints;
 
-    /// <summary>Those that run.</summary>
+    /// <summary>The nodes that are running.</summary>
     public IReadOnlyList<ServerProcess> Nodes => [.. _nodes.OfType<ServerProcess>()];
 
-    /// <summary>Of the nodes that run, since their start.</summary>
+    /// <summary>The total processor time of the running nodes since they started.</summary>
     public TimeSpan ProcessorTime => Nodes.Aggregate(TimeSpan.Zero, (sum, node) => sum + node.ExactProcessorTime);
 
-    /// <summary>Starts the nodes that do not run, and does not wait for them.</summary>
+    /// <summary>Starts the nodes that are not running, without waiting for them.</summary>
     public void Launch()
     {
         for (int node = 0; node < _nodes.Length; node++) _nodes[node] ??= Product.Start(_layout, node);
     }
 
-    /// <summary>Starts the nodes that do not run, and waits until they listen, so that no client backs off from a closed port.</summary>
+    /// <summary>Starts the nodes that are not running, and waits until they listen, so that no client backs off from a closed port.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         Launch();
@@ -55,14 +55,16 @@ internal sealed class NodeGroup : IDisposable
             await UntilAsync($"listen at {endpoint}", () => ListensAsync(endpoint), TimeSpan.FromMilliseconds(5), cancellationToken);
     }
 
-    /// <summary>With SIGKILL.</summary>
+    /// <summary>Kills a node with SIGKILL.</summary>
     public void Kill(int node)
     {
         _nodes[node]?.Dispose();
         _nodes[node] = null;
     }
 
-    /// <summary>Suspends the nodes and their clients. It returns when their last syncs have ended, so that those do not fall into the turn of another cluster.</summary>
+    /// <summary>
+    /// Suspends the nodes and their clients. It returns when their last syncs have finished, so that those do not overlap with another cluster's turn.
+    /// </summary>
     public void Suspend(params ServerProcess[] clients)
     {
         if (!Product.SurvivesSuspension) return;
@@ -74,7 +76,7 @@ internal sealed class NodeGroup : IDisposable
         }
     }
 
-    /// <summary>Lets suspended nodes and their clients run for the time of the work.</summary>
+    /// <summary>Resumes the suspended nodes and their clients for the duration of the work.</summary>
     public async Task<T> AwakeAsync<T>(Func<Task<T>> work, params ServerProcess[] clients)
     {
         foreach (ServerProcess process in Nodes.Concat(clients)) process.Continue();
@@ -84,7 +86,7 @@ internal sealed class NodeGroup : IDisposable
         }
         finally
         {
-            // This throws if a node has ended, which is the better explanation of whatever went wrong in the work.
+            // This throws if a node has exited, which explains any failure of the work better than the work's own exception.
             Suspend(clients);
         }
     }
@@ -114,7 +116,7 @@ internal sealed class NodeGroup : IDisposable
         return leader;
     }
 
-    /// <summary>The first node gets the load.</summary>
+    /// <summary>Makes the first node the leader, because that node receives the load.</summary>
     public Task LeadAtFirstAsync(CancellationToken cancellationToken) => UntilAsync(
         "make its first node the leader",
         async () =>
@@ -126,7 +128,10 @@ internal sealed class NodeGroup : IDisposable
         TimeSpan.FromMilliseconds(50),
         cancellationToken);
 
-    /// <summary>Throws if a node ends meanwhile, or after <see cref="Patience"/>. <paramref name="what"/> continues "dengine did not".</summary>
+    /// <summary>
+    /// Waits for a condition. Throws an exception if a node exits meanwhile, or after <see cref="Patience"/>. <paramref name="what"/> completes the message
+    /// "dengine did not".
+    /// </summary>
     public async Task UntilAsync(string what, Func<Task<bool>> isDone, TimeSpan interval, CancellationToken cancellationToken)
     {
         long begun = Stopwatch.GetTimestamp();
@@ -144,7 +149,7 @@ internal sealed class NodeGroup : IDisposable
         Directory.Delete(_layout.Directory, recursive: true);
     }
 
-    /// <summary>-1 if no node leads.</summary>
+    /// <summary>Returns the index of the leader, or -1 if there is none.</summary>
     private async Task<int> LeaderAsync(CancellationToken cancellationToken)
     {
         for (int node = 0; node < _nodes.Length; node++)
@@ -162,7 +167,7 @@ internal sealed class NodeGroup : IDisposable
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         connect.Completed += (_, _) => done.SetResult();
 
-        // This form reports a refusal without an exception, whose cost would slow the start that is being timed.
+        // This overload reports a refused connection without an exception, whose cost would slow down the startup that is being timed.
         if (socket.ConnectAsync(connect)) await done.Task;
         return connect.SocketError == SocketError.Success;
     }

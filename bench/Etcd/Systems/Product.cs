@@ -6,13 +6,14 @@ namespace DEngine.Bench.Etcd.Systems;
 /// <summary>How the nodes of one of the compared systems are started, and how their leader is found and moved.</summary>
 internal abstract class Product
 {
-    /// <summary>The timeouts of the failover case. Both systems draw an election timeout between this one and twice as much.</summary>
+    /// <summary>The timeouts of the failover case. Both systems choose a random election timeout between this value and twice this value.</summary>
     protected const int ShortElectionMs = 150, ShortHeartbeatMs = 30;
 
     /// <summary>
-    /// DEngine's clock runs on while it is suspended. With the defaults, each turn would begin with an election and with the progress messages of all watches.
-    /// etcd counts ticks, which it misses while it is suspended. A leader learns once in an election timeout that its followers have pages, and only then keeps
-    /// the default history of such a cluster. So that bound is named, or some clusters would compact and others not.
+    /// The settings for a cluster that is suspended between turns. DEngine's clock keeps running during a suspension, so with the defaults each turn would
+    /// begin with an election and with progress messages for all watches. etcd counts ticks instead, and misses them while it is suspended. The history limit
+    /// is set explicitly, because a leader learns only once per election timeout that its followers have pages, and only then uses the default limit for such a
+    /// cluster. Otherwise some clusters would compact and others would not.
     /// </summary>
     protected const string LongTimeouts = """
         [raft.election]
@@ -29,16 +30,16 @@ internal abstract class Product
 
     public abstract Api Api { get; }
 
-    /// <summary>Null for etcd.</summary>
+    /// <summary>The DEngine build, or null for a product that is not DEngine.</summary>
     public virtual Build? Build => null;
 
-    /// <summary>False: it stays awake and idle outside its turns.</summary>
+    /// <summary>Whether the product's nodes can be suspended. If not, they stay running and idle outside their turns.</summary>
     public virtual bool SurvivesSuspension => true;
 
-    /// <summary>Null: peers and clients speak clear text.</summary>
+    /// <summary>The TLS files, or null if peers and clients use plain text.</summary>
     public TlsFiles? Tls { get; init; }
 
-    /// <summary>Go at the end of each node's command line.</summary>
+    /// <summary>The arguments that are appended to each node's command line.</summary>
     public IReadOnlyList<string> Arguments { get; init; } = [];
 
     protected string Scheme => Tls is null ? "http" : "https";
@@ -46,33 +47,33 @@ internal abstract class Product
     /// <inheritdoc cref="Build.Label"/>
     public string Label(string name) => Build?.Label(name) ?? name;
 
-    /// <summary>What a new cluster needs before its first load.</summary>
+    /// <summary>Prepares a new cluster for its first load.</summary>
     public virtual Task SetUpAsync(ServerProcess leader, CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>Also starts a node again, with its data.</summary>
+    /// <summary>Starts a node, or restarts it with its existing data.</summary>
     public abstract ServerProcess Start(ClusterLayout layout, int node);
 
-    /// <summary>Its command line's get of one key.</summary>
+    /// <summary>Returns the CLI command that gets one key.</summary>
     public virtual ProcessStartInfo GetCommand(string directory, string endpoint, string key) => throw new NotSupportedException($"{Name} has no command line.");
 
-    /// <summary>How long the collector has stopped a node since its start; null: the node does not tell.</summary>
+    /// <summary>Returns the total time for which the garbage collector has paused a node since it started, or null if the node does not report it.</summary>
     public virtual Task<TimeSpan?> PauseTimeAsync(ServerProcess node, CancellationToken cancellationToken) => Task.FromResult<TimeSpan?>(null);
 
-    /// <summary>False also if the node does not answer.</summary>
+    /// <summary>Returns whether the node is the leader. Returns false if the node does not respond.</summary>
     public abstract Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken);
 
-    /// <summary>Asks the leader to hand over to the first node. It may refuse, so the caller looks again.</summary>
+    /// <summary>Asks the leader to transfer leadership to the first node. The leader may reject the request, so the caller must check again.</summary>
     public abstract Task HandOverAsync(ServerProcess leader, ServerProcess first, CancellationToken cancellationToken);
 }
 
-/// <summary>Where a cluster lives.</summary>
-/// <param name="Directory">For the data of all nodes.</param>
+/// <summary>The directory and endpoints of a cluster.</summary>
+/// <param name="Directory">The directory for the data of all nodes.</param>
 /// <param name="Endpoints">HOST:PORT of each node.</param>
-/// <param name="PeerEndpoints">A second one of each, which only etcd needs.</param>
-/// <param name="Timeouts">Of elections.</param>
+/// <param name="PeerEndpoints">A second endpoint for each node, which only etcd needs.</param>
+/// <param name="Timeouts">The election timeouts.</param>
 internal sealed record ClusterLayout(string Directory, string[] Endpoints, string[] PeerEndpoints, Timeouts Timeouts)
 {
-    /// <summary>Where the other nodes reach an endpoint.</summary>
+    /// <summary>Maps an endpoint to the address at which the other nodes reach it.</summary>
     public Func<string, string> RouteTo { get; init; } = endpoint => endpoint;
 }
 

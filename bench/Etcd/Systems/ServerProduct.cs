@@ -4,7 +4,7 @@ using DEngine.Bench.Cluster;
 
 namespace DEngine.Bench.Etcd.Systems;
 
-/// <summary>The `dengine` server.</summary>
+/// <summary>The <c>dengine</c> server.</summary>
 internal sealed class ServerProduct(Build build) : Product
 {
     public override string Name => Tls is null ? "dengine" : RequiresLogin ? "dengine with TLS and a login" : "dengine with TLS";
@@ -13,10 +13,10 @@ internal sealed class ServerProduct(Build build) : Product
 
     public override Build Build => build;
 
-    /// <summary>Of the managed heap, for nodes and for every other <see cref="Command"/>. Null: none.</summary>
+    /// <summary>The managed heap limit for the nodes and for every other <see cref="Command"/>, or null for no limit.</summary>
     public int? HeapLimitMib { get; init; }
 
-    /// <summary>It counts only with TLS.</summary>
+    /// <summary>Whether the nodes require authentication. It has an effect only with TLS.</summary>
     public bool RequiresLogin { get; init; } = true;
 
     public string LogLevel { get; init; } = "error";
@@ -45,10 +45,10 @@ internal sealed class ServerProduct(Build build) : Product
         return new ServerProcess(Command(layout.Directory, ["start", "--config", config, .. Arguments]), layout.Endpoints[node]);
     }
 
-    /// <summary>How to run `dengine` with these arguments for the cluster in that directory.</summary>
+    /// <summary>Returns the start information for running <c>dengine</c> with the given arguments, for the cluster in the given directory.</summary>
     public ProcessStartInfo Command(string directory, IEnumerable<string> arguments)
     {
-        // A killed runtime leaves its diagnostic socket and pipes in TMPDIR. Turning them off would shorten the start that is measured.
+        // A killed runtime leaves its diagnostic socket and pipes in TMPDIR. Turning diagnostics off instead would shorten the startup that is being measured.
         var start = new ProcessStartInfo(build.Server, arguments) { Environment = { ["LOG_LEVEL"] = LogLevel, ["TMPDIR"] = directory } };
         if (HeapLimitMib is { } limit) start.Environment["DOTNET_GCHeapHardLimit"] = $"0x{(long)limit << 20:X}";
         build.SetVariables(start.Environment);
@@ -90,7 +90,7 @@ internal sealed class ServerProduct(Build build) : Product
         }
         catch (Exception error) when (error is HttpRequestException or TaskCanceledException)
         {
-            // As good as refused.
+            // Treat this like a rejected request.
         }
     }
 

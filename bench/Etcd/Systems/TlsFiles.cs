@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace DEngine.Bench.Etcd.Systems;
 
-/// <summary>What <c>dengine certs init</c> writes. Both systems get the same certificates, so their handshakes and keys are alike.</summary>
+/// <summary>The files that <c>dengine certs init</c> writes. Both systems get the same certificates, so their handshakes and keys are comparable.</summary>
 internal sealed record TlsFiles(string Directory)
 {
     public string Authority => Path.Combine(Directory, "ca.pem");
@@ -24,7 +24,9 @@ internal sealed record TlsFiles(string Directory)
         return process.ExitCode == 0 ? files : throw new IOException($"`dengine certs init` has ended with code {process.ExitCode}. {output}");
     }
 
-    /// <summary>For HTTP and gRPC. With <paramref name="asRoot"/> the client shows the certificate of the user root.</summary>
+    /// <summary>
+    /// Returns the TLS options for HTTP and gRPC clients. If <paramref name="asRoot"/> is true, the client presents the certificate of the root user.
+    /// </summary>
     public SslClientAuthenticationOptions ClientOptions(bool asRoot = false)
     {
         var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };

@@ -7,12 +7,12 @@ using Grpc.Net.Client;
 
 namespace DEngine.Bench.Etcd.Systems;
 
-/// <summary>Watches from now on at one node, on connections of their own. It notes when their events arrive.</summary>
+/// <summary>A set of watches on one node, which start at the current revision and use their own connections. It records when their events arrive.</summary>
 internal sealed class Watches : IAsyncDisposable
 {
     private const int WatchesPerConnection = 1000;
 
-    /// <summary>Watches of one connection that are asked for before their confirmations are awaited.</summary>
+    /// <summary>The number of watches that are requested on one connection before their confirmations are awaited.</summary>
     private const int OpeningMax = 50;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -53,7 +53,7 @@ internal sealed class Watches : IAsyncDisposable
         }
     }
 
-    /// <summary>The <see cref="Stopwatch"/> timestamp at which the next event arrived.</summary>
+    /// <summary>Waits for the next event, and returns the <see cref="Stopwatch"/> timestamp at which it arrived.</summary>
     public async Task<long> NextArrivalAsync()
     {
         Task<long> next = _arrivals.Reader.ReadAsync().AsTask();
@@ -61,7 +61,7 @@ internal sealed class Watches : IAsyncDisposable
         return await next;
     }
 
-    /// <summary>Throws if a watch has ended, or has had an event that was not taken.</summary>
+    /// <summary>Throws an exception if a watch has ended, or has received an event that was not consumed.</summary>
     public async Task CheckIdleAsync()
     {
         if (_failure.Task.IsCompleted) await _failure.Task;

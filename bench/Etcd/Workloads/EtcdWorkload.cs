@@ -8,7 +8,9 @@ using Grpc.Net.Client;
 
 namespace DEngine.Bench.Etcd.Workloads;
 
-/// <summary>Callers of etcd's API that share up to ten connections. Each checks its answers, so a system cannot be fast by leaving something out.</summary>
+/// <summary>
+/// Callers of etcd's API that share up to ten connections. Each caller checks its responses, so a system cannot be fast by omitting something.
+/// </summary>
 internal abstract class EtcdWorkload : ILoadSession
 {
     private const int ConnectionsMax = 10;
@@ -29,15 +31,15 @@ internal abstract class EtcdWorkload : ILoadSession
 
     public LoadCase Case { get; }
 
-    /// <summary>Below all keys of the fill.</summary>
+    /// <summary>The common prefix of all the keys that the fill writes, which sorts before them.</summary>
     protected static ByteString Prefix { get; } = ByteString.CopyFromUtf8("/registry/pods/");
 
-    /// <summary>Above them.</summary>
+    /// <summary>The end of the prefix's range, which sorts after all those keys.</summary>
     protected static ByteString PrefixEnd { get; } = ByteString.CopyFromUtf8("/registry/pods0");
 
     protected ByteString Value { get; }
 
-    /// <summary>A request draws its number below this one.</summary>
+    /// <summary>The exclusive upper bound of the random number that each request picks.</summary>
     protected virtual int Choices => Case.Keys;
 
     public static async Task<ILoadSession> OpenAsync(LoadOrder order)
@@ -61,7 +63,7 @@ internal abstract class EtcdWorkload : ILoadSession
     public virtual Task<LoadOutcome> RunAsync(LoadOrder order) =>
         (_load ??= new TurnLoad(new Scenario(Case.Name, Case.Callers, RequestOf, Choices))).RunAsync(order.Requests, order.FirstKey);
 
-    /// <summary>Ends its streams too.</summary>
+    /// <summary>Closes the connections, which also ends their streams.</summary>
     public ValueTask DisposeAsync()
     {
         foreach (GrpcChannel channel in _channels) channel.Dispose();

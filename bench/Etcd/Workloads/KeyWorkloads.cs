@@ -11,7 +11,7 @@ internal sealed class Fill(LoadOrder order) : EtcdWorkload(order)
 
     protected override int Choices => Case.Keys / KeysOfRequest(Case);
 
-    /// <summary>Within etcd's limits of 128 operations and 1.5 MiB.</summary>
+    /// <summary>Returns the number of keys in one transaction. It stays within etcd's limits of 128 operations and 1.5 MiB.</summary>
     public static int KeysOfRequest(LoadCase load) => load.ValueBytes <= 10_000 ? 100 : 1;
 
     protected override Request RequestOf(int caller) => number =>
@@ -35,7 +35,10 @@ internal sealed class Gets(LoadOrder order) : EtcdWorkload(order)
     };
 }
 
-/// <summary>A request is one page of Kubernetes' size. A list goes through all keys at the revision of its first page, and a seek begins at a random key.</summary>
+/// <summary>
+/// Paged range reads. Each request reads one page of the size that Kubernetes uses. A list goes through all keys at the revision of its first page, and a seek
+/// begins at a random key.
+/// </summary>
 internal sealed class Pages(LoadOrder order) : EtcdWorkload(order)
 {
     private const int Limit = 500;
@@ -49,7 +52,7 @@ internal sealed class Pages(LoadOrder order) : EtcdWorkload(order)
         RangeResponse page = await StoreOf(caller).RangeAsync(new RangeRequest { Key = KeyOf(first), RangeEnd = PrefixEnd, Limit = Limit, Revision = _revision });
         Check(page.Count == Case.Keys - first && page.Records.Count == Math.Min(Limit, page.Count), "a page has the wrong count or length");
 
-        // Others write while Kubernetes lists, so the later pages are of the past.
+        // Other clients write while Kubernetes lists, so the later pages are read at a past revision.
         if (Case.Operation == Operation.List && first == 0) await StoreOf(caller).PutAsync(new PutRequest { Key = KeyOf(0), Value = Value });
         if (Case.Operation == Operation.List) (_listed, _revision) = page.More ? (first + Limit, page.Header.Revision) : (0, 0);
     };

@@ -3,7 +3,7 @@ using DEngine.Bench.Cluster;
 
 namespace DEngine.Bench.Etcd.Workloads;
 
-/// <summary>A service whose command is as large as a real one: it stores an order of five lines, emits an event and replies with the sum.</summary>
+/// <summary>A service with a realistically sized command, which stores an order of five lines, emits an event and replies with the total.</summary>
 internal sealed class Shop : ReplicatedService<ImmutableSortedDictionary<string, Shop.Purchase>>
 {
     public const string Name = "shop";

@@ -29,7 +29,7 @@ internal sealed class Renewals(LoadOrder order) : EtcdWorkload(order)
     }
 }
 
-/// <summary>A request opens a watch from now on its caller's stream, and ends it.</summary>
+/// <summary>Each request opens a watch from the current revision on its caller's stream, and then cancels it.</summary>
 internal sealed class Subscriptions(LoadOrder order) : EtcdWorkload(order)
 {
     protected override Request RequestOf(int caller)

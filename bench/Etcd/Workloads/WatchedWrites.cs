@@ -64,7 +64,10 @@ internal abstract class WatchedWrites(LoadOrder order, int streams, int watchesE
     }
 }
 
-/// <summary>Service discovery: 1,000 watches of one prefix on ten streams. A value begins with the time of its put, so latencies are those of the events.</summary>
+/// <summary>
+/// Simulates service discovery with 1,000 watches of one prefix on ten streams. Each value begins with the time of its put, so the measured latencies are those
+/// of the events.
+/// </summary>
 internal sealed class FanOut(LoadOrder order) : WatchedWrites(order, streams: 10, watchesEach: 100, withPrevious: false)
 {
     private readonly LatencyCounts _delays = new();
@@ -81,7 +84,10 @@ internal sealed class FanOut(LoadOrder order) : WatchedWrites(order, streams: 10
     protected override void OnEvent(Event change, long arrivedAt) => _delays.Add(BinaryPrimitives.ReadInt64LittleEndian(change.Record.Value.Span), arrivedAt);
 }
 
-/// <summary>Kubernetes' update: a put if the key's revision is the known one, else a get and another try. One watch gets each change with the previous value.</summary>
+/// <summary>
+/// Simulates Kubernetes' update: a put if the key's revision is the known one, and otherwise a get and a retry. One watch receives each change with the
+/// previous value.
+/// </summary>
 internal sealed class Updates(LoadOrder order) : WatchedWrites(order, streams: 1, watchesEach: 1, withPrevious: true)
 {
     private long[] _revisions = [];
