@@ -3,27 +3,33 @@ using System.ComponentModel;
 namespace DEngine.Core.Identity;
 
 /// <summary>
-/// What the directory that a node runs on is to the cluster, as far as the node knows (Z4). Anything but <see cref="Member"/> neither campaigns nor is counted
-/// by a node that knows better, and serves no read but an eventual one, <see cref="Abandoned"/> not even that. The process goes on running.
+/// The status of a node's data directory in the cluster, as far as the node knows (Z4). With any status other than <see cref="Member"/>, the node does not
+/// campaign, is not counted by nodes that know its status, and serves only eventual reads. With <see cref="Abandoned"/>, it serves no reads at all. The process
+/// keeps running.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum DirectoryStanding : byte
 {
-    /// <summary>Nothing is known against it: it may be a member's, or belong to a cluster that does not know it yet.</summary>
+    /// <summary>No problem with the data directory is known. It may be a member's, or belong to a cluster that does not know it yet.</summary>
     Member = 0,
 
-    /// <summary>The members know the node by another directory: this one was wiped, swapped or copied.</summary>
+    /// <summary>The members know this node by another data directory, because this one was wiped, swapped or copied.</summary>
     Replaced = 1,
 
-    /// <summary>An older image of the member's directory, or a copy of it: another life of it has said more than this one knows.</summary>
+    /// <summary>
+    /// The data directory is a stale copy of the member's directory, or a clone of it. Another incarnation of the directory has sent messages that this copy
+    /// does not know about.
+    /// </summary>
     OlderImage = 2,
 
-    /// <summary>The cluster has accepted the loss of what this directory holds.</summary>
+    /// <summary>The cluster has accepted the loss of the data in this directory.</summary>
     Abandoned = 3,
 
-    /// <summary>The node has been removed from the members.</summary>
+    /// <summary>The node has been removed from the cluster's membership.</summary>
     Removed = 4,
 
-    /// <summary>The node has formed a cluster by itself, and a majority of the nodes that its configuration file lists are another one (Z6).</summary>
+    /// <summary>
+    /// The node has formed a cluster by itself, and a majority of the nodes that its configuration file lists belong to another cluster (Z6).
+    /// </summary>
     OtherCluster = 5,
 }

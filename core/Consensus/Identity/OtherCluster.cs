@@ -5,40 +5,49 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Identity;
 
 /// <summary>
-/// Whether the nodes around this one belong to another cluster, by their history (Z6). The latest word of each counts, however old it is: a node that is
-/// restarted is still of its cluster. A cluster that began with a backup was meant to leave nodes behind, so only a majority of the listed nodes counts there.
+/// Detects, from the histories that peers report, whether they belong to another cluster (Z6). Each peer's latest report counts, however old it is, because a
+/// node still belongs to its cluster while it restarts. A cluster that was restored from a backup is meant to leave nodes behind, so in that case only a
+/// majority of the listed nodes counts.
 /// </summary>
-/// <param name="listed">The nodes that the file lists, this one included.</param>
+/// <param name="listed">The nodes that the configuration file lists, including this one.</param>
 internal sealed class OtherCluster(Membership listed)
 {
     private readonly Dictionary<NodeId, ulong> _roots = [];
     private readonly HashSet<NodeId> _formerMembers = [];
     private readonly HashSet<NodeId> _invited = [];
 
-    /// <summary>A majority of the listed nodes belongs to one other history. Where the file lists this node alone, any two nodes are one.</summary>
+    /// <summary>
+    /// Whether a majority of the listed nodes belong to the same foreign history. If the configuration file lists only this node, any two nodes count as a
+    /// majority.
+    /// </summary>
     public bool IsMajority { get; private set; }
 
     /// <summary>
-    /// The file lists one voter, the cluster began empty, and a node of another history takes this one for its peer. So this node may have founded that
-    /// cluster too, and lost its directory.
+    /// Whether the configuration file lists one voter, the cluster was not restored from a backup, and a node with another history treats this node as its
+    /// peer. If so, this node may have founded that cluster too, and then lost its data directory.
     /// </summary>
     public bool HasFormerMember => _formerMembers.Count > 0;
 
-    /// <summary>This node dials another one on an operator's order, so that one's answer is no sign of a former cluster.</summary>
+    /// <summary>
+    /// Records that this node is connecting to another node because of an admin request, so that node's response is not evidence of a former cluster.
+    /// </summary>
     public void OnInvited(NodeId node) => _invited.Add(node);
 
-    /// <summary>A node has said which history it belongs to.</summary>
-    /// <param name="from">The node.</param>
-    /// <param name="said">Its history; none, or one that is not formed, is no other cluster.</param>
+    /// <summary>Records the history that a peer has reported.</summary>
+    /// <param name="from">The peer.</param>
+    /// <param name="said">The peer's history. A history that is absent or not formed does not count as another cluster.</param>
     /// <param name="own">This node's history.</param>
-    /// <param name="isKnown">The log names a directory of that node: it has been a member of this cluster, and is the one that has strayed.</param>
+    /// <param name="isKnown">
+    /// Whether the log names a data directory for the peer. If so, the peer has been a member of this cluster, and it is the peer that has moved to another
+    /// history.
+    /// </param>
     /// <returns>Whether <see cref="IsMajority"/> or <see cref="HasFormerMember"/> has changed.</returns>
     public bool OnHeard(NodeId from, in HistoryId said, in HistoryId own, bool isKnown = false)
     {
         (bool, bool) before = (IsMajority, HasFormerMember);
         if (!said.IsFormed || own.IsRelatedTo(said))
         {
-            // As a rule nothing has been said, and this is asked of every frame.
+            // This runs for every frame, and usually no peer has reported another history.
             if (_roots.Count == 0 || !_roots.Remove(from)) return false;
             _formerMembers.Remove(from);
         }
@@ -54,7 +63,9 @@ internal sealed class OtherCluster(Membership listed)
         return (IsMajority, HasFormerMember) != before;
     }
 
-    /// <summary>Apart from <see cref="OnHeard"/>, which would else allocate a closure for every frame.</summary>
+    /// <summary>
+    /// Computes <see cref="IsMajority"/>. It is a separate method because <see cref="OnHeard"/> would otherwise allocate a closure for every frame.
+    /// </summary>
     private bool FindsMajority()
     {
         int needed = Math.Max(2, Membership.MajorityOf(listed.Members.Length));

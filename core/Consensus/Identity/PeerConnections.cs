@@ -5,24 +5,24 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Identity;
 
 /// <summary>
-/// Which connections of a peer stay open when it greets again. A peer has one connection to send on: when its directory dials again, in the same life or in the
-/// next, the connection before is over, whether this side has noticed or not. Another directory, or a life that does not follow, is a second process with the
-/// same number, or what is left of a machine that is gone. It closes nothing: frames are judged one by one, whichever connection they come by (Z4). Not for
-/// two threads at once.
+/// Decides which of a peer's connections stay open after a new handshake. A peer sends on one connection. When the same data directory connects again, in the
+/// same incarnation or the next, the previous connection is obsolete, whether or not this side has noticed. A connection from another directory, or from an
+/// incarnation that is not a successor, indicates a second process with the same node id, or is left over from a machine that is gone. Such a connection closes
+/// no other, because each frame is validated individually, whichever connection it arrives on (Z4). Not thread-safe.
 /// </summary>
-/// <typeparam name="TConnection">What the caller calls a connection.</typeparam>
+/// <typeparam name="TConnection">The type with which the caller represents a connection.</typeparam>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerConnections<TConnection>
     where TConnection : class
 {
     private readonly Dictionary<NodeId, List<Open>> _peers = [];
 
-    /// <summary>A peer has greeted, and may send.</summary>
-    /// <param name="peer">Its number.</param>
-    /// <param name="said">What it says of its directory.</param>
+    /// <summary>Registers a connection on which a peer has completed the handshake and may now send.</summary>
+    /// <param name="peer">The peer's node id.</param>
+    /// <param name="said">The directory stamp that the peer has reported.</param>
     /// <param name="connection">The new connection.</param>
-    /// <param name="over">Connections that are over by it are added here; they are forgotten already.</param>
-    /// <returns>False when a connection of another directory, or of another life, stays open beside it.</returns>
+    /// <param name="over">Receives the connections that the new one makes obsolete. They are no longer tracked.</param>
+    /// <returns>False if a connection from another data directory or another incarnation stays open in addition to the new one.</returns>
     public bool Add(NodeId peer, in DirectoryStamp said, TConnection connection, ICollection<TConnection> over)
     {
         ArgumentNullException.ThrowIfNull(over);
@@ -38,7 +38,7 @@ public sealed class PeerConnections<TConnection>
         return open.Count == 1;
     }
 
-    /// <summary>A connection has ended, by itself or because it was over.</summary>
+    /// <summary>Stops tracking a connection that has ended, either by itself or because it was obsolete.</summary>
     public void Remove(NodeId peer, TConnection connection)
     {
         if (!_peers.TryGetValue(peer, out List<Open>? open)) return;

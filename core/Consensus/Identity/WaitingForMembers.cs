@@ -4,7 +4,9 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Identity;
 
-/// <summary>An empty directory does not form a cluster, and waits for the members of one (Z6). Told once.</summary>
-/// <param name="Member">A node that has greeted it as a member of a cluster; none: its options forbid it to form one.</param>
+/// <summary>
+/// Reports that a node with an empty data directory will not form a cluster, and is waiting for the members of an existing one (Z6). It is reported once.
+/// </summary>
+/// <param name="Member">A node whose handshake showed that it is a member of a cluster, or none if this node's options forbid it to form a cluster.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WaitingForMembers(NodeId Member) : NodeEvent;

@@ -5,9 +5,11 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Log;
 
-/// <summary>Joins what a node's log and its newest snapshot hold into the log that it starts with.</summary>
-/// <param name="snapshot">Where the newest snapshot ends; the origin: there is none.</param>
-/// <param name="isIncomplete">Log or snapshot is known to be damaged: what does not reach the snapshot any more is of no use.</param>
+/// <summary>Combines a node's stored log and its newest snapshot into the log that the node starts with.</summary>
+/// <param name="snapshot">The position at which the newest snapshot ends, or the origin if there is no snapshot.</param>
+/// <param name="isIncomplete">
+/// Whether the log or the snapshot is known to be corrupted. Entries that no longer connect to the snapshot are then ignored.
+/// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LogAssembly(LogPosition snapshot, bool isIncomplete = false)
 {
@@ -16,8 +18,10 @@ public sealed class LogAssembly(LogPosition snapshot, bool isIncomplete = false)
     private RaftLog? _log;
     private bool _hasEntries;
 
-    /// <summary>Takes the next surviving entry, in order of index.</summary>
-    /// <exception cref="StorageDamagedException">What comes between the snapshot and the log's first entry is missing, and nothing is known to be.</exception>
+    /// <summary>Adds the next surviving entry. Call it in index order.</summary>
+    /// <exception cref="StorageDamagedException">
+    /// The entries between the snapshot and the log's first entry are missing, although no corruption was known.
+    /// </exception>
     public void Add(Entry entry)
     {
         _hasEntries = true;
@@ -33,10 +37,11 @@ public sealed class LogAssembly(LogPosition snapshot, bool isIncomplete = false)
                     + "start the node, and run 'dengine replace N', where N is its node ID. Otherwise, see docs/operating/recovery.md.");
             }
 
-            // What precedes a first entry that the snapshot has too is not known any more; the entry itself serves as the place to begin at.
+            // If the snapshot also covers the first entry, the position before that entry is no longer known, so the entry itself becomes the log's base.
             bool isFirst = entry.Index == snapshot.Index + 1;
 
-            // What had taken its place, before the snapshot was made, is what cannot be read.
+            // An entry with an older term than the snapshot's was overwritten before the snapshot was taken, and the entry that replaced it is the unreadable
+            // one.
             if (isFirst && isIncomplete && entry.Term < snapshot.Term) return;
             _log = new RaftLog(Capacity, isFirst ? snapshot : entry.Position);
             if (!isFirst) return;
@@ -46,10 +51,10 @@ public sealed class LogAssembly(LogPosition snapshot, bool isIncomplete = false)
     }
 
     /// <summary>
-    /// The log to start with. What does not reach the snapshot, or differs from it, was not committed or is in it, and is left out: a crash fell between the
-    /// snapshot and the cut of the log (K4, BUGS S8).
+    /// Returns the log to start with. Entries that do not reach the snapshot, or that conflict with it, are left out, because they are either uncommitted or
+    /// covered by the snapshot. That happens after a crash between saving the snapshot and truncating the log (K4, BUGS S8).
     /// </summary>
-    /// <param name="isDiscarded">The storage's entries are to be forgotten before anything is added.</param>
+    /// <param name="isDiscarded">Whether the stored entries must be discarded before anything is appended.</param>
     public RaftLog Complete(out bool isDiscarded)
     {
         bool joins = _log is not null && _log.Contains(snapshot);

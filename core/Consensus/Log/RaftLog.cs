@@ -7,8 +7,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Log;
 
 /// <summary>
-/// The entries a node holds in memory: everything after <see cref="Base"/>, without gaps. A ring, so that dropping a prefix and adding a suffix
-/// both cost nothing once it has grown. Which of these entries are durable or committed is not known here.
+/// The entries that a node holds in memory: all entries after <see cref="Base"/>, without gaps. It is a ring buffer, so once it has grown, dropping a prefix
+/// and appending neither allocate nor move entries. It does not track which entries are durable or committed.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RaftLog
@@ -17,7 +17,7 @@ public sealed class RaftLog
     private int _head;
     private int _count;
 
-    /// <param name="capacity">Entries to have room for at first; 1 and up.</param>
+    /// <param name="capacity">The initial capacity in entries. It must be at least 1.</param>
     /// <param name="start">The position before the first entry.</param>
     public RaftLog(int capacity = 1024, LogPosition start = default)
     {
@@ -36,7 +36,7 @@ public sealed class RaftLog
     /// <summary>Position of the last entry, or <see cref="Base"/> when there is none.</summary>
     public LogPosition Last { get; private set; }
 
-    /// <summary>Bytes that the entries count for (<see cref="Entry.Size"/>).</summary>
+    /// <summary>The total size of the entries, as measured by <see cref="Entry.Size"/>.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>The entry at <paramref name="index"/>, which must be held.</summary>
@@ -50,7 +50,8 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// The term at an index, if it is known: of an entry held, or of <see cref="Base"/>. A missing entry has no term at all, not term 0 (BUGS L13).
+    /// Gets the term of an entry in the log, or of <see cref="Base"/>. Returns false for any other index, because a missing entry has no term at all, not term
+    /// 0 (BUGS L13).
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool TryTermAt(long index, out long term)
@@ -76,7 +77,9 @@ public sealed class RaftLog
     /// <summary>Holds the short commands that this node proposes.</summary>
     internal PayloadSlabs Slabs { get; } = new();
 
-    /// <summary>The payload for an entry of this node's own. A short command moves into a slab, so that its caller's array dies young.</summary>
+    /// <summary>
+    /// Returns the payload to store for an entry that this node creates. A short command is copied into a slab, so that the caller's array is short-lived.
+    /// </summary>
     internal ReadOnlyMemory<byte> Keep(EntryKind kind, ReadOnlyMemory<byte> payload) =>
         kind == EntryKind.Command && payload.Length < PayloadSlabs.OwnArrayBytesMin ? Slabs.Copy(payload.Span) : payload;
 
@@ -91,7 +94,7 @@ public sealed class RaftLog
         Bytes += entry.Size;
     }
 
-    /// <summary>Forgets every entry from <paramref name="index"/> on.</summary>
+    /// <summary>Removes the entry at <paramref name="index"/> and all later entries.</summary>
     public void TruncateFrom(long index)
     {
         Invariant.Holds(index >= FirstIndex && index <= LastIndex, "truncation cuts entries that are held", index, LastIndex);
@@ -105,7 +108,7 @@ public sealed class RaftLog
         }
     }
 
-    /// <summary>Forgets every entry up to <paramref name="index"/>, which is held: it is the new base.</summary>
+    /// <summary>Removes all entries up to and including <paramref name="index"/>, which must be in the log. Its position becomes the new base.</summary>
     public void DropThrough(long index)
     {
         Invariant.Holds(index >= FirstIndex && index <= LastIndex, "what is dropped is held", index, LastIndex);
@@ -123,7 +126,7 @@ public sealed class RaftLog
         Invariant.Holds(Base == position, "the base is the last entry that was dropped", Base, position);
     }
 
-    /// <summary>Forgets everything: a snapshot that ends at <paramref name="position"/> has taken its place.</summary>
+    /// <summary>Removes all entries, because a snapshot that ends at <paramref name="position"/> has replaced them.</summary>
     public void Restart(LogPosition position)
     {
         if (_count > 0) TruncateFrom(FirstIndex);
@@ -131,8 +134,9 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// The last position at or below <paramref name="limit"/> whose term is not above <paramref name="term"/>: where a log that ends in that term may
-    /// still agree with this one. Terms never fall along a log, so a binary search finds it. Example: terms 1 1 4 4 6, limit 5, term 5: 4:4.
+    /// Returns the last position at or below <paramref name="limit"/> whose term is not above <paramref name="term"/>. That is where a log that ends in that
+    /// term may still match this one. Terms never decrease along a log, so a binary search finds it. For example, with the terms 1 1 4 4 6, limit 5 and term 5,
+    /// the result is 4:4.
     /// </summary>
     public LogPosition LastAtOrBelow(long limit, long term)
     {
@@ -149,7 +153,8 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// How many entries from <paramref name="from"/> on fit into the limits; at least one if there is one, however large.
+    /// Returns how many entries, starting at <paramref name="from"/>, fit within the limits. The byte limit never excludes the first entry, however large it
+    /// is.
     /// </summary>
     public int CountFitting(long from, int entriesMax, long bytesMax, out long bytes)
     {
@@ -167,7 +172,8 @@ public sealed class RaftLog
     }
 
     /// <summary>
-    /// The entries from <paramref name="from"/> on, in place: two spans, because a ring wraps. Valid until the log changes.
+    /// Gets the entries starting at <paramref name="from"/> without copying them, as two spans because the ring buffer can wrap around. The spans are valid
+    /// until the log changes.
     /// </summary>
     public void Range(long from, int count, out ReadOnlySpan<Entry> first, out ReadOnlySpan<Entry> second)
     {

@@ -5,20 +5,20 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Members;
 
-/// <summary>Where a peer may be.</summary>
+/// <summary>The addresses at which a peer may be reachable.</summary>
 /// <param name="Peer">The node.</param>
-/// <param name="Addresses">As <c>host:port</c>, one at least. The first at which that node answers is used.</param>
+/// <param name="Addresses">At least one address, as <c>host:port</c>. The first one at which the peer responds is used.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerRoute(NodeId Peer, IReadOnlyList<string> Addresses);
 
 /// <summary>
-/// Decides which nodes this one keeps links to, and at which addresses (Z11): the members, the nodes of its file that have not been removed, and for some time
-/// any other node that it has something to say to. The log's address comes first. The others are for a node whose log is behind, and which must answer a
-/// leader to catch up.
+/// Decides which nodes this node keeps links to, and at which addresses (Z11). These are the members, the nodes in its configuration file that have not been
+/// removed, and, temporarily, any other node that it has a message for. The address in the log is normally tried first. The other addresses are needed by a
+/// node whose log is behind, and which must respond to a leader to catch up.
 /// </summary>
 /// <param name="raft">The node.</param>
-/// <param name="network">Told of each change.</param>
-/// <param name="guestTime">How long a link is kept after its last use, unless log or file name the node.</param>
+/// <param name="network">The network, which is notified of each change of the routes.</param>
+/// <param name="guestTime">How long a link is kept after its last use, unless the log or the configuration file names the node.</param>
 internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan guestTime)
 {
     private const int GuestsMax = 32;
@@ -29,10 +29,12 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan gues
     private int _peerChanges;
     private TimeSpan _now;
 
-    /// <summary>Where a peer is looked for first; null: nowhere.</summary>
+    /// <summary>Returns the first address to try for a peer, or null if there is none.</summary>
     public string? AddressOf(NodeId peer) => Array.Find(_routes, route => route.Peer == peer)?.Addresses[0];
 
-    /// <summary>Follows the members, and what peers say of themselves. Once in each pass, before its frames leave.</summary>
+    /// <summary>
+    /// Updates the routes from the membership and from the addresses that peers report. Call it once per pass, before that pass's frames are sent.
+    /// </summary>
     public void Refresh(TimeSpan now)
     {
         _now = now;
@@ -44,14 +46,14 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan gues
 
     /// <summary>Keeps a link to a node for some time, whether it is a member or not.</summary>
     /// <param name="peer">The node.</param>
-    /// <param name="hint">Where an operator or a peer says that it is; null: as before.</param>
+    /// <param name="hint">The node's address according to an operator or a peer, or null to keep the previous hint.</param>
     public void Keep(NodeId peer, string? hint = null)
     {
         if (Remember(peer, hint)) Publish();
     }
 
-    /// <summary>Tries an address that a peer gives as its own before all others, for some time.</summary>
-    /// <returns>Whether the peer is connected there by now.</returns>
+    /// <summary>Temporarily gives an address that a peer reports as its own priority over all its other addresses.</summary>
+    /// <returns>Whether the peer is already connected at that address.</returns>
     public bool Try(NodeId peer, string address)
     {
         if (Remember(peer, address, isFirst: true)) Publish();
@@ -72,14 +74,15 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan gues
 
     private void Publish()
     {
-        // A member that leaves has yet to be told so.
+        // A removed member still has to be notified of its removal, so its link is kept for a while.
         foreach (ref readonly Member member in _members is null ? [] : _members.Members)
         {
             if (!raft.Membership.IsMember(member.Id)) Remember(member.Id, member.Address);
         }
 
         (_members, _peerChanges) = (raft.Membership, raft.PeerChanges);
-        // A node that has formed a cluster by itself leaves the only voter of its file alone, which would take it for a former member and stand down (Z6).
+        // A node that has formed a cluster by itself does not connect to the only voter in its configuration file. That voter would mistake it for a former
+        // member and stand down (Z6).
         bool isOwnCluster = _members is { IsInitial: false, Members: [var only] } && only.Id == raft.Id;
         IEnumerable<Member> listed = raft.Listed.Members.ToArray().Where(member => !raft.Membership.WasRemoved(member.Id));
         Member[] named = [.. _members.Members, .. listed.Where(member => !(isOwnCluster && raft.Listed.IsAlone(member.Id)))];

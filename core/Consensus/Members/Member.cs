@@ -4,34 +4,34 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Members;
 
-/// <summary>What a member is in a configuration. The numbers are on disk and on the wire: never renumber.</summary>
+/// <summary>A member's role in a configuration. The numeric values are stored on disk and sent on the wire, so never renumber them.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum MembershipRole : byte
 {
-    /// <summary>Gets the log and everything in it; has no vote and counts for nothing (thesis §4.2.1).</summary>
+    /// <summary>Receives the whole log, but has no vote and does not count toward a quorum (thesis §4.2.1).</summary>
     Learner = 0,
 
-    /// <summary>Votes and counts; in a joint configuration in both halves.</summary>
+    /// <summary>Votes and counts toward a quorum. In a joint configuration, it does so in both halves.</summary>
     Voter = 1,
 
-    /// <summary>Joint configuration: votes in the new half only; a voter when the change is over.</summary>
+    /// <summary>Votes only in the new half of a joint configuration, and becomes a voter when the change completes.</summary>
     Joining = 2,
 
-    /// <summary>Joint configuration: votes in the old half only; no member when the change is over.</summary>
+    /// <summary>Votes only in the old half of a joint configuration, and is removed when the change completes.</summary>
     Leaving = 3,
 
-    /// <summary>Joint configuration: votes in the old half only; a learner when the change is over.</summary>
+    /// <summary>Votes only in the old half of a joint configuration, and becomes a learner when the change completes.</summary>
     Demoting = 4,
 }
 
-/// <summary>What is special about a member. The numbers are on disk and on the wire: never renumber.</summary>
+/// <summary>The special properties of a member. The numeric values are stored on disk and sent on the wire, so never renumber them.</summary>
 [Flags]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum MemberAttributes : byte
 {
     None = 0,
 
-    /// <summary>A learner that is to stay one: it serves reads, and is never made a voter.</summary>
+    /// <summary>A permanent learner, which serves reads and is never promoted to voter.</summary>
     ReadOnly = 1,
 
     /// <summary>A voter that keeps no payloads, and never leads.</summary>
@@ -40,23 +40,26 @@ public enum MemberAttributes : byte
     /// <summary>A learner that the leader promotes when it has caught up, and removes when it makes no progress.</summary>
     Promotable = 4,
 
-    /// <summary>A learner that was a voter on a lost directory. The leader promotes it when it has caught up, and never removes it. From level 0.5.</summary>
+    /// <summary>
+    /// A learner that was a voter on a data directory that has been lost. The leader promotes it when it has caught up, and never removes it. Requires feature
+    /// level 0.5.
+    /// </summary>
     Replacing = 8,
 }
 
 /// <summary>One member of a configuration.</summary>
-/// <param name="Id">The node's number.</param>
+/// <param name="Id">The node id.</param>
 /// <param name="Role">Whether it votes, and in which half of a joint configuration.</param>
-/// <param name="Identity">The data directory that this member is; none: not known yet.</param>
-/// <param name="Incarnation">The newest life of that directory that a leader has entered; none: not known yet.</param>
-/// <param name="Attributes">What is special about it.</param>
-/// <param name="Address">Where its peers reach it, as <c>host:port</c>; null: the log does not say.</param>
+/// <param name="Identity">The identity of the member's data directory, or none if it is not known yet.</param>
+/// <param name="Incarnation">The newest incarnation of that directory that a leader has recorded, or none if it is not known yet.</param>
+/// <param name="Attributes">The member's special properties.</param>
+/// <param name="Address">The address at which peers reach the member, as <c>host:port</c>, or null if the log records none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Member(
     NodeId Id, MembershipRole Role, NodeIdentity Identity = default, Incarnation Incarnation = default, MemberAttributes Attributes = default,
     string? Address = null)
 {
-    /// <summary>Votes in the half that stays: the only one of a configuration that is not joint.</summary>
+    /// <summary>Whether the member votes in the new half of a joint configuration, or is a voter of a configuration that is not joint.</summary>
     public bool IsVoter => Role is MembershipRole.Voter or MembershipRole.Joining;
 
     /// <inheritdoc cref="MemberAttributes.Witness"/>
@@ -68,10 +71,13 @@ public readonly record struct Member(
     /// <inheritdoc cref="MemberAttributes.Replacing"/>
     internal bool IsReplacing => (Attributes & MemberAttributes.Replacing) != 0;
 
-    /// <summary>Votes in the half that goes; in a configuration that is not joint that says nothing.</summary>
+    /// <summary>Whether the member votes in the old half of a joint configuration. It is meaningless if the configuration is not joint.</summary>
     public bool WasVoter => Role is MembershipRole.Voter or MembershipRole.Leaving or MembershipRole.Demoting;
 
-    /// <summary>The member with what it says of its directory: taken where none is known, else only a later life of the one that is known.</summary>
+    /// <summary>
+    /// Returns this member updated from the directory stamp that it has reported. The stamp is adopted if no data directory is known yet, or if it shows a
+    /// later incarnation of the known directory.
+    /// </summary>
     internal Member Learning(in DirectoryStamp said) =>
         IsNews(said) ? this with { Identity = said.Directory, Incarnation = said.Incarnation } : this;
 

@@ -5,8 +5,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Members;
 
 /// <summary>
-/// Which nodes are members and what a quorum is: a majority of the voters; while several change at once (a joint configuration, paper §6) a majority of the new
-/// voters and a majority of the old. Immutable.
+/// An immutable configuration, which defines the members and the quorum. A quorum is a majority of the voters. While several voters change at the same time (a
+/// joint configuration, paper §6), it is a majority of the new voters and a majority of the old voters.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Membership : IEquatable<Membership>
@@ -19,13 +19,13 @@ public sealed class Membership : IEquatable<Membership>
     private readonly NodeId[] _oldVoters;
     private readonly NodeId[] _removed;
 
-    /// <param name="voters">At least one, all different; any order. Their identities are not known.</param>
+    /// <param name="voters">One or more distinct voters, in any order. Their data directories are not known.</param>
     public Membership(params ReadOnlySpan<NodeId> voters)
         : this(Array.ConvertAll(voters.ToArray(), id => new Member(id, MembershipRole.Voter)))
     {
     }
 
-    /// <param name="members">All different, a voter among them; any order.</param>
+    /// <param name="members">Distinct members in any order, including at least one voter.</param>
     /// <param name="isInitial">See <see cref="IsInitial"/>.</param>
     /// <param name="history">See <see cref="History"/>.</param>
     /// <param name="level">See <see cref="Level"/>.</param>
@@ -58,38 +58,38 @@ public sealed class Membership : IEquatable<Membership>
     }
 
     /// <summary>
-    /// This is what a node was told when its directory was new, not what a log says: no cluster has been formed with it yet. The first election of a cluster
-    /// needs the vote of every voter. So a node that has lost its data cannot help to form the cluster a second time (Z4).
+    /// Whether this is the configuration that a node was given when its data directory was new, rather than one from a log. No cluster has been formed with it
+    /// yet. A cluster's first election needs the vote of every voter, so a node that has lost its data cannot help to form the cluster a second time (Z4).
     /// </summary>
     public bool IsInitial { get; }
 
-    /// <summary>The history that the log with this configuration belongs to (Z6); none: no leader has entered one yet.</summary>
+    /// <summary>The history that the log with this configuration belongs to (Z6), or none if no leader has recorded one yet.</summary>
     public HistoryId History { get; }
 
-    /// <summary>What was given up in that history (Y7).</summary>
+    /// <summary>The data losses that have been accepted in this cluster's history (Y7).</summary>
     public AcceptedLosses Losses { get; }
 
-    /// <summary>The newest feature level that may be written: every member knows it. None: no cluster has been formed yet.</summary>
+    /// <summary>The newest feature level that may be written, which every member supports, or none if no cluster has been formed yet.</summary>
     public FeatureLevel Level { get; }
 
-    /// <summary>In ascending order of id.</summary>
+    /// <summary>The members, in ascending order of id.</summary>
     public ReadOnlySpan<Member> Members => _members;
 
-    /// <summary>The last 255 nodes that were removed for good, the earliest first. They do not join by themselves again (Z13).</summary>
+    /// <summary>The last 255 nodes that were removed permanently, earliest first. They do not rejoin automatically (Z13).</summary>
     public ReadOnlySpan<NodeId> Removed => _removed;
 
-    /// <summary>A learner waits for its promotion.</summary>
+    /// <summary>Whether a learner is waiting to be promoted.</summary>
     internal bool HasPromotable { get; }
 
-    /// <summary>The learner that is to get its vote back (Z15); none: there is none.</summary>
+    /// <summary>The learner that will get its vote back (Z15), or none if there is no such learner.</summary>
     internal NodeId Replacing { get; }
 
     internal bool HasWitness { get; }
 
-    /// <summary>Whose majority decides; in ascending order of id. In a joint configuration the new half.</summary>
+    /// <summary>The voters, in ascending order of id. In a joint configuration, these are the voters of the new half.</summary>
     public ReadOnlySpan<NodeId> Voters => _voters;
 
-    /// <summary>A change of several voters is under way: both halves decide.</summary>
+    /// <summary>Whether a change of several voters is in progress, so that decisions need a majority of both halves.</summary>
     public bool IsJoint { get; }
 
     /// <summary>The smallest number of <see cref="Voters"/> of which any two groups share a member.</summary>
@@ -103,7 +103,7 @@ public sealed class Membership : IEquatable<Membership>
 
     public bool IsWitness(NodeId node) => HasWitness && Named(node).IsWitness;
 
-    /// <summary>Whether another member keeps the data.</summary>
+    /// <summary>Whether a member other than the given node stores the data, that is, is not a witness.</summary>
     internal bool HasDataBeside(NodeId node)
     {
         foreach (Member member in _members)
@@ -119,7 +119,7 @@ public sealed class Membership : IEquatable<Membership>
     /// <summary>Whether a node is one of <see cref="Removed"/>, and has left.</summary>
     public bool WasRemoved(NodeId node) => _removed.Length > 0 && Removed.Contains(node) && !IsMember(node);
 
-    /// <summary>Whether the same nodes decide as in another configuration.</summary>
+    /// <summary>Whether this configuration has the same voters as another, in both halves.</summary>
     public bool HasQuorumsOf(Membership other)
     {
         ArgumentNullException.ThrowIfNull(other);
@@ -129,12 +129,15 @@ public sealed class Membership : IEquatable<Membership>
     /// <summary>Whether one node alone is a quorum.</summary>
     public bool IsAlone(NodeId node) => _voters.Length == 1 && _voters[0] == node && !IsJoint;
 
-    /// <summary>The directory that a member is; none: no member, or not known.</summary>
+    /// <summary>Returns the identity of a member's data directory, or none if the node is not a member or its directory is not known.</summary>
     public NodeIdentity IdentityOf(NodeId node) => Named(node).Identity;
 
     public Member? Find(NodeId node) => Named(node) is { Id.IsNone: false } member ? member : null;
 
-    /// <summary>As <see cref="Find"/>, and copies nothing: it is asked with every frame. A learner without an id: the node is no member.</summary>
+    /// <summary>
+    /// Finds a member like <see cref="Find"/>, but without copying it, because this is called for every frame. Returns a learner without an id if the node is
+    /// not a member.
+    /// </summary>
     internal ref readonly Member Named(NodeId node)
     {
         foreach (ref readonly Member member in _members.AsSpan())
@@ -152,7 +155,7 @@ public sealed class Membership : IEquatable<Membership>
         return _voters.Count(agrees) >= Majority && (!IsJoint || _oldVoters.Count(agrees) >= MajorityOf(_oldVoters.Length));
     }
 
-    /// <summary>The largest value that a quorum has reached; while the configuration is joint both halves have.</summary>
+    /// <summary>Returns the largest value that a quorum has reached. In a joint configuration, a majority of each half must have reached it.</summary>
     public long ReachedByQuorum<TState>(TState state, Func<TState, NodeId, long> valueOf)
     {
         ArgumentNullException.ThrowIfNull(valueOf);
@@ -175,7 +178,7 @@ public sealed class Membership : IEquatable<Membership>
         return perVoter[perVoter.Length - MajorityOf(perVoter.Length)];
     }
 
-    /// <summary>By insertion: asked for many times in each pass, and of three or five values the general way takes longer.</summary>
+    /// <summary>Sorts by insertion. This runs many times in each pass, and the general sort is slower for three or five values.</summary>
     private static void SortFew(Span<long> values)
     {
         for (int i = 1; i < values.Length; i++)
@@ -187,7 +190,7 @@ public sealed class Membership : IEquatable<Membership>
         }
     }
 
-    /// <summary>What follows a joint configuration when that is committed: its new half.</summary>
+    /// <summary>Returns the configuration that follows this joint configuration once it is committed, which is its new half.</summary>
     public Membership Completed()
     {
         Invariant.Holds(IsJoint, "only a joint configuration is completed");
@@ -198,11 +201,11 @@ public sealed class Membership : IEquatable<Membership>
     }
 
     /// <summary>
-    /// The same members with what is known of their directories by now: of a member without one the directory, of any other a later life of the same one. No
-    /// initial one any more.
+    /// Returns a copy with what is now known about the members' data directories. A member without a directory gets the reported one, and any other member gets
+    /// only a later incarnation of the same directory. The result is never an initial configuration.
     /// </summary>
-    /// <param name="known">What a member has last said of its directory; default: nothing.</param>
-    /// <param name="history">The history from here on.</param>
+    /// <param name="known">Returns the directory stamp that a member last reported, or the default if there is none.</param>
+    /// <param name="history">The history of the new configuration.</param>
     public Membership WithDirectories(Func<NodeId, DirectoryStamp> known, HistoryId history)
     {
         ArgumentNullException.ThrowIfNull(known);
@@ -213,17 +216,19 @@ public sealed class Membership : IEquatable<Membership>
         return new Membership(members, history: history, level: level, losses: Losses, removed: _removed);
     }
 
-    /// <summary>The same members after a loss that they have accepted.</summary>
+    /// <summary>Returns a copy with the history and the list of losses that apply after the members have accepted a data loss.</summary>
     internal Membership With(HistoryId history, AcceptedLosses losses) => new(_members, history: history, level: Level, losses: losses, removed: _removed);
 
-    /// <summary>Other members of the same cluster: in the same history, at the same feature level.</summary>
+    /// <summary>Returns a configuration of the same cluster with different members. The history and the feature level stay the same.</summary>
     internal Membership With(IEnumerable<Member> members, IEnumerable<NodeId>? removed = null) =>
         new(members, history: History, level: Level, losses: Losses, removed: removed ?? _removed);
 
-    /// <summary>The same members; from here on they may write what is of a newer feature level.</summary>
+    /// <summary>Returns a copy with a newer feature level, which the members may write from then on.</summary>
     internal Membership With(FeatureLevel level) => new(_members, history: History, level: level, losses: Losses, removed: _removed);
 
-    /// <summary>The newest feature level that all of these members know; of one that has not been heard from, only that it knows the first.</summary>
+    /// <summary>
+    /// Returns the newest feature level that all the given members support. A member that has not been heard from is assumed to support only the first level.
+    /// </summary>
     internal static FeatureLevel LevelOf(ReadOnlySpan<Member> members)
     {
         FeatureLevel lowest = FeatureLevel.Newest;

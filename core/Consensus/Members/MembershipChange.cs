@@ -4,42 +4,46 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Members;
 
-/// <summary>What a node is to become.</summary>
+/// <summary>The role that a membership change gives a node.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum MembershipTarget : byte
 {
-    /// <summary>Gets the log without a vote: how a node joins, and what a voter can be demoted to.</summary>
+    /// <summary>The node receives the log, but has no vote. A node joins as a learner, and a voter can be demoted to one.</summary>
     Learner = 0,
 
     /// <summary>Votes. Only a learner that has caught up becomes one (thesis §4.2.1).</summary>
     Voter = 1,
 
-    /// <summary>No member any more.</summary>
+    /// <summary>The node is no longer a member.</summary>
     Removed = 2,
 }
 
-/// <summary>One node's part in a change; several may change in one, which then goes through a joint configuration (paper §6).</summary>
-/// <param name="Node">Which.</param>
-/// <param name="Target">What it is to become.</param>
-/// <param name="Address">Where it is reached from now on; null: as before.</param>
-/// <param name="Attributes">Of a node that joins.</param>
-/// <param name="StaysOut">A node that is removed does not join by itself again.</param>
+/// <summary>
+/// One node's part in a membership change. A change can include several nodes, and goes through a joint configuration if it changes several voters (paper §6).
+/// </summary>
+/// <param name="Node">The node to change.</param>
+/// <param name="Target">The node's new role.</param>
+/// <param name="Address">The node's new address, or null to keep the current one.</param>
+/// <param name="Attributes">The attributes of a node that joins.</param>
+/// <param name="StaysOut">Whether a removed node is prevented from rejoining automatically.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct MembershipChange(
     NodeId Node, MembershipTarget Target, string? Address = null, MemberAttributes Attributes = default, bool StaysOut = false)
 {
-    /// <summary>Of a member that becomes a learner: the empty directory that it is from now on (Z15); null: it stays the directory that it is.</summary>
+    /// <summary>The empty data directory that a member uses from now on, when it becomes a learner (Z15), or null if it keeps its directory.</summary>
     internal DirectoryStamp? NewDirectory { get; init; }
 }
 
-/// <summary>What became of a proposed change.</summary>
+/// <summary>The result of proposing a membership change.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum MembershipStatus : byte
 {
-    /// <summary>It is in the leader's log, and in effect there; it is done when that entry, or the one that completes it, is committed.</summary>
+    /// <summary>
+    /// The change is in the leader's log, and in effect on the leader. It is complete when that entry, or the entry that completes it, is committed.
+    /// </summary>
     Proposed = 0,
 
-    /// <summary>Nothing to do: every node is what it was to become.</summary>
+    /// <summary>There is nothing to do, because every node already has the requested role.</summary>
     Unchanged = 1,
 
     /// <summary>This node does not lead.</summary>
@@ -48,10 +52,12 @@ public enum MembershipStatus : byte
     /// <summary>Another change is not committed yet, or leadership is being handed over. Try again.</summary>
     Busy = 3,
 
-    /// <summary>The leader has committed nothing in its term yet: a change now could be decided beside one of an earlier leader (Z1). Try again.</summary>
+    /// <summary>
+    /// The leader has committed nothing in its term yet, so a change now could be decided concurrently with an earlier leader's change (Z1). Try again.
+    /// </summary>
     NotReady = 4,
 
-    /// <summary>A node that is no member is to become a voter or to leave: let it join as a learner first.</summary>
+    /// <summary>The change would promote or remove a node that is not a member. A node must join as a learner first.</summary>
     NotMember = 5,
 
     /// <summary>A learner that is to become a voter is too far behind, or has not been heard from.</summary>
@@ -64,8 +70,7 @@ public enum MembershipStatus : byte
     Malformed = 8,
 
     /// <summary>
-    /// Of the nodes that would be the voters so many are down, cut off or replaced that nothing could be committed any more: bring them back first, or remove
-    /// them.
+    /// So many of the resulting voters are down, unreachable or replaced that nothing could be committed. Bring them back first, or remove them.
     /// </summary>
     WouldStop = 9,
 }

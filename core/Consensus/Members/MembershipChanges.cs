@@ -4,16 +4,18 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Members;
 
-/// <summary>Works out the configuration that a change leads to. Says nothing about when it may begin: see <see cref="RaftNode.ChangeMembership"/>.</summary>
+/// <summary>
+/// Computes the configuration that results from a membership change. It does not decide when the change may start: see <see cref="RaftNode.ChangeMembership"/>.
+/// </summary>
 internal static class MembershipChanges
 {
     /// <summary>
-    /// The configuration to be in effect next. At most one voter more or fewer: that with the changes made, of which every majority meets every majority of the
-    /// one before (thesis §4.1), so they meet (Z3). More: a joint one.
+    /// Computes the next configuration. If at most one voter is added or removed, the changes are applied directly, because every new majority then overlaps
+    /// every old majority (thesis §4.1, Z3). If more voters change, the result is a joint configuration.
     /// </summary>
-    /// <param name="before">Not joint.</param>
-    /// <param name="changes">Any order.</param>
-    /// <param name="next">What is to be in effect; <paramref name="before"/> unless the result is <see cref="MembershipStatus.Proposed"/>.</param>
+    /// <param name="before">The current configuration, which must not be joint.</param>
+    /// <param name="changes">The changes, in any order.</param>
+    /// <param name="next">The next configuration. It is <paramref name="before"/> unless the result is <see cref="MembershipStatus.Proposed"/>.</param>
     public static MembershipStatus Apply(Membership before, ReadOnlySpan<MembershipChange> changes, out Membership next)
     {
         Invariant.Holds(!before.IsJoint, "one change after another");
@@ -39,7 +41,7 @@ internal static class MembershipChanges
 
         if (!members.Values.Any(member => member.IsVoter)) return MembershipStatus.NoVoterLeft;
 
-        // Every quorum has a full copy (W3).
+        // Every quorum must include a member with a full copy of the data (W3).
         int witnesses = members.Values.Count(member => member is { IsVoter: true, IsWitness: true });
         if (witnesses >= Membership.MajorityOf(members.Values.Count(member => member.IsVoter))) return MembershipStatus.NoVoterLeft;
         var changed = before.With(members.Values, removed);
@@ -56,7 +58,7 @@ internal static class MembershipChanges
         Attributes = member.IsVoter ? member.Attributes | MemberAttributes.Replacing : member.Attributes,
     };
 
-    /// <summary>The member in a joint configuration; null: it is a learner that leaves, which concerns no quorum.</summary>
+    /// <summary>Returns the member as it appears in the joint configuration, or null for a learner that is removed, which affects no quorum.</summary>
     private static Member? Move(in Member member, MembershipTarget target) => (member.IsVoter, target) switch
     {
         (true, MembershipTarget.Learner) => member with { Role = MembershipRole.Demoting },

@@ -10,11 +10,11 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Core.Members;
 
 /// <summary>
-/// A configuration as bytes, in log entries and in snapshots, little-endian: <c>[u8 version, 3][u16 feature level][u16 members][u64 backup][u64 root]
-/// [u64 branch]</c>, the three of the history (Z6), and for each member, by ascending id, <c>[u32 id][u8 role][u8 attributes][u64 identity][u32 starts]
-/// [u32 nonce][u16 feature level][u16 bytes][address in UTF-8]</c>; then the accepted losses (<see cref="AcceptedLosses"/>), and the removed
-/// nodes as <c>[u8 nodes][u32 id]…</c>; empty lists at the end are left out. Version and feature level stay where they are in every later version.
-/// Version 4 is the same with the date at its end (<see cref="EntryDate"/>). Entries have it from feature level 0.4 on.
+/// The little-endian binary format of a configuration in log entries and snapshots. The header is <c>[u8 version, 3][u16 feature level][u16 members][u64
+/// backup][u64 root] [u64 branch]</c>, whose last three fields are the history (Z6). Each member follows, in ascending order of id, as <c>[u32 id][u8 role][u8
+/// attributes][u64 identity][u32 starts] [u32 nonce][u16 feature level][u16 bytes][address in UTF-8]</c>. Then come the accepted losses
+/// (<see cref="AcceptedLosses"/>), and the removed nodes as <c>[u8 nodes][u32 id]…</c>. Empty lists at the end are omitted. The version and the feature level
+/// keep their offsets in every later version. Version 4 adds the date at the end (<see cref="EntryDate"/>), and entries use it from feature level 0.4 on.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MembershipFormat
@@ -32,7 +32,7 @@ public static class MembershipFormat
     private const MemberAttributes KnownAttributes =
         MemberAttributes.ReadOnly | MemberAttributes.Witness | MemberAttributes.Promotable | MemberAttributes.Replacing;
 
-    /// <summary>The configuration's bytes; a new array.</summary>
+    /// <summary>Serializes a configuration into a new array.</summary>
     public static byte[] Write(Membership membership)
     {
         ArgumentNullException.ThrowIfNull(membership);
@@ -57,11 +57,16 @@ public static class MembershipFormat
         return bytes;
     }
 
-    /// <summary>The feature level that a configuration speaks of, whatever its version; none: these are no such bytes.</summary>
+    /// <summary>
+    /// Returns the feature level of a serialized configuration, even one of a later format version, or none if the bytes are not a configuration.
+    /// </summary>
     public static FeatureLevel LevelOf(ReadOnlySpan<byte> bytes) =>
         bytes.Length < CountAt || bytes[0] < Version ? FeatureLevel.None : FeatureLevel.From(BinaryPrimitives.ReadUInt16LittleEndian(bytes[LevelAt..]));
 
-    /// <summary>Reads what <see cref="Write(Membership)"/> wrote; null: these are not such bytes. Total.</summary>
+    /// <summary>
+    /// Reads what <see cref="Write(Membership)"/> wrote. Returns null if the bytes are not a configuration that this release can read. It does not throw for
+    /// any input.
+    /// </summary>
     public static Membership? TryRead(ReadOnlySpan<byte> bytes)
     {
         if (HasDate(bytes)) bytes = bytes[..^EntryDate.Bytes];

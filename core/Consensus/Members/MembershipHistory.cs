@@ -5,27 +5,27 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Members;
 
 /// <summary>
-/// The configurations of a log that may still matter: the one at its newest snapshot, and every one in an entry behind that. The last is in effect, as soon as
-/// its entry is in the log, committed or not (paper §6); what is cut from the log takes it back (Z2).
+/// The configurations in a log that may still be needed: the one at the newest snapshot, and those in all later entries. The last one is in effect as soon as
+/// its entry is in the log, whether it is committed or not (paper §6). Truncating that entry rolls the configuration back (Z2).
 /// </summary>
 internal sealed class MembershipHistory
 {
     private readonly List<(long Index, Membership Membership)> _entries = [];
 
-    /// <param name="index">Where the snapshot ends; 0: there is none.</param>
-    /// <param name="membership">In effect there.</param>
+    /// <param name="index">The index at which the snapshot ends, or 0 if there is no snapshot.</param>
+    /// <param name="membership">The configuration in effect at that index.</param>
     public MembershipHistory(long index, Membership membership) => Restart(index, membership);
 
-    /// <summary>The last one; kept apart, since it is asked for many times in each pass.</summary>
+    /// <summary>The latest configuration. It is cached, because it is read many times in each pass.</summary>
     public Membership Current { get; private set; }
 
-    /// <summary>Index of the entry that the current one stands in, or the snapshot's, or 0.</summary>
+    /// <summary>The index of the entry that contains the current configuration, or the snapshot's index, or 0.</summary>
     public long CurrentIndex => _entries[^1].Index;
 
-    /// <summary>Whether there were configurations before the first one here: a snapshot has taken their place.</summary>
+    /// <summary>Whether earlier configurations existed before the first one here, and a snapshot has replaced them.</summary>
     public bool IsCut => _entries[0].Index > 0;
 
-    /// <summary>The configuration that was in effect at an index: not before the newest snapshot's.</summary>
+    /// <summary>Returns the configuration that was in effect at an index. The index must not be before the end of the newest snapshot.</summary>
     public Membership At(long index)
     {
         for (int i = _entries.Count - 1; i > 0; i--)
@@ -56,7 +56,9 @@ internal sealed class MembershipHistory
         else _entries.Add((entry.Index, Current = membership));
     }
 
-    /// <summary>The log was cut from an index on. True when the current configuration went with it.</summary>
+    /// <summary>
+    /// Drops the configurations at or after the index from which the log was truncated. Returns true if that removed the current configuration.
+    /// </summary>
     public bool TruncateFrom(long index)
     {
         int before = _entries.Count;
@@ -65,13 +67,13 @@ internal sealed class MembershipHistory
         return _entries.Count < before;
     }
 
-    /// <summary>A snapshot ends at an index: only what was in effect there and came later can still matter.</summary>
+    /// <summary>Drops the configurations that precede the one in effect at the index where a snapshot ends.</summary>
     public void ForgetBefore(long index)
     {
         while (_entries.Count > 1 && _entries[1].Index <= index) _entries.RemoveAt(0);
     }
 
-    /// <summary>The log begins anew behind a snapshot.</summary>
+    /// <summary>Discards all configurations and starts again from the given one, because the log restarts after a snapshot.</summary>
     [MemberNotNull(nameof(Current))]
     public void Restart(long index, Membership membership)
     {

@@ -12,8 +12,8 @@ namespace DEngine.Core.Members;
 /// later request continues where this one has stopped (Z10).
 /// </summary>
 /// <param name="node">The node that came back.</param>
-/// <param name="isListed">Whether there is an address to reach it at when it is no member.</param>
-/// <param name="becomesVoter">False: it is to stay a learner.</param>
+/// <param name="isListed">Whether an address is known at which the node can be reached while it is not a member.</param>
+/// <param name="becomesVoter">True to promote the node to voter, or false if it stays a learner.</param>
 /// <param name="mayBeNew">Whether a node that never was a member may become a voter.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = true, bool mayBeNew = false)
@@ -23,17 +23,18 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
     private Member? _before;
     private (long Match, long Transfer)? _progress;
 
-    /// <summary>Where the node is reached; null: where it says.</summary>
+    /// <summary>The node's address, or null to use the address that the node reports.</summary>
     public string? Address { get; init; }
 
-    /// <summary>This request has changed the members.</summary>
+    /// <summary>Whether this request has changed the membership.</summary>
     public bool HasBegun { get; private set; }
 
-    /// <summary>The node has got more entries since this request began, or its transfer has made progress.</summary>
+    /// <summary>Whether the node has received more entries since this request began, or its snapshot transfer has made progress.</summary>
     internal bool HasProgressed { get; private set; }
 
     /// <summary>
-    /// Makes the node what it was. A learner without attributes may be a voter whose replacement was interrupted: it stays a learner only if the file says so.
+    /// Creates a replacement that restores the node's former role. A learner without attributes may be a voter whose replacement was interrupted, so it stays a
+    /// learner only if the configuration file says so.
     /// </summary>
     public static Replacement Of(NodeId node, RaftNode raft)
     {
@@ -45,7 +46,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
         return new Replacement(node, hasAddress, becomesVoter: member is { IsVoter: true } || !staysLearner, mayBeNew: member is not null);
     }
 
-    /// <summary>Takes the next step, if it can be taken now. Call it again until it is done or refused.</summary>
+    /// <summary>Takes the next step, if it can be taken now. Call it again until the replacement is done or rejected.</summary>
     internal ReplacementStep Advance(RaftNode raft, TimeSpan now)
     {
         if (!raft.IsLeader) return Refuse(ReplacementReason.NotLeader);
@@ -104,7 +105,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
         }
     }
 
-    /// <summary>The node as a member; null: it is none, though it may have to be told so yet.</summary>
+    /// <summary>Returns the node's progress record, or null if the node is not a member, even if it has yet to be notified of its removal.</summary>
     private PeerProgress? Find(RaftNode raft)
     {
         foreach (PeerProgress peer in raft.Peers)

@@ -4,70 +4,82 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.Members;
 
-/// <summary>How far the replacement of a member is.</summary>
+/// <summary>The progress of a member's replacement.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReplacementStage : byte
 {
-    /// <summary>It goes on, or something else has to happen first: see <see cref="ReplacementStep.Reason"/>. Ask again.</summary>
+    /// <summary>The replacement is in progress, or is waiting for something else: see <see cref="ReplacementStep.Reason"/>. Ask again.</summary>
     Waits = 0,
 
-    /// <summary>The node votes on its directory: that is committed, and the node's own disk holds the entry that says so.</summary>
+    /// <summary>
+    /// The node is a voter with its current data directory, or a learner if it is to stay one. That change is committed, and the node has stored the entry on
+    /// its own disk.
+    /// </summary>
     Done = 1,
 
-    /// <summary>It does not come to that: see <see cref="ReplacementStep.Reason"/>. What has been changed stays; another request goes on from there.</summary>
+    /// <summary>
+    /// The replacement was rejected: see <see cref="ReplacementStep.Reason"/>. Changes that were already made remain, and another request continues from there.
+    /// </summary>
     Refused = 2,
 }
 
-/// <summary>Why a replacement waits, or is refused.</summary>
+/// <summary>Why a replacement is waiting or was rejected.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReplacementReason : byte
 {
     None = 0,
 
-    /// <summary>Refused: this node does not lead, or does not lead any more. The next leader goes on from what the log says.</summary>
+    /// <summary>Rejected because this node is not, or is no longer, the leader. The next leader continues from the state in the log.</summary>
     NotLeader = 1,
 
-    /// <summary>Refused: the node to be replaced is the leader, and has not recently become a voter.</summary>
+    /// <summary>Rejected because the node to be replaced is the leader, and has not recently become a voter.</summary>
     IsLeader = 2,
 
-    /// <summary>Refused: no member, and no address to reach it at.</summary>
+    /// <summary>Rejected because the node is not a member, and no address is known for it.</summary>
     Unknown = 3,
 
-    /// <summary>Refused: the node votes on the directory that the members know it by, and has just said so.</summary>
+    /// <summary>Rejected because the node has just confirmed that it is a voter on the data directory that the members know it by.</summary>
     NotReplaced = 4,
 
-    /// <summary>Refused: the node's directory holds what must not come back (<see cref="ReplacementStep.Standing"/>). It has to be emptied first.</summary>
+    /// <summary>
+    /// Rejected because the node's data directory holds data that must not return to the cluster (<see cref="ReplacementStep.Standing"/>). It has to be emptied
+    /// first.
+    /// </summary>
     WrongDirectory = 5,
 
-    /// <summary>Refused, or waits where the old member has left already: too few of the other voters are there to commit anything.</summary>
+    /// <summary>
+    /// Too few of the other voters are available to commit anything. The replacement is rejected, or waits if the old member has already been removed.
+    /// </summary>
     WouldStop = 6,
 
-    /// <summary>Waits: another change of the members or a transfer of leadership is under way, or the leader has just been elected.</summary>
+    /// <summary>Waiting because another membership change or a leadership transfer is in progress, or the leader has just been elected.</summary>
     IsBusy = 7,
 
-    /// <summary>Waits: a change of the members is not committed yet.</summary>
+    /// <summary>Waiting for a membership change to be committed.</summary>
     NotCommitted = 8,
 
-    /// <summary>Waits: the node has not answered since this was asked for.</summary>
+    /// <summary>Waiting because the node has not responded since the replacement was requested.</summary>
     NotHeard = 9,
 
-    /// <summary>Waits: the node has not caught up.</summary>
+    /// <summary>Waiting for the node to catch up.</summary>
     NotCaughtUp = 10,
 
-    /// <summary>Refused: the node never was a member. As one more voter it could only make the cluster need more of them.</summary>
+    /// <summary>
+    /// Rejected because the node was never a member. As an additional voter, it could only increase the number of voters that the cluster needs.
+    /// </summary>
     NeverMember = 11,
 
-    /// <summary>Refused: the node was removed for good, and the log no longer says whether it voted.</summary>
+    /// <summary>Rejected because the node was removed permanently, and the log no longer shows whether it was a voter.</summary>
     WasRemoved = 12,
 
-    /// <summary>Refused: the node's program does not know the cluster's feature level, <see cref="ReplacementStep.Level"/>.</summary>
+    /// <summary>Rejected because the node's release does not support the cluster's feature level, <see cref="ReplacementStep.Level"/>.</summary>
     Outdated = 13,
 }
 
-/// <summary>What became of one step in the replacement of a member.</summary>
-/// <param name="Stage">How far it is.</param>
-/// <param name="Reason">Why it waits or is refused.</param>
-/// <param name="Change">What the node has been made just now; it is not committed yet.</param>
+/// <summary>The result of one step in the replacement of a member.</summary>
+/// <param name="Stage">The progress of the replacement.</param>
+/// <param name="Reason">Why the replacement is waiting or was rejected.</param>
+/// <param name="Change">The role that this step has given the node, if any. The change is not committed yet.</param>
 /// <param name="Standing">What the leader knows of the directory that the node runs on.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReplacementStep(

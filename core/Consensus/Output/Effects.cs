@@ -8,9 +8,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Output;
 
 /// <summary>
-/// Everything one pass of a <see cref="RaftNode"/> asks the world to do. One instance, reused; filled by the inputs, emptied by the node loop.
-/// The order that the loop keeps: <see cref="Persist"/> is submitted, <see cref="Outbox"/> goes out at once, <see cref="AfterPersist"/> goes out when
-/// everything submitted so far is durable.
+/// The outputs of one pass of a <see cref="RaftNode"/>. A single instance is reused: the inputs fill it, and the event loop empties it. The loop first submits
+/// <see cref="Persist"/>, then sends <see cref="Outbox"/> immediately, and sends <see cref="AfterPersist"/> when everything submitted so far is durable.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Effects
@@ -18,23 +17,27 @@ public sealed class Effects
     /// <summary>What has to become durable.</summary>
     public PersistBatch Persist { get; set; } = new();
 
-    /// <summary>Messages that may overtake the disk.</summary>
+    /// <summary>Messages that may be sent before the pending writes are durable.</summary>
     public Outbox Outbox { get; } = new();
 
-    /// <summary>Votes, requests for votes and acknowledgements: promises, which must not be made before they can be kept (invariant D1).</summary>
+    /// <summary>
+    /// Votes, vote requests and acknowledgments. They are promises, so they must not be sent before the state behind them is durable (invariant D1).
+    /// </summary>
     public Outbox AfterPersist { get; set; } = new();
 
-    /// <summary>What is to be told, oldest first.</summary>
+    /// <summary>The events to report, oldest first.</summary>
     public List<NodeEvent> Events { get; } = [];
 
-    /// <summary>What is to be done about snapshots, in order.</summary>
+    /// <summary>The snapshot operations to perform, in order.</summary>
     public List<SnapshotRequest> Snapshots { get; } = [];
 
-    /// <summary>Nothing waits for the next pass.</summary>
+    /// <summary>Whether no output is waiting for the next pass.</summary>
     public bool IsEmpty =>
         Persist.IsEmpty && Outbox.IsEmpty && AfterPersist.IsEmpty && Events.Count == 0 && Snapshots.Count == 0;
 
-    /// <summary>Checks what is to become durable against the state that it is taken from. Always on. <see cref="MessageSender"/> checks the messages.</summary>
+    /// <summary>
+    /// Checks the data to be persisted against the node's state. This check is always enabled. <see cref="MessageSender"/> checks the messages.
+    /// </summary>
     public void Validate(RaftNode node)
     {
         ReadOnlySpan<Entry> entries = Persist.Entries;

@@ -5,15 +5,15 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Output;
 
-/// <summary>Why a node has decided as it has: for the debug log. Nothing acts on it.</summary>
+/// <summary>An event that explains a node's decision in the debug log. No code acts on it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record Explanation : NodeEvent;
 
-/// <summary>A candidate has been answered.</summary>
-/// <param name="Candidate">It has asked.</param>
-/// <param name="Term">For this term.</param>
-/// <param name="IsPreVote">Only whether it would get the vote.</param>
-/// <param name="Refusal">Why not; null: granted.</param>
+/// <summary>Reports that this node has responded to a request for a vote or a pre-vote.</summary>
+/// <param name="Candidate">The node that asked for the vote.</param>
+/// <param name="Term">The term that the candidate wants to win.</param>
+/// <param name="IsPreVote">Whether the request was for a pre-vote.</param>
+/// <param name="Refusal">Why the vote was denied, or null if it was granted.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record VoteAnswered(NodeId Candidate, long Term, bool IsPreVote, string? Refusal) : Explanation;
 
@@ -21,14 +21,18 @@ public sealed record VoteAnswered(NodeId Candidate, long Term, bool IsPreVote, s
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SteppedDown(string Reason) : Explanation;
 
-/// <summary>A peer lacks what precedes the entries that it was sent, and is sent those from <paramref name="Next"/> on.</summary>
+/// <summary>Reports that a peer lacks the entry that precedes those that it was sent, so the leader retries from index <paramref name="Next"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AppendRetried(NodeId Peer, long Refused, long Next) : Explanation;
 
-/// <summary>An attempt at a command was refused while so much waited. Told once in an election timeout.</summary>
+/// <summary>
+/// Reports that an attempt at a command was rejected, and how many writes and bytes were pending. It is reported at most once per election timeout.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CommandRefused(CommandStatus Status, int PendingWrites, long PendingBytes) : Explanation;
 
-/// <summary>A leader has answered an order, such as a node's own to join, otherwise than the time before.</summary>
+/// <summary>
+/// Reports that this node, as leader, has responded to an admin request, such as a node's own request to join, with a different status than the previous time.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OrderAnswered(MemberOrder Order, OrderAnswer Answer) : Explanation;

@@ -12,23 +12,26 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Core.Output;
 
-/// <summary>The one way out of a node: holds each message against the state that it leaves from, writes it, and hands it to the network.</summary>
+/// <summary>Sends all of a node's Raft messages. It checks each message against the node's current state, encodes it, and passes it to the network.</summary>
 /// <param name="raft">The sender's state.</param>
-/// <param name="network">Where frames go.</param>
-/// <param name="addresses">Keeps the links that frames need; null: the network needs no addresses.</param>
+/// <param name="network">The network that sends the frames.</param>
+/// <param name="addresses">Keeps the links that frames need, or null if the network needs no addresses.</param>
 internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook? addresses = null)
 {
     private readonly FrameBuffer _frame = new();
     private readonly List<Entry> _omitted = [];
 
-    /// <summary>The append that the frame holds; default: it holds something else. No leader changes its log within its term, so its bytes stay.</summary>
+    /// <summary>
+    /// The append request that is encoded in the frame buffer, or the default if the buffer holds something else. A leader never changes its entries within its
+    /// term, so the encoded bytes stay valid.
+    /// </summary>
     private AppendRequest _framed;
     private DirectoryStamp _saidOfDirectory;
 
     /// <summary>Sends everything in the outbox, in order.</summary>
     public void Send(Outbox outbox) => outbox.SendAll(this);
 
-    /// <summary>Sends a message, unless its term is over. What no correct node says stops the node.</summary>
+    /// <summary>Sends a message, unless its term is over. A message that no correct node would send violates an invariant, and stops the node.</summary>
     public void Send<TMessage>(NodeId to, in TMessage message, Attachment attachment = default)
         where TMessage : struct, IPeerMessage<TMessage>
     {
@@ -43,7 +46,7 @@ internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook
                 attachment = WithoutData(append);
                 break;
             case AppendRequest append when append.Previous.Index < raft.Log.Base.Index:
-                // The peer may have left the members later in the same pass.
+                // The peer may have been removed from the membership later in the same pass.
                 if (append.EntryCount == 0) break;
                 if (raft.ProgressOf(to)?.Block is not { } block) return;
                 attachment = EntriesOf(block, append.Previous, append.EntryCount);
@@ -62,7 +65,7 @@ internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook
                 break;
         }
 
-        // Peers that hold as much are sent the same bytes, written once.
+        // Peers at the same log position are sent the same bytes, which are encoded only once.
         if (framed == default || framed != _framed)
         {
             _frame.Reset();

@@ -6,35 +6,35 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.Output;
 
 /// <summary>
-/// Something that has happened at a node. All of it comes in one stream, <see cref="INodeObserver"/>, in the order in which it happened: for the log, for
-/// metrics, and for the simulator's checkers.
+/// An event on a node. All events are delivered to <see cref="INodeObserver"/> as one stream, in the order in which they happened. They are used for logging,
+/// metrics and the simulator's checkers.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record NodeEvent;
 
-/// <summary>A peer's frame could not be read although its checksum was right: another version, or a bug.</summary>
+/// <summary>Reports that a peer's frame could not be decoded although its checksum was correct. The cause is a different version or a bug.</summary>
 /// <param name="From">The peer.</param>
 /// <param name="Reason">What is wrong with it.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UndecodableFrame(NodeId From, DecodeError Reason) : NodeEvent;
 
 /// <summary>
-/// This node and another have applied the same entries with different results, and no majority has decided which is right (S2): this node serves nothing until
-/// a <see cref="StateConfirmed"/>.
+/// Reports that this node and another have applied the same entries with different results, and no majority has decided which is right (S2). This node serves
+/// nothing until a <see cref="StateConfirmed"/> event.
 /// </summary>
 /// <param name="Other">The other node.</param>
-/// <param name="Index">Up to which entry they have applied.</param>
-/// <param name="Own">This node's digest there.</param>
-/// <param name="Others">The other node's.</param>
+/// <param name="Index">The index up to which both nodes have applied entries.</param>
+/// <param name="Own">This node's digest at that index.</param>
+/// <param name="Others">The other node's digest at that index.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StateDiffers(NodeId Other, long Index, ulong Own, ulong Others) : NodeEvent;
 
-/// <summary>A majority has applied what this node has: it serves again.</summary>
-/// <param name="Index">Up to which entry.</param>
+/// <summary>Reports that a majority has reached the same state as this node, so it serves requests again.</summary>
+/// <param name="Index">The index up to which the state is confirmed.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StateConfirmed(long Index) : NodeEvent;
 
-/// <summary>There is no room for the log any more, or there is again.</summary>
-/// <param name="IsFull">Commands are refused from here on.</param>
+/// <summary>Reports that the log has run out of free space, or has free space again.</summary>
+/// <param name="IsFull">Whether commands are rejected from now on.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogRoomChange(bool IsFull) : NodeEvent;

@@ -6,7 +6,8 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.Output;
 
 /// <summary>
-/// Messages on their way out, in order. Each kind has a lane of its own, so that no message is boxed; lanes keep their memory from pass to pass.
+/// An ordered queue of outgoing messages. Each kind of message has its own typed list, called a lane, so that no message is boxed. Lanes keep their memory
+/// between passes.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Outbox
@@ -40,8 +41,9 @@ public sealed class Outbox
     }
 
     /// <summary>
-    /// Adds later promises that rest on the same write. Each takes the place of an earlier one of its kind to the same peer, so what waits for a disk does not
-    /// grow with the time that the disk takes (S3). No answer is lost by that: the newer one says as much, or is of a newer term.
+    /// Adds later messages that wait for the same write. Each replaces an earlier message of the same kind to the same peer, so the number of waiting messages
+    /// does not grow with the time that the disk takes (S3). No response is lost, because the newer message conveys at least as much, or belongs to a newer
+    /// term.
     /// </summary>
     internal void AddPromises(Outbox later)
     {

@@ -8,66 +8,70 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes;
 
-/// <summary>How frames leave a node. In production bounded queues in front of sockets; in the simulator the event queue.</summary>
+/// <summary>Sends a node's frames. In production it uses bounded queues in front of sockets, and in the simulator it uses the event queue.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface INetwork
 {
     /// <summary>
-    /// Sends one encoded frame, or drops it when the peer's queue is full or there is no connection: Raft repeats what matters. Never blocks.
+    /// Sends one encoded frame, or drops it if the peer's queue is full or there is no connection. Raft retries the messages that matter. Never blocks.
     /// </summary>
     /// <param name="target">A peer.</param>
     /// <param name="frame">Copied before the call returns.</param>
     void Send(NodeId target, ReadOnlySpan<byte> frame);
 
-    /// <summary>The same for a heartbeat or its answer, which overtakes what was sent before.</summary>
+    /// <summary>Sends a heartbeat or a heartbeat response, which may overtake frames that were sent earlier.</summary>
     void SendAhead(NodeId target, ReadOnlySpan<byte> frame) => Send(target, frame);
 
-    /// <summary>False: there is no connection, so a frame for this peer would be dropped.</summary>
+    /// <summary>Returns false if there is no connection to the peer, so that a frame for it would be dropped.</summary>
     bool IsConnected(NodeId peer) => true;
 
     /// <summary>
-    /// What this node says of its directory with every frame from the next one on. No frame may arrive under what was said before or is said later (Z6): the
-    /// receiver judges by it. Comes before the first frame, and then with each change.
+    /// Sets the directory stamp that applies to all frames sent from now on. A frame must never arrive under an earlier or a later stamp (Z6), because the
+    /// receiver validates the frame by its stamp. It is called before the first frame, and then on each change.
     /// </summary>
     void SetDirectory(in DirectoryStamp stamp)
     {
     }
 
-    /// <summary>The peers that frames can be sent to from now on, and where. Comes before the first frame, and then with each change.</summary>
-    /// <param name="routes">Kept; never changed.</param>
+    /// <summary>
+    /// Sets the peers that frames can be sent to from now on, and their addresses. It is called before the first frame, and then on each change.
+    /// </summary>
+    /// <param name="routes">The routes. The list may be kept, and is never modified.</param>
     void SetRoutes(IReadOnlyList<PeerRoute> routes)
     {
     }
 
-    /// <summary>The address of its route at which a peer has taken the present connection; null: there is none.</summary>
+    /// <summary>Returns the address in a peer's route at which it accepted the current connection, or null if there is no connection.</summary>
     string? ConnectedAt(NodeId peer) => null;
 }
 
-/// <summary>Where a node leaves answers. Called on the loop; must not block and must not call back into the node.</summary>
+/// <summary>
+/// Receives the results of the requests that were submitted to a node. It is called on the event loop, and must neither block nor call back into the node.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IReplySink
 {
-    /// <summary>What became of one attempt submitted with <see cref="Node.SubmitCommand"/>.</summary>
-    /// <param name="token">The submitter's.</param>
-    /// <param name="status">What became of it.</param>
-    /// <param name="leader">The leader as now known.</param>
+    /// <summary>Reports the result of one attempt that was submitted with <see cref="Node.SubmitCommand"/>.</summary>
+    /// <param name="token">The token that the submitter supplied.</param>
+    /// <param name="status">The outcome of the attempt.</param>
+    /// <param name="leader">The currently known leader.</param>
     /// <param name="reply">The state machine's reply; valid during the call only.</param>
     void OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply);
 
-    /// <summary>What became of an operation submitted with <see cref="Node.SubmitOperation"/>.</summary>
+    /// <summary>Reports the result of an operation that was submitted with <see cref="Node.SubmitOperation"/>.</summary>
     void OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply);
 
     /// <summary>
-    /// A read submitted with <see cref="Node.SubmitRead"/> may be served from this node's state machine now, which has been published at
-    /// <paramref name="appliedIndex"/> or later; or not at all.
+    /// Reports whether a read that was submitted with <see cref="Node.SubmitRead"/> may now be served from this node's state machine. If it may, the state has
+    /// been published at <paramref name="appliedIndex"/> or later.
     /// </summary>
     void OnReadResult(ulong token, ReadStatus status, long appliedIndex);
 }
 
-/// <summary>Told what happens at a node. Called on the loop; must not block.</summary>
+/// <summary>Receives a node's events. It is called on the event loop, and must not block.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface INodeObserver
 {
-    /// <summary>Something has happened. Most events are rare; none comes with every command.</summary>
+    /// <summary>Handles an event. Most events are rare, and none is raised for every command.</summary>
     void OnEvent(NodeEvent happened);
 }

@@ -3,33 +3,35 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Output;
 
-/// <summary>What no correct node says, as far as its receiver can tell by what it knows itself.</summary>
+/// <summary>The kinds of message that no correct node sends, as far as the receiver can tell from its own state.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum ImpossibleWord : byte
 {
-    /// <summary>It speaks as the leader of a term that another node leads; known: that node.</summary>
+    /// <summary>The peer acts as the leader of a term that another node leads. The known value is that other node.</summary>
     SecondLeader = 0,
 
-    /// <summary>As leader it changes or denies what it has given in the same term; known: up to where the two logs agree.</summary>
+    /// <summary>
+    /// The peer, as leader, changes or denies an entry that it sent in the same term. The known value is the index up to which the two logs match.
+    /// </summary>
     ChangedEntry = 1,
 
-    /// <summary>An entry with the members cannot be read; said: its index.</summary>
+    /// <summary>A configuration entry cannot be read. The claimed value is its index.</summary>
     UnreadableMembers = 2,
 
-    /// <summary>It confirms a round that this leader has not started; known: the last one that was.</summary>
+    /// <summary>The peer confirms a round that this leader has not started. The known value is the last round that was started.</summary>
     UnstartedRound = 3,
 
-    /// <summary>It acknowledges or refuses an entry of this leader's that there is none of; known: where this leader's log ends.</summary>
+    /// <summary>The peer acknowledges or rejects an entry that this leader has not created. The known value is the last index of this leader's log.</summary>
     UnmadeEntry = 4,
 
-    /// <summary>It answers what another node was asked; known: that node.</summary>
+    /// <summary>The peer responds to a request that was sent to another node. The known value is that other node.</summary>
     StolenAnswer = 5,
 }
 
-/// <summary>A peer has said what no correct node says: the frame was refused, and that peer is to be looked at (M2).</summary>
+/// <summary>Reports that a peer has sent a message that no correct node sends. The frame was rejected, and the peer should be investigated (M2).</summary>
 /// <param name="From">The peer.</param>
-/// <param name="Word">What it has said.</param>
-/// <param name="Said">The term, index, round or node that it has named.</param>
-/// <param name="Known">What this node knows instead.</param>
+/// <param name="Word">The kind of violation.</param>
+/// <param name="Said">The claimed value: the term, index, round or node that the peer has named.</param>
+/// <param name="Known">The known value: what this node knows instead.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RefusedWord(NodeId From, ImpossibleWord Word, long Said, long Known) : NodeEvent;

@@ -6,32 +6,33 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Recovery;
 
 /// <summary>
-/// A gap that damage has left in a log, on its way to be filled by peers (Y5). What the log ended with is known, behind the gap; the gap is filled from there
-/// downwards, for the term of an entry tells all that precedes it, until what comes next is what the log has before the gap.
+/// Repairs a gap that corruption has left in the log, using entries from peers (Y5). The entries after the gap are known. The gap is filled backwards from
+/// them, because an entry's position and term determine everything that precedes it, until the entries join the log before the gap.
 /// </summary>
 /// <remarks>
-/// Worked example: 1 1 1 . . 3 3 is left of a log of seven entries. Asked for what precedes 3:6, one peer knows 2:5 only; then, asked for what precedes 2:5,
-/// another knows 1:4 and 1:3. 1:3 is what is there, so 1:4 and 2:5 are put back. Where there are several gaps, the pieces between them are used on the way.
+/// For example, 1 1 1 . . 3 3 are the terms that remain of a log of seven entries. Asked for the entries before 3:6, one peer has only 2:5. Asked for those
+/// before 2:5, another has 1:4 and 1:3. The log already has 1:3, so 1:4 and 2:5 are restored. If there are several gaps, the readable pieces between them are
+/// used too.
 /// </remarks>
-/// <param name="pieces">What else can be read than the log.</param>
-/// <param name="end">The one of them that is to follow on the log.</param>
+/// <param name="pieces">The readable runs of entries that are not part of the log.</param>
+/// <param name="end">The piece that must be joined to the log.</param>
 internal sealed class LogFill(IReadOnlyList<LogPiece> pieces, LogPiece end)
 {
     private readonly LogPiece _end = end;
     private readonly long _start = end.First.Index;
     private long _from;
 
-    /// <summary>What the log is to end with, behind the last gap.</summary>
+    /// <summary>The entries after the last gap, with which the repaired log will end.</summary>
     public IReadOnlyList<Entry> Behind => _end.Range(_start, _end.Last.Index);
 
-    /// <summary>What to ask for.</summary>
+    /// <summary>Returns the next request to send to the peers.</summary>
     public FillRequest Ask(RaftLog log)
     {
         if (_from == 0) _from = log.LastIndex + 1;
         return new FillRequest(_end.First, Math.Clamp(_from, 1, _end.First.Index));
     }
 
-    /// <summary>Takes in what a peer knows.</summary>
+    /// <summary>Adds the entries from a peer's response, and returns how far the repair has progressed.</summary>
     public FillProgress Take(in FillAnswer answer, ReadOnlySpan<Entry> entries, RaftLog log)
     {
         if (answer.Anchor != _end.First) return FillProgress.None;
@@ -45,12 +46,15 @@ internal sealed class LogFill(IReadOnlyList<LogPiece> pieces, LogPiece end)
         if (answer.KnowsPrevious && answer.Previous.Index <= log.Base.Index) return FillProgress.Impossible;
         if (JoinPieces(log)) return FillProgress.Complete;
 
-        // What the log has before the gap had been superseded by what was lost: down to where it rests on a snapshot, then.
+        // The entries before the gap had been superseded by the lost ones, so request everything back to the start of the log.
         if (_from >= _end.First.Index) _from = log.FirstIndex;
         return entries.Length > 0 ? FillProgress.Some : FillProgress.None;
     }
 
-    /// <summary>What is to be put back, in order of index; at least one entry, were it one that is there.</summary>
+    /// <summary>
+    /// Returns the entries to restore, in index order. If none is missing, it returns the log's own entry before the final piece, if there is one, so that the
+    /// list is not empty.
+    /// </summary>
     public List<Entry> Fills(RaftLog log)
     {
         List<Entry> fills = _end.Range(_end.First.Index, _start - 1);
@@ -58,13 +62,16 @@ internal sealed class LogFill(IReadOnlyList<LogPiece> pieces, LogPiece end)
         return fills;
     }
 
-    /// <summary>What a node knows of what precedes an entry: from its log, or from what is behind a gap of its own.</summary>
-    /// <param name="request">What is asked.</param>
-    /// <param name="log">Its log.</param>
-    /// <param name="pieces">What else it can read.</param>
-    /// <param name="bytesMax">The most that the entries may count for, unless there is but one.</param>
-    /// <param name="entries">What it knows.</param>
-    /// <param name="previous">What precedes that; of term 0 when it does not know.</param>
+    /// <summary>
+    /// Finds the entries that precede the requested position, in this node's log or in a piece after a gap of its own. Returns false if this node knows nothing
+    /// about them.
+    /// </summary>
+    /// <param name="request">The peer's request.</param>
+    /// <param name="log">This node's log.</param>
+    /// <param name="pieces">The readable runs of entries that are not part of this node's log.</param>
+    /// <param name="bytesMax">The maximum total size of the entries, in bytes. A single larger entry is still returned.</param>
+    /// <param name="entries">Receives the entries that were found, in index order.</param>
+    /// <param name="previous">The position before those entries. Its term is 0 if it is not known.</param>
     public static bool TryAnswer(
         in FillRequest request, RaftLog log, IReadOnlyList<LogPiece> pieces, long bytesMax, List<Entry> entries, out LogPosition previous)
     {
@@ -94,8 +101,8 @@ internal sealed class LogFill(IReadOnlyList<LogPiece> pieces, LogPiece end)
         return entries.Count > 0 || term > 0 || before == 0;
     }
 
-    /// <summary>Goes on downwards with what this node can read itself.</summary>
-    /// <returns>True: what comes next is in the log.</returns>
+    /// <summary>Extends the final piece backwards with entries from this node's other pieces.</summary>
+    /// <returns>True if the final piece now joins the log.</returns>
     private bool JoinPieces(RaftLog log)
     {
         while (PieceBefore(_end.First, pieces) is { } piece)
@@ -111,27 +118,28 @@ internal sealed class LogFill(IReadOnlyList<LogPiece> pieces, LogPiece end)
     }
 
     /// <summary>
-    /// The position before an entry, in the entry's term. A term has one log, its leader's: if an entry is there on any node, it precedes this one.
+    /// Returns the position before an entry, with that entry's term. Only one leader writes the entries of a term, so if any node has an entry at that
+    /// position, it precedes the given entry.
     /// </summary>
     private static LogPosition Before(LogPosition entry) => new(entry.Term, entry.Index - 1);
 
-    /// <summary>A piece with the entry that precedes this one; null: there is none.</summary>
+    /// <summary>Returns a piece that contains the predecessor of the given entry, or null if there is none.</summary>
     private static LogPiece? PieceBefore(LogPosition entry, IReadOnlyList<LogPiece> pieces) =>
         pieces.FirstOrDefault(piece => (piece.Contains(entry) && piece.First.Index < entry.Index) || piece.Contains(Before(entry)));
 }
 
-/// <summary>What an answer has brought.</summary>
+/// <summary>How far a peer's response has advanced the repair of a gap.</summary>
 internal enum FillProgress : byte
 {
-    /// <summary>Nothing.</summary>
+    /// <summary>The response supplied no missing entries.</summary>
     None,
 
-    /// <summary>Some of what is missing.</summary>
+    /// <summary>The response supplied some of the missing entries.</summary>
     Some,
 
-    /// <summary>All of it.</summary>
+    /// <summary>All missing entries are now known.</summary>
     Complete,
 
-    /// <summary>It does not lead to where the log begins: a snapshot has overtaken it.</summary>
+    /// <summary>The entries cannot be joined to the log, because they lead back to or before its base, which a snapshot covers.</summary>
     Impossible,
 }

@@ -4,14 +4,14 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Recovery;
 
 /// <summary>
-/// Entries that follow each other, without what precedes them: so much can be read behind a gap in a log. What precedes an entry of a given index and term is
-/// the same everywhere, so a piece is right whatever has become of the log it was in. Grows downwards.
+/// A run of consecutive entries without their predecessors, such as those that can be read after a gap in a log. The entries before a given index and term are
+/// the same on every node, so a piece stays valid whatever happens to the log that it came from. It grows backwards.
 /// </summary>
 internal sealed class LogPiece
 {
     private readonly List<Entry> _downwards;
 
-    /// <param name="entries">In order of index; at least one.</param>
+    /// <param name="entries">At least one entry, in index order.</param>
     public LogPiece(IReadOnlyList<Entry> entries) => _downwards = [.. entries.Reverse()];
 
     public LogPosition First => _downwards[^1].Position;
@@ -29,7 +29,7 @@ internal sealed class LogPiece
         _downwards.Add(entry);
     }
 
-    /// <summary>Entries from one index to another, both included, in order.</summary>
+    /// <summary>Returns the entries between two indexes, both inclusive, in index order.</summary>
     public List<Entry> Range(long from, long through)
     {
         List<Entry> entries = _downwards[(int)(Last.Index - through)..(int)(Last.Index - from + 1)];

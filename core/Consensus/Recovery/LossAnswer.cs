@@ -3,25 +3,26 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Recovery;
 
-/// <summary>What has become of an operator's order to accept a loss.</summary>
+/// <summary>The outcome of an operator's accept-loss command.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum LossOutcome : byte
 {
-    /// <summary>The node goes on with what there is, as soon as the longest log that is left leads.</summary>
+    /// <summary>The node continues with the data that is left, as soon as the node with the longest remaining log leads.</summary>
     Accepted = 0,
 
-    /// <summary>Refused: the node is not recovering, or is one whose votes cannot be relied on.</summary>
+    /// <summary>The command is rejected, because the node is not recovering or its votes cannot be relied on.</summary>
     NothingToAccept = 1,
 
-    /// <summary>Refused: a longer log would be given up, and the order does not name its node.</summary>
+    /// <summary>The command is rejected, because it would give up a longer log without naming the node that holds it.</summary>
     WouldGiveUpMore = 2,
 }
 
-/// <summary>The answer to an operator's order to accept a loss.</summary>
-/// <param name="Outcome">What has become of it.</param>
+/// <summary>The response to an operator's accept-loss command.</summary>
+/// <param name="Outcome">Whether the command was accepted, and if not, why.</param>
 /// <param name="Longest">
-/// Of an accepted loss: the voter with the longest log that is known and not given up. Of a refused one: the node whose log would be given up.
+/// If the loss is accepted, the voter with the longest known log that is not given up. For <see cref="LossOutcome.WouldGiveUpMore"/>, the node whose log would
+/// be given up.
 /// </param>
-/// <param name="Last">Where that log ends.</param>
+/// <param name="Last">The last position of that node's log.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LossAnswer(LossOutcome Outcome, NodeId Longest = default, LogPosition Last = default);

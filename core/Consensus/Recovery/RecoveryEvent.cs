@@ -5,58 +5,61 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Recovery;
 
-/// <summary>What has become of a node's recovery.</summary>
+/// <summary>The stage that a node's recovery has reached.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum RecoveryStage : byte
 {
-    /// <summary>It waits for a leader to bring it up to date.</summary>
+    /// <summary>The node waits for a leader to bring it up to date.</summary>
     Began = 0,
 
     /// <summary>
-    /// A majority of the voters is recovering, so no leader can come about by the rules: entries that were acknowledged may be gone. Said once, when it
-    /// is seen.
+    /// A majority of the voters is recovering, so no leader can be elected normally, and acknowledged entries may be lost. This is reported once, when it is
+    /// detected.
     /// </summary>
     MajorityLost = 1,
 
-    /// <summary>Every member has reported, and the longest log is to lead: what it does not hold is lost.</summary>
+    /// <summary>Every member has reported, and the node with the longest log will lead. Any entry that this log lacks is lost.</summary>
     LossAccepted = 2,
 
-    /// <summary>An operator has ordered the node to go on with what there is.</summary>
+    /// <summary>An operator has told the node to continue with the data that is left.</summary>
     LossOrdered = 3,
 
-    /// <summary>It holds again everything that it may have acknowledged, or that there is, and takes part as before.</summary>
+    /// <summary>The node again holds everything that it may have acknowledged, or everything that is left, and participates as before.</summary>
     Ended = 4,
 
-    /// <summary>Peers have given back what damage had taken, and it takes part as before: its log is what it was.</summary>
+    /// <summary>Peers have supplied the entries that were lost to corruption. The node's log is restored, and the node participates as before.</summary>
     Filled = 5,
 
     /// <summary>
-    /// The node holds entries that the cluster has given up in an accepted loss, and that were committed, or may have been. It takes no part any more; it goes
-    /// on running, and is to be replaced (Y6, Y7).
+    /// The node holds entries that the cluster has given up in an accepted loss, and that were, or may have been, committed. It keeps running but no longer
+    /// participates, and must be replaced (Y6, Y7).
     /// </summary>
     Abandoned = 6,
 
     /// <summary>
-    /// Every member has reported, and a learner holds more than any voter: the voters do not give that up by themselves, an operator decides. Said once.
+    /// Every member has reported, and a learner's log is longer than every voter's. The voters do not give up those entries by themselves, so an operator must
+    /// decide. This is reported once.
     /// </summary>
     HeldByLearner = 7,
 
     /// <summary>
-    /// No leader can be elected without members that have long been silent. The node goes on waiting; if they will not come back, an operator decides. Said
-    /// again when it is others, and when it is none any more.
+    /// No leader can be elected without members that have long been silent. The node keeps waiting, and an operator must decide if they will not return. This
+    /// is reported again whenever the set of missing members changes, including when it becomes empty.
     /// </summary>
     MembersMissing = 8,
 }
 
-/// <summary>A step of a node's recovery, for people.</summary>
-/// <param name="Stage">Which.</param>
+/// <summary>Reports a stage of a node's recovery to operators.</summary>
+/// <param name="Stage">The stage that has been reached.</param>
 /// <param name="Reason">Why the node is recovering.</param>
-/// <param name="Last">Where its log ends now; of an abandoned node: an entry that it holds, and the leader does not.</param>
+/// <param name="Last">The last position of the node's log. For an abandoned node, it is an entry that the node holds and the leader does not.</param>
 /// <param name="Required">
-/// Of an accepted loss: where the longest log reported ends. Of an abandoned node: what the leader has instead.
-/// Of a learner that holds more: where its log ends.
+/// For an accepted loss, the end of the longest reported log. For an abandoned node, the position that the leader has instead. For
+/// <see cref="RecoveryStage.HeldByLearner"/>, the end of the learner's log.
 /// </param>
-/// <param name="Missing">Of missing members: which, or none any more; else null.</param>
+/// <param name="Missing">
+/// For <see cref="RecoveryStage.MembersMissing"/>, the missing members, which is an empty list if none is missing any longer. Otherwise null.
+/// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecoveryEvent(
     RecoveryStage Stage, RecoveryReason Reason, LogPosition Last, LogPosition Required, IReadOnlyList<NodeId>? Missing = null) : NodeEvent;

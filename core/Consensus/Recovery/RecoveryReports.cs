@@ -5,30 +5,32 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Recovery;
 
 /// <summary>
-/// What the members have said of themselves while there was no leader, to a node that is recovering. A majority that is recovering can elect no leader; only
-/// when every member has spoken, learners too, is it known which log is the longest that is left (Y3).
+/// The reports on their own logs that the members have sent to a recovering node while there was no leader. If a majority is recovering, no leader can be
+/// elected. The longest remaining log is known only when every member has reported, including the learners (Y3).
 /// </summary>
 internal sealed class RecoveryReports
 {
-    /// <summary>How many questions back an answer counts: one may be under way for longer than the next takes to be asked.</summary>
+    /// <summary>
+    /// A report is fresh if it responds to one of this many latest requests. A response may still be in transit when the next request is sent.
+    /// </summary>
     private const int QuestionsBack = 2;
 
-    /// <summary>How many questions a node leaves unanswered before an operator's order gives up its log.</summary>
+    /// <summary>The number of requests that a node must leave without a response before an accept-loss command gives up its log.</summary>
     private const int QuestionsUnanswered = 10;
 
     private readonly Dictionary<NodeId, Report> _reports = [];
     private long _firstQuestion;
 
-    /// <summary>The latest question, counting from 1; 0: none has been asked.</summary>
+    /// <summary>The number of the latest request for reports, counting from 1, or 0 before the first.</summary>
     public long Question { get; private set; }
 
     /// <summary>
-    /// Where the longest log of a voter ends that has been reported: one of them is to lead. A node that would not lead is left out, even if it is a
-    /// voter by this node's log, because that log may lack the newest members.
+    /// Returns the end of the longest log that a voter has reported, because a voter has to lead. A node that would not lead is left out, even if it is a voter
+    /// according to this node's log, because that log may lack the newest members.
     /// </summary>
     public LogPosition LongestOfVoters(Membership membership) => FindLongestOfVoters(membership).Last;
 
-    /// <summary>The voter with that log.</summary>
+    /// <summary>Returns the voter whose log <see cref="LongestOfVoters"/> selects, and the end of that log.</summary>
     public (NodeId Node, LogPosition Last) FindLongestOfVoters(Membership membership) =>
         FindLongest((node, report) => report.MayLead && membership.IsVoter(node));
 
@@ -44,7 +46,7 @@ internal sealed class RecoveryReports
         return longest;
     }
 
-    /// <summary>Where the longest log of any member ends that has been reported: a running node holds that much.</summary>
+    /// <summary>Returns the end of the longest log that any member has reported. A running node holds those entries.</summary>
     public LogPosition LongestOfMembers(Membership membership) => FindLongest((node, _) => membership.IsMember(node)).Last;
 
     private (NodeId Node, LogPosition Last) FindLongest(Func<NodeId, Report, bool> counts)
@@ -58,7 +60,7 @@ internal sealed class RecoveryReports
         return longest;
     }
 
-    /// <summary>There is a leader: what was said before says nothing any more.</summary>
+    /// <summary>Discards all reports. They are obsolete once there is a leader.</summary>
     public void Clear()
     {
         _reports.Clear();
@@ -66,8 +68,9 @@ internal sealed class RecoveryReports
     }
 
     /// <summary>
-    /// The longest log that an operator's order would give up without naming its node: of a member that has long been silent or would not lead, and longer than
-    /// any of the others; or that of a member which has said nothing yet, whose length is not known. No node: there is none.
+    /// Finds the longest log that an accept-loss command would give up without naming its node. That is the log of a member that has long been silent or would
+    /// not lead, if it is longer than all remaining logs. Otherwise it is the log of a member that has not reported yet, whose length is unknown. The result
+    /// has no node if there is no such log.
     /// </summary>
     public (NodeId Node, LogPosition Last) FindGivenUp(Membership membership, ReadOnlySpan<NodeId> named)
     {
@@ -88,7 +91,10 @@ internal sealed class RecoveryReports
         return default;
     }
 
-    /// <summary>An operator gives up the logs of those that have not answered for long, for their disks may be gone; and what damage has taken.</summary>
+    /// <summary>
+    /// Gives up, on an operator's command, the logs of nodes that have long been silent, because their disks may be gone. It also gives up the entries that
+    /// were lost to corruption.
+    /// </summary>
     public void GiveUp()
     {
         foreach ((NodeId node, Report report) in _reports)
@@ -98,12 +104,12 @@ internal sealed class RecoveryReports
         }
     }
 
-    /// <summary>All members are asked anew.</summary>
+    /// <summary>Starts a new request for reports from all members.</summary>
     public void Ask() => Question++;
 
     /// <summary>
-    /// A member has answered a question. What was said before it was asked, in whatever life, says nothing about now; but what it held before its disk was
-    /// damaged is not given up by the nodes themselves (Y3).
+    /// Records a member's response to a request. A report from before the request, from any incarnation, says nothing about the member's current state. But the
+    /// end of its log from before a disk corruption is remembered, because the nodes do not give up those entries by themselves (Y3).
     /// </summary>
     public void Add(NodeId node, long question, in RecoveryNotice said)
     {
@@ -113,14 +119,14 @@ internal sealed class RecoveryReports
     }
 
     /// <summary>
-    /// Whether a quorum that has lost nothing holds nothing, by their latest answers: then nothing was ever committed. In a cluster that was being formed they
-    /// cannot go on without this node, nor it without them.
+    /// Whether the latest reports show a quorum that has lost nothing and has empty logs, which means that nothing was ever committed. In a cluster that was
+    /// still being formed, those nodes cannot continue without this one, nor can it without them.
     /// </summary>
     public bool IsNothingCommitted(Membership membership) => membership.IsQuorum(
         voter => _reports.TryGetValue(voter, out Report report) && IsFresh(report) && !report.KnowsLeader && report.Reason == RecoveryReason.None
             && report.Last == LogPosition.Origin);
 
-    /// <summary>Whether so many are recovering, by their latest answers, that the others are no quorum.</summary>
+    /// <summary>Whether the latest reports show so many recovering voters that the others are not a quorum.</summary>
     public bool IsMajorityLost(Membership membership)
     {
         foreach ((NodeId voter, Report report) in _reports)
@@ -132,8 +138,8 @@ internal sealed class RecoveryReports
     }
 
     /// <summary>
-    /// Whether every member has answered lately, learners too, none knows a leader, and those that are recovering have lost no more than their logs' ends:
-    /// damage may be mended from what others hold, so it is for an operator to give up on it.
+    /// Whether every member, including the learners, has reported recently, none knows a leader, and those that are recovering have lost only the ends of their
+    /// logs. Corruption may be repairable from other nodes' copies, so only an operator may give up corrupted entries.
     /// </summary>
     public bool IsComplete(Membership membership)
     {
@@ -147,8 +153,8 @@ internal sealed class RecoveryReports
     }
 
     /// <summary>
-    /// Members that have long been silent, and without which no leader can be elected: those that answer, and have lost nothing, are no quorum. Empty: there
-    /// is none, or it is too early to tell.
+    /// Returns the members that have long been silent, if no leader can be elected without them because the voters that respond and have lost nothing are not a
+    /// quorum. The result is empty if there are no such members, or if it is too early to tell.
     /// </summary>
     public NodeId[] FindMissing(Membership membership)
     {
@@ -164,7 +170,10 @@ internal sealed class RecoveryReports
         return [.. missing];
     }
 
-    /// <summary>Members that have long been silent, and hold more than a node that has accepted a loss: it waits for one of them to lead.</summary>
+    /// <summary>
+    /// Returns the members that have long been silent and whose logs end after <paramref name="last"/>. A node that has accepted a loss waits for one of them
+    /// to lead.
+    /// </summary>
     public NodeId[] FindMissingBeyond(LogPosition last, Membership membership) =>
         [.. _reports.Where(said => said.Value.Held > last && IsSilent(said.Value) && membership.IsMember(said.Key)).Select(said => said.Key).Order()];
 

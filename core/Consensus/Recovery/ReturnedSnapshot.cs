@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Recovery;
 
-/// <summary>The rules for a snapshot that an earlier start could not read, and that an operator may have put back or repaired since (Y4).</summary>
+/// <summary>The rules for a snapshot that could not be read at an earlier startup, and that an operator may have restored or repaired since (Y4).</summary>
 internal static class ReturnedSnapshot
 {
     private const int PartBytes = 1 << 20;
@@ -14,11 +14,11 @@ internal static class ReturnedSnapshot
     /// Whether a snapshot that was set aside is better than what the node has. Positions are ordered by term first, so a snapshot from before an accepted loss
     /// is older than anything that the node has received since, even if its index is higher.
     /// </summary>
-    /// <param name="aside">Where the snapshot ends that was set aside.</param>
-    /// <param name="usable">Where the newest snapshot in use ends; the origin: there is none.</param>
+    /// <param name="aside">The last position of the snapshot that was set aside.</param>
+    /// <param name="usable">The last position of the newest snapshot in use, or the origin if there is none.</param>
     /// <param name="restsOn">The log needs a snapshot up to this index.</param>
-    /// <param name="entries">The log.</param>
-    /// <param name="found">What the log's storage says.</param>
+    /// <param name="entries">The entries of the log.</param>
+    /// <param name="found">The result of opening the log's storage.</param>
     public static bool IsWanted(LogPosition aside, LogPosition usable, long restsOn, List<Entry> entries, in LogRecovery found)
     {
         if (aside <= usable || aside.Index <= usable.Index || aside.Index < restsOn) return false;
@@ -27,15 +27,17 @@ internal static class ReturnedSnapshot
     }
 
     /// <summary>
-    /// Writes the entries back that a start has cut from the log because their snapshot was lost. The recovery ends if the log was whole at that cut and has
-    /// not changed since: the node then has everything that it has acknowledged. Term and vote are never touched.
+    /// Writes back the entries that an earlier startup truncated from the log because their snapshot was lost. The recovery ends if the log was intact at that
+    /// truncation and has not changed since, because the node then has everything that it has acknowledged. The term and the vote are never changed.
     /// </summary>
-    /// <param name="log">Open.</param>
-    /// <param name="snapshot">Where the snapshot ends that this start has loaded.</param>
-    /// <param name="entries">The log; gets the entries.</param>
-    /// <param name="found">What the log's storage says.</param>
-    /// <param name="isTakenBack">The snapshot is still set aside, so a start that ended early may have written some of the entries already.</param>
-    /// <returns>What the storage would say now.</returns>
+    /// <param name="log">The log's storage, which must be open.</param>
+    /// <param name="snapshot">The last position of the snapshot that this startup has loaded.</param>
+    /// <param name="entries">The entries of the log. The restored entries are appended to this list.</param>
+    /// <param name="found">The result of opening the log's storage.</param>
+    /// <param name="isTakenBack">
+    /// Whether the snapshot is still set aside, in which case an interrupted startup may already have written some of the entries.
+    /// </param>
+    /// <returns>The result that opening the storage would have now.</returns>
     public static LogRecovery Rejoin(ILogStorage log, LogPosition snapshot, List<Entry> entries, LogRecovery found, bool isTakenBack)
     {
         if (found.Recovery != RecoveryReason.Damaged || found.MayBeFilled || snapshot.Index < Math.Max(1, found.DroppedBefore - 1)) return found;
@@ -55,13 +57,13 @@ internal static class ReturnedSnapshot
                 found = found with { LastPosition = entries[^1].Position, DroppedBefore = entries[0].Index };
             }
 
-            // An empty log has only its cut to say on which snapshot it rests.
+            // In an empty log, only the truncation record says which snapshot the log depends on.
             if (isWhole && entries.Count == 0) log.Write(new PersistBatch { TruncateFrom = 1, RestartsBehind = snapshot.Index });
             if (isWhole) log.Write(new PersistBatch { Recovery = RecoveryReason.None });
         }
         catch (DiskFullException)
         {
-            // The node goes on recovering, and the entries stay readable where they are.
+            // The node continues to recover, and the entries stay readable where they are.
             isWhole = false;
         }
 

@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Recovery;
 
-/// <summary>What a node starts with, whether it has lost data with a snapshot, and what it has to write down first.</summary>
+/// <summary>The state that a node starts with, whether it has lost data with a snapshot, and what it must write to disk first.</summary>
 internal sealed record StartVerdict
 {
     public required HardState HardState { get; init; }
@@ -14,32 +14,32 @@ internal sealed record StartVerdict
     /// <summary>The entries that join the snapshot.</summary>
     public required RaftLog Log { get; init; }
 
-    /// <summary>What the log's storage says, with what the snapshots add to it.</summary>
+    /// <summary>The result of opening the log's storage, combined with the findings about the snapshots.</summary>
     public required LogRecovery Storage { get; init; }
 
-    /// <summary>Why snapshots are of no use, for people; empty: nothing is wrong with them.</summary>
+    /// <summary>A message for operators that explains why snapshots are unusable. It is empty if nothing is wrong with them.</summary>
     public required string SnapshotDamage { get; init; }
 
-    /// <summary>A snapshot is missing or damaged, and the log does not make up for it (D10).</summary>
+    /// <summary>Whether a snapshot is missing or corrupted, and the log does not make up for it (D10).</summary>
     public required bool IsSnapshotLost { get; init; }
 
-    /// <summary>The stored entries do not join the snapshot that the node starts with.</summary>
+    /// <summary>Whether the stored entries are discarded, because they do not join the snapshot that the node starts with.</summary>
     public required bool DiscardsEntries { get; init; }
 
-    /// <summary>The stored log begins anew behind this index; null: it stays.</summary>
+    /// <summary>The index after which the stored log must restart, or null if the log stays as it is.</summary>
     public required long? RestartsBehind { get; init; }
 
     /// <summary>Decides from the facts alone. It reads and changes nothing.</summary>
-    /// <exception cref="StorageDamagedException">Entries are missing between the snapshot and the log, and no known damage explains that.</exception>
+    /// <exception cref="StorageDamagedException">Entries are missing between the snapshot and the log, and no known corruption explains that.</exception>
     public static StartVerdict Of(StartFacts facts)
     {
         LogRecovery found = facts.Log;
         RaftLog log = Join(facts, out bool discardsEntries);
 
-        // A damaged snapshot is no loss if the log leads to its end, from an older snapshot or from the first entry.
+        // A corrupted snapshot loses no data if the log reaches its end, from an older snapshot or from the first entry.
         bool isLost = facts.IsSnapshotMissing || (facts.DamagedSnapshots is [var newest, ..] && log.LastIndex < newest.Last.Index);
 
-        // An empty log is cut too: that record lets a later start see that the snapshot is all that the node lacks.
+        // An empty log is truncated too, because that record lets a later startup see that the node lacks only the snapshot.
         bool lacksOnlySnapshot = isLost && facts.Entries.Count == 0 && found.Recovery == RecoveryReason.None && facts.RestsOn > facts.Snapshot.Last.Index;
         string damage = SnapshotDamageOf(facts);
         return new StartVerdict

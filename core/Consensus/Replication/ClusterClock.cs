@@ -4,11 +4,11 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Replication;
 
 /// <summary>
-/// The cluster's elapsed time, with which a leader stamps its entries. It follows the leader that wrote the last entry of this node's log, and goes on by the
-/// node's own monotonic clock, so it does not depend on the date of any machine. It follows no other leader: that one may have lost less time, and to catch up
-/// with it would be a jump, which fires timers early (L4). Along a log it never goes back (L1).
+/// The cluster's elapsed time, with which a leader stamps its entries. It follows the leader that wrote the last entry of this node's log, and advances with
+/// the node's own monotonic clock, so it does not depend on any machine's date. It follows no other leader, because that leader may have lost less time, and
+/// catching up with it would be a jump that fires timers early (L4). The time never decreases along a log (L1).
 /// </summary>
-/// <param name="start">The monotonic instant of the node's start.</param>
+/// <param name="start">The monotonic time at which the node started.</param>
 internal sealed class ClusterClock(TimeSpan start)
 {
     private TimeSpan _heardAt = start;
@@ -19,7 +19,7 @@ internal sealed class ClusterClock(TimeSpan start)
     /// <summary>The latest time that this leader is known to have reached.</summary>
     public TimeSpan Newest { get; private set; }
 
-    /// <summary>An entry or a heartbeat of the term with which the log ends has this time. Migrated entries have none, and say nothing.</summary>
+    /// <summary>Adopts the time in an entry or a heartbeat from the term of the log's last entry. Migrated entries have no time, and are ignored.</summary>
     public void Follow(long term, TimeSpan stamp, TimeSpan now)
     {
         if (stamp == TimeSpan.Zero || (term == Term && stamp <= Newest)) return;
@@ -27,7 +27,7 @@ internal sealed class ClusterClock(TimeSpan start)
         Set(stamp, now);
     }
 
-    /// <summary>A voter has heard this time from the leader of a term. That may be long ago, so it never sets this clock back.</summary>
+    /// <summary>Adopts the time that a voter has received from a term's leader. That may have been long ago, so it never sets this clock back.</summary>
     public void OnVoter(long term, TimeSpan time, TimeSpan now)
     {
         if (term == Term && time > Stamp(now)) Set(time, now);
@@ -40,13 +40,13 @@ internal sealed class ClusterClock(TimeSpan start)
         TimeSpan passed = now - _heardAt;
         TimeSpan stamp = Newest + new TimeSpan(passed.Ticks - (passed.Ticks % TimeSpan.TicksPerMillisecond));
 
-        // A machine at fault may have taken the time to its end. It stands still there, and the cluster goes on.
+        // A faulty machine may have advanced the time to its maximum. The time then stops there, and the cluster keeps running.
         return stamp < EntryStamp.TimeMax ? stamp : EntryStamp.TimeMax;
     }
 
     private void Set(TimeSpan time, TimeSpan now)
     {
-        // What of this node's own stamp was less than a millisecond counts for the next one.
+        // If the time equals this node's own stamp, the fraction of a millisecond that was rounded off counts toward the next stamp.
         _heardAt = time == Stamp(now) ? _heardAt + (time - Newest) : now;
         Newest = time;
     }

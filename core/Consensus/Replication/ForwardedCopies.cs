@@ -5,32 +5,32 @@ namespace DEngine.Core.Replication;
 /// <summary>What a leader knows of the other copies of a forwarded command.</summary>
 internal enum ForwardedCopy : byte
 {
-    /// <summary>None has come before.</summary>
+    /// <summary>No copy has arrived before.</summary>
     First = 0,
 
-    /// <summary>One may have been proposed.</summary>
+    /// <summary>An earlier copy may have been proposed.</summary>
     Later = 1,
 
-    /// <summary>One may have been refused for good, so this one must not be proposed.</summary>
+    /// <summary>Another copy may have been rejected definitively, so this one must not be proposed.</summary>
     Barred = 2,
 }
 
 /// <summary>
-/// Lets a leader refuse a forwarded command for certain, although its frame may come twice (X4). Ids count up from a random start in each life of a follower,
-/// so two numbers for each range of ids are enough.
+/// Lets a leader reject a forwarded command definitively, although its frame may arrive twice (X4). Ids count up from a random start in each incarnation of a
+/// follower, so two numbers for each range of ids are enough.
 /// </summary>
 internal sealed class ForwardedCopies
 {
-    /// <summary>Beyond so many in one term, refusals in further ranges are not certain.</summary>
+    /// <summary>The maximum number of ranges that are tracked in one term. Rejections in further ranges are not definitive.</summary>
     private const int RangesMax = 1024;
 
     private readonly Dictionary<(NodeId From, ulong Range), (long Seen, long Refused)> _ranges = [];
     private long _term;
 
-    /// <summary>Index of the newest entry of this term that a later copy has made.</summary>
+    /// <summary>The index of the newest entry of this term that was proposed from a later copy.</summary>
     private long _laterCopyIndex;
 
-    /// <summary>A command has come that is meant for this term, which this node leads.</summary>
+    /// <summary>Records a command that has arrived for the term that this node leads, and returns what is known about its other copies.</summary>
     public ForwardedCopy Note(NodeId from, ulong id, long term)
     {
         if (term != _term)
@@ -51,11 +51,13 @@ internal sealed class ForwardedCopies
         return ForwardedCopy.First;
     }
 
-    /// <summary>Whether <see cref="Note"/> would answer <see cref="ForwardedCopy.Barred"/>.</summary>
+    /// <summary>Whether <see cref="Note"/> would return <see cref="ForwardedCopy.Barred"/>.</summary>
     public bool IsBarred(NodeId from, ulong id, long term) =>
         term == _term && _ranges.TryGetValue((from, id >> 32), out (long Seen, long Refused) range) && (uint)id <= range.Refused;
 
-    /// <summary>Notes a command that is refused. False: another copy may have come before it, so the refusal is not certain.</summary>
+    /// <summary>
+    /// Records a command that is rejected. Returns false if another copy may have arrived before it, in which case the rejection is not definitive.
+    /// </summary>
     public bool TryBarFirst(NodeId from, ulong id, long term)
     {
         if (Note(from, id, term) != ForwardedCopy.First) return false;
@@ -65,7 +67,7 @@ internal sealed class ForwardedCopies
 
     public void OnLaterCopyProposed(long index) => _laterCopyIndex = index;
 
-    /// <summary>The command's entry at this index is refused. False: another copy may follow it in the log.</summary>
+    /// <summary>Records that the command's entry at the given index is rejected. Returns false if another copy may follow it in the log.</summary>
     public bool TryBarBehind(long index, NodeId from, ulong id)
     {
         if (index < _laterCopyIndex || !_ranges.TryGetValue((from, id >> 32), out (long Seen, long Refused) range)) return false;

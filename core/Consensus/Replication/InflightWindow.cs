@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Replication;
 
 /// <summary>
-/// Messages to one peer that have not been answered, oldest first: a ring bounded in messages and in bytes, so that a slow peer is not buried (S3).
+/// The unacknowledged messages to one peer, oldest first. The ring is limited in messages and in bytes, so that a slow peer is not overwhelmed (S3).
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InflightWindow(int messagesMax, long bytesMax)
@@ -27,7 +27,7 @@ public sealed class InflightWindow(int messagesMax, long bytesMax)
         Bytes += bytes;
     }
 
-    /// <summary>An answer for <paramref name="index"/> answers everything before it too.</summary>
+    /// <summary>Removes the messages that end at or before <paramref name="index"/>, because an acknowledgment also covers all earlier entries.</summary>
     public void FreeUpTo(long index)
     {
         while (Count > 0 && _ring[_head].LastIndex <= index)

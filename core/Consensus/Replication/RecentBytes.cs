@@ -1,6 +1,8 @@
 namespace DEngine.Core.Replication;
 
-/// <summary>About how many bytes were counted in the last period. Older bytes fade, so at a steady rate it comes to the rate times the period.</summary>
+/// <summary>
+/// Estimates how many bytes were counted in the last period. Older bytes decay, so at a steady rate the value approaches the rate times the period.
+/// </summary>
 internal sealed class RecentBytes
 {
     private double _bytes;

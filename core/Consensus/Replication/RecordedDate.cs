@@ -5,16 +5,16 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.Replication;
 
 /// <summary>
-/// The date that the log has recorded last, as its distance from elapsed time. An entry's date is its own elapsed time plus that distance, so commands carry
-/// no date. From feature level 0.4 on, no-ops and configurations record it (L5).
+/// The date that the log has recorded last, as an offset from the cluster's elapsed time. An entry's date is its own elapsed time plus that offset, so commands
+/// carry no date. From feature level 0.4 on, no-ops and configurations record it (L5).
 /// </summary>
-/// <param name="OffsetMs">The date less the elapsed time.</param>
+/// <param name="OffsetMs">The date minus the elapsed time, in milliseconds.</param>
 internal readonly record struct RecordedDate(long OffsetMs)
 {
-    /// <summary>Null: the date is 0, which stands for none.</summary>
+    /// <summary>Returns the offset of a date from an elapsed time, or null if the date is 0, which means that there is none.</summary>
     public static RecordedDate? Of(long dateMs, TimeSpan time) => dateMs == 0 ? null : new RecordedDate(dateMs - (time.Ticks / TimeSpan.TicksPerMillisecond));
 
-    /// <summary>Null: the entry records no date.</summary>
+    /// <summary>Returns the date that an entry records, or null if it records none.</summary>
     public static RecordedDate? In(in Entry entry)
     {
         if (entry.Kind is not (EntryKind.Noop or EntryKind.Membership) || entry.Stamp.Level < FeatureLevel.Fourth) return null;
@@ -23,7 +23,7 @@ internal readonly record struct RecordedDate(long OffsetMs)
         return isDated ? Of(EntryDate.ReadLast(payload), entry.Stamp.Time) : null;
     }
 
-    /// <summary>The payload of a no-op or a configuration that also records this date, for an entry of the given time.</summary>
+    /// <summary>Returns the payload of a no-op or a configuration with this date added, for an entry with the given time.</summary>
     public byte[] AddTo(EntryKind kind, ReadOnlySpan<byte> payload, TimeSpan time) =>
         kind == EntryKind.Noop ? EntryDate.Append(payload, DateMsAt(time)) : MembershipFormat.WithDate(payload, DateMsAt(time));
 

@@ -6,17 +6,17 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Replication;
 
 /// <summary>
-/// A snapshot on its way from a leader to one peer. It begins with the question how much of it the peer has already (from this leader, an earlier one, or
-/// before a restart), and asks again whenever nothing has been heard for a while.
+/// A snapshot in transit from a leader to one peer. The transfer begins with a query for how many bytes the peer already has (from this leader, from an earlier
+/// one, or from before a restart). The query is repeated whenever the peer has been silent for a while.
 /// </summary>
 /// <remarks>
-/// Silence proves no loss, because a chunk may need any time on a thin link. A question travels behind the chunks that were sent before it. So bytes are sent
-/// again only when the peer reports the same offset twice, and no question was asked at that offset.
+/// Silence does not prove a loss, because a chunk can take arbitrarily long on a slow link. A query arrives after the chunks that were sent before it. So bytes
+/// are resent only when the peer reports the same offset twice, and no query was sent at that offset.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotTransfer(SnapshotId snapshot)
 {
-    /// <summary>Each question that brings no news doubles the wait for the next, up to so many times the first.</summary>
+    /// <summary>Each query that shows no progress doubles the wait for the next one, up to this many times the initial wait.</summary>
     private const int WaitGrowthMax = 16;
 
     private const int OpenQuestionsMax = 64;
@@ -33,37 +33,39 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
 
     public SnapshotId Snapshot { get; } = snapshot;
 
-    /// <summary>All its bytes; empty: they are on the disk.</summary>
+    /// <summary>All bytes of the snapshot if it is held in memory, and otherwise empty.</summary>
     public ReadOnlyMemory<byte> InMemory { get; init; }
 
-    /// <summary>What makes its bytes, where no file holds them.</summary>
+    /// <summary>The offer that generates the snapshot's bytes when no file holds them, or null.</summary>
     internal StateOffer? Offer { get; init; }
 
-    /// <summary>Its bytes come from one of the leader's snapshot files, which later saves delete.</summary>
+    /// <summary>Whether the bytes come from one of the leader's snapshot files, which later saves delete.</summary>
     internal bool IsOfFile => Offer is null && InMemory.IsEmpty;
 
     /// <summary>Rises while the peer confirms bytes, and while it builds the state from them.</summary>
     internal long Progress => Confirmed + RestoreSteps;
 
-    /// <summary>The peer has bytes to confirm, or the state to build. Otherwise the transfer waits for the leader, which may be reading, or serving other peers.</summary>
+    /// <summary>
+    /// Whether the peer has bytes to confirm, or the state to build. Otherwise the transfer waits for the leader, which may be reading, or serving other peers.
+    /// </summary>
     internal bool WaitsForPeer => _readEnd > Confirmed || Confirmed == Snapshot.Bytes;
 
     /// <summary>How fast the peer confirms bytes.</summary>
     internal RecentBytes Pace { get; } = new();
 
-    /// <summary>How often the peer has reported, with all bytes there, that it has built another part of the state from them.</summary>
+    /// <summary>How many times the peer has reported, after receiving all bytes, that it has built another part of the state from them.</summary>
     internal long RestoreSteps { get; private set; }
 
-    /// <summary>What the peer has said that it has.</summary>
+    /// <summary>The number of bytes that the peer has confirmed.</summary>
     public long Confirmed { get; private set; }
 
-    /// <summary>Where the next bytes to send begin.</summary>
+    /// <summary>The offset of the next bytes to send.</summary>
     public long Next { get; private set; }
 
-    /// <summary>Whether the peer is still to say for the first time how much it has. Nothing is sent until it does.</summary>
+    /// <summary>Whether the peer has yet to report for the first time how many bytes it has. No bytes are sent until it does.</summary>
     public bool IsAsking { get; private set; } = true;
 
-    /// <summary>Whether the question is still to be sent.</summary>
+    /// <summary>Whether a query for the peer's offset has yet to be sent.</summary>
     public bool IsQuestionDue { get; private set; } = true;
 
     public void OnAsked(TimeSpan now)
@@ -82,10 +84,13 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
         _sentEnd = Math.Max(_sentEnd, Next);
     }
 
-    /// <summary>The leader's disk has read the bytes before an offset, and they leave now.</summary>
+    /// <summary>Records that the leader's disk has read the bytes before an offset, and that they are being sent now.</summary>
     internal void OnRead(long end) => _readEnd = Math.Max(_readEnd, end);
 
-    /// <summary>The peer has so much of it. A report of less than before is a late one, unless it was asked for: then the peer has lost bytes.</summary>
+    /// <summary>
+    /// Records how many bytes the peer has. A report of fewer bytes than before is treated as delayed, unless a query is outstanding, in which case the peer
+    /// has lost bytes.
+    /// </summary>
     public void OnProgress(long nextOffset, TimeSpan now)
     {
         if (IsAsking || (nextOffset < Confirmed && _openQuestions.Count > 0)) BeginAt(nextOffset, now);
@@ -94,8 +99,8 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     }
 
     /// <summary>
-    /// Asks again when nothing new has been heard for a while: something may be lost, or the peer may have begun a new life. Where answers take longer than
-    /// that, it waits longer: questions would only stand in the way of what they ask for.
+    /// Schedules another query if the peer has reported nothing new for a while, because a message may be lost or the peer may have restarted. If responses
+    /// take longer than that, the wait grows, because more queries would only delay them.
     /// </summary>
     public void AskIfSilent(TimeSpan now, TimeSpan patience)
     {
@@ -108,7 +113,7 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     {
         if (IsAsking)
         {
-            // The other questions will get the same answer.
+            // The other outstanding queries will get the same response.
             _waitGrowth = 1;
             if (_openQuestions.Count > 0) _openQuestions.RemoveAt(0);
             for (int at = 0; at < _openQuestions.Count; at++) _openQuestions[at] = new Question(offset, offset);
@@ -127,7 +132,7 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
         Pace.Add(offset - Confirmed);
         (Confirmed, Next, _heardAt, _waitGrowth) = (offset, Math.Max(Next, offset), now, 1);
 
-        // Bytes that were sent after these questions have arrived, so their answers have come or are lost.
+        // Bytes that were sent after these queries have arrived, so the responses to the queries have arrived or are lost.
         while (_openQuestions is [var oldest, ..] && oldest.SentEnd < offset) _openQuestions.RemoveAt(0);
     }
 
@@ -150,7 +155,10 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
         }
     }
 
-    /// <summary>The peer reports a gap once for each chunk and question behind it. Only a later question can show that the repeated bytes are lost too.</summary>
+    /// <summary>
+    /// Resends from the confirmed offset. The peer reports a gap once for each chunk and query that follows it, so only a later query can show that the resent
+    /// bytes are lost too.
+    /// </summary>
     private void RepeatLostBytes()
     {
         if (_repeatedFrom != Confirmed) _openQuestions.Clear();
@@ -158,7 +166,9 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
         (Next, _repeatedFrom, _hasAskedSinceRepeat) = (Confirmed, Confirmed, false);
     }
 
-    /// <param name="AskedAt">The offset that the peer answers at least, if nothing is lost.</param>
-    /// <param name="SentEnd">The end of all bytes that had been sent by then; beyond <paramref name="AskedAt"/> while some are being repeated.</param>
+    /// <param name="AskedAt">The lowest offset that the peer will report if nothing is lost.</param>
+    /// <param name="SentEnd">
+    /// The end of all bytes that had been sent before the query. It is greater than <paramref name="AskedAt"/> while bytes are being resent.
+    /// </param>
     private readonly record struct Question(long AskedAt, long SentEnd);
 }

@@ -3,7 +3,11 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Replication;
 
-/// <summary>A leader has dropped the state that a peer was receiving, or the entries behind it. The peer gets a newer state, from its first byte.</summary>
-/// <param name="Peer">The peer.</param>
-/// <param name="IsDiskShort">The leader has dropped them for its own disk. Otherwise the writes during the transfer were more than it may keep.</param>
+/// <summary>
+/// Reports that a leader has dropped the snapshot that a peer was receiving, or the entries after it. The peer gets a newer snapshot, from its first byte.
+/// </summary>
+/// <param name="Peer">The peer whose transfer restarts.</param>
+/// <param name="IsDiskShort">
+/// Whether the leader has dropped them because its own disk is low on space. Otherwise the writes during the transfer exceeded what it may keep.
+/// </param>
 internal sealed record TransferRestarted(NodeId Peer, bool IsDiskShort) : NodeEvent;

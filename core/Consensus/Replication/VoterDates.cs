@@ -2,7 +2,9 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Replication;
 
-/// <summary>The wall clocks of the other members, as a candidate or a leader has heard them, and the date on which the voters agree (L5).</summary>
+/// <summary>
+/// Tracks the wall clocks that the other members have reported to a candidate or a leader, and computes the date on which the voters agree (L5).
+/// </summary>
 internal sealed class VoterDates
 {
     /// <summary>With fewer voters only a recorded date can outvote a clock.</summary>
@@ -11,7 +13,7 @@ internal sealed class VoterDates
     private readonly List<Reading> _readings = [];
     private readonly List<long> _dates = [];
 
-    /// <summary>Whether the date needs a voter's clock that has not been heard.</summary>
+    /// <summary>Whether the date depends on the clock of a voter that has not reported it yet.</summary>
     public bool LacksVoter(ReadOnlySpan<NodeId> voters, NodeId self)
     {
         foreach (NodeId voter in voters)
@@ -22,7 +24,7 @@ internal sealed class VoterDates
         return false;
     }
 
-    /// <summary>A member has read its clock at some instant between the question and now.</summary>
+    /// <summary>Records a member's clock, which the member read at some time between <paramref name="askedAt"/> and <paramref name="now"/>.</summary>
     /// <returns>Whether this is the first reading of that member.</returns>
     public bool OnHeard(NodeId member, long dateMs, TimeSpan askedAt, TimeSpan now)
     {
@@ -36,16 +38,17 @@ internal sealed class VoterDates
     public void Clear() => _readings.Clear();
 
     /// <summary>
-    /// The median of the voters' clocks. Wherever the readings leave a choice, the date nearest to the recorded one is taken: within the round trip of a
-    /// reading, for a voter that has not been heard, and between the two middle clocks of an even number. So a slow answer does not move the date. Nor does one
-    /// wrong clock while another voter is away or is being replaced: of a wrong clock, a right one and the recorded date, the wrong clock is not in the middle.
+    /// Returns the median of the voters' clocks. Wherever the readings leave a choice, the date nearest to the recorded one is used: within the round trip of a
+    /// reading, for a voter that has not reported, and between the two middle clocks of an even number of voters. So a slow response does not move the date.
+    /// Neither does one wrong clock while another voter is down or being replaced, because the wrong clock is not the median of itself, a correct clock and the
+    /// recorded date.
     /// </summary>
-    /// <param name="voters">Those whose clocks count.</param>
+    /// <param name="voters">The voters whose clocks count.</param>
     /// <param name="self">This node.</param>
-    /// <param name="ownMs">This node's wall clock; null: it has none.</param>
-    /// <param name="recordedMs">The present date by the log; null: the log has none.</param>
-    /// <param name="now">The present instant.</param>
-    /// <returns>Null: there is neither a clock nor a recorded date.</returns>
+    /// <param name="ownMs">This node's wall clock, or null if it has none.</param>
+    /// <param name="recordedMs">The current date according to the log, or null if the log has recorded none.</param>
+    /// <param name="now">The current monotonic time.</param>
+    /// <returns>The agreed date, or null if there is neither a clock nor a recorded date.</returns>
     public long? Agree(ReadOnlySpan<NodeId> voters, NodeId self, long? ownMs, long? recordedMs, TimeSpan now)
     {
         long? preferredMs = recordedMs ?? ownMs;

@@ -6,15 +6,15 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.Replication;
 
 /// <summary>
-/// Holds clients' writes at the end of a leader's log, before they are stored or sent. Each batch costs the nodes messages, wake-ups and a sync, however little
-/// it carries, so writes that follow a batch closely leave together, one interval after that batch.
+/// Holds clients' writes at the end of a leader's log, before they are stored or sent. However small a batch is, it costs the nodes messages, wake-ups and a
+/// sync. So writes that closely follow a batch are released together, one interval after that batch.
 /// </summary>
 /// <remarks>
-/// Holding is useless if the callers wait for their answers before they write again. So the writes leave early as soon as there has been one new write for each
-/// write that was committed lately. With a single caller, that is true of every write.
+/// Holding is useless if the callers wait for their responses before they write again. So the writes are released early as soon as there has been one new write
+/// for each recently committed write. With a single caller, that is true of every write.
 /// </remarks>
-/// <param name="log">The node's.</param>
-/// <param name="interval">The longest that a write is held; zero: none is held.</param>
+/// <param name="log">The node's log.</param>
+/// <param name="interval">The longest time that a write is held. If it is zero, no write is held.</param>
 internal sealed class WriteGathering(RaftLog log, TimeSpan interval)
 {
     /// <summary>A batch of this size gains little by growing, and many callers are served faster if their batches overlap.</summary>
@@ -33,10 +33,12 @@ internal sealed class WriteGathering(RaftLog log, TimeSpan interval)
     /// <summary>The last entry that is not held. Later ones go to no peer, so an entry is committed only after the leader has submitted it to its disk.</summary>
     public long ReleasedIndex => log.LastIndex - _heldCount;
 
-    /// <summary>When the held writes leave, which may be in the past; null: none is held.</summary>
+    /// <summary>When the held writes must be released, which may be in the past, or null if none is held.</summary>
     public TimeSpan? Deadline => _heldCount == 0 ? null : _haveCallersReturned || _heldCount >= FullCount || _heldBytes >= FullBytes ? TimeSpan.Zero : _nextBatchAt;
 
-    /// <summary>Appends a leader's own entry to the log. Unless it is a client's write, it joins <paramref name="batch"/> at once, behind the held writes.</summary>
+    /// <summary>
+    /// Appends a leader's own entry to the log. Unless it is a client's write, it is added to <paramref name="batch"/> immediately, after the held writes.
+    /// </summary>
     public void Append(in Entry entry, PersistBatch batch, TimeSpan now)
     {
         if (interval == TimeSpan.Zero || !IsClientWrite(entry))

@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Witnesses;
 
-/// <summary>What there is to tell of witnesses.</summary>
+/// <summary>The conditions involving witnesses that a node reports.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum WitnessStage : byte
 {
@@ -14,16 +14,16 @@ public enum WitnessStage : byte
     /// <summary>The servers are a quorum by themselves again.</summary>
     Relieved,
 
-    /// <summary>The peer refuses this node its vote: it has witnessed entries that only other servers have.</summary>
+    /// <summary>The peer, a witness, denies this node its vote, because it has witnessed entries that only other servers have.</summary>
     Ahead,
 
-    /// <summary>The peer takes this node for a witness, and its own configuration does not: what came without data was ignored.</summary>
+    /// <summary>The peer treats this node as a witness, but this node's own configuration does not. Whatever arrived without data was ignored.</summary>
     NotAgreed,
 }
 
-/// <summary>Something about a witness, for people. What lasts is told again and again.</summary>
-/// <param name="Stage">Which.</param>
-/// <param name="Peer">The other node; none: no single one.</param>
-/// <param name="Index">Where the witness's log ends.</param>
+/// <summary>Reports a condition involving a witness to operators. A lasting condition is reported repeatedly.</summary>
+/// <param name="Stage">The condition.</param>
+/// <param name="Peer">The other node, or none if the condition does not concern a single node.</param>
+/// <param name="Index">The last index of the witness's log.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WitnessEvent(WitnessStage Stage, NodeId Peer = default, long Index = 0) : NodeEvent;

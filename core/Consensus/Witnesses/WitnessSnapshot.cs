@@ -6,7 +6,9 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Witnesses;
 
-/// <summary>What a leader sends a witness in place of its snapshot: a few hundred bytes, made in memory and received like any snapshot.</summary>
+/// <summary>
+/// Creates what a leader sends to a witness instead of its snapshot. It has a few hundred bytes, is built in memory, and is received like any other snapshot.
+/// </summary>
 internal static class WitnessSnapshot
 {
     public static SnapshotId Write(LogPosition last, Membership membership, out ReadOnlyMemory<byte> bytes)
