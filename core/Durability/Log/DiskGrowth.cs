@@ -8,12 +8,15 @@ using DEngine.Protocol.Quotas;
 namespace DEngine.Core.DiskSpace;
 
 /// <summary>
-/// Tells the entries that add data from those that a full disk still takes: deletions and compactions, and what an operator needs to send them, such as
-/// sessions, logins and renewals (D7).
+/// Distinguishes the entries that add data from those that a full disk still accepts: deletions and compactions, and what an operator needs in order to send
+/// them, such as sessions, authentication commands and lease renewals (D7).
 /// </summary>
 internal static class DiskGrowth
 {
-    /// <summary>Only for a node with a key-value store. The commands of an application's state machines count as growth here: only their own code knows better.</summary>
+    /// <summary>
+    /// Returns true if an entry may add data. Use it only on a node with a key-value store. The commands of an application's state machines count as growth
+    /// here, because only their own code can tell otherwise.
+    /// </summary>
     public static bool IsCausedBy(in UnwrappedCommand unwrapped)
     {
         if (!unwrapped.HasEnvelope) return unwrapped.Kind == EntryKind.Command;

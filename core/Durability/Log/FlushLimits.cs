@@ -3,11 +3,13 @@ using System.ComponentModel;
 namespace DEngine.Core.Persistence;
 
 /// <summary>
-/// Memory-first persistence: entries are acknowledged when the operating system has them, and synced in the background. Term and vote are synced first all the
-/// same.
+/// The limits of memory-first persistence, in which entries are acknowledged once the operating system has them, and synced in the background. The term and
+/// vote are still synced before they are acknowledged.
 /// </summary>
-/// <param name="Threshold">Entries that call for a sync; 1 and up.</param>
-/// <param name="Interval">How long an entry waits for a sync at most; above 0.</param>
-/// <param name="BufferedEntriesMax">Entries not synced at which acknowledgements wait for the sync; at least <paramref name="Threshold"/>.</param>
+/// <param name="Threshold">The number of unsynced entries that triggers a sync. The minimum is 1.</param>
+/// <param name="Interval">The longest time that an entry waits for a sync. It must be positive.</param>
+/// <param name="BufferedEntriesMax">
+/// The number of unsynced entries at which acknowledgments wait for the sync. It must be at least <paramref name="Threshold"/>.
+/// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FlushLimits(int Threshold, TimeSpan Interval, int BufferedEntriesMax);

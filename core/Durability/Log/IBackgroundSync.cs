@@ -1,25 +1,29 @@
 namespace DEngine.Core.Persistence;
 
-/// <summary>A log that takes further writes while it is being synced, so that memory-first acknowledgements do not wait for the device.</summary>
+/// <summary>A log that accepts further writes while it is being synced, so that memory-first acknowledgments do not wait for the device.</summary>
 internal interface IBackgroundSync
 {
-    /// <summary>Begins to make everything written so far durable. Whatever else has to sync before <see cref="EndSync"/> waits for the thread first.</summary>
-    /// <exception cref="IOException">The log has failed before.</exception>
+    /// <summary>
+    /// Starts making everything written so far durable. Any other operation that has to sync before <see cref="EndSync"/> first waits for the sync thread.
+    /// </summary>
+    /// <exception cref="IOException">The log has already failed.</exception>
     void BeginSync(ISyncThread thread);
 
-    /// <summary>Waits for that sync, unless another one has: what was written before it began is durable.</summary>
-    /// <exception cref="IOException">As <see cref="ILogStorage.Sync"/>.</exception>
+    /// <summary>
+    /// Waits for the background sync, unless another sync has already waited for it. Afterward, everything that was written before it began is durable.
+    /// </summary>
+    /// <exception cref="IOException">The sync failed. See <see cref="ILogStorage.Sync"/>.</exception>
     void EndSync();
 }
 
-/// <summary>Where a sync blocks in place of the log's own thread, which calls all members. One sync at a time.</summary>
+/// <summary>A thread that runs a blocking sync on behalf of the log's thread, one sync at a time. Only the log's thread calls its members.</summary>
 internal interface ISyncThread
 {
-    /// <summary><see cref="Wait"/> would return at once.</summary>
+    /// <summary>Whether <see cref="Wait"/> would return immediately.</summary>
     bool IsDone { get; }
 
     void Begin(Action sync);
 
-    /// <summary>Returns when the sync has, and throws what that has thrown.</summary>
+    /// <summary>Waits for the sync to finish, and rethrows any exception from it.</summary>
     void Wait();
 }

@@ -115,7 +115,8 @@ public readonly record struct LogRecovery(
     public IReadOnlyList<Entry>? Behind => MayBeFilled ? Pieces![^1] : null;
 
     /// <summary>
-    /// The index at which the log ended when a start cut it for a lost snapshot, if it lacked nothing then and has got no entry since. 0: it is not such a log.
+    /// The index at which the log ended when startup truncated it because of a lost snapshot, provided that the log was complete then and has received no entry
+    /// since. Otherwise, 0.
     /// </summary>
     internal long WholeBeforeCut { get; init; }
 }
@@ -124,7 +125,10 @@ public readonly record struct LogRecovery(
 /// <param name="message">The error message, which names the file and the offset, and says what to do.</param>
 public sealed class StorageDamagedException(string message) : IOException(message)
 {
-    /// <summary>The system has refused the read, so the bytes may be sound. The caller fails or tries again later, and changes nothing on disk.</summary>
+    /// <summary>
+    /// Whether the operating system failed the read, so that the bytes may be intact. The caller must fail or retry later, and must not change anything on
+    /// disk.
+    /// </summary>
     internal bool IsReadFailure { get; init; }
 }
 

@@ -3,15 +3,15 @@ using System.ComponentModel;
 namespace DEngine.Core.Persistence;
 
 /// <summary>
-/// Where a node leaves what has to become durable. In production a disk thread drives an <see cref="ILogStorage"/> and joins everything that has
-/// gathered under one sync; in the simulator the event queue does.
+/// Accepts the data that a node needs to make durable. In production, a disk thread drives an <see cref="ILogStorage"/> and combines all pending batches under
+/// one sync. In the simulator, the event queue does this.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPersistence
 {
     /// <summary>
-    /// Takes the batch over. Returns at once; <c>Node.OnPersisted(ticket)</c> is called later, from the loop, in the order of tickets. A ticket that
-    /// comes back vouches for all earlier ones, so completions may be joined.
+    /// Takes ownership of a batch, and returns immediately. The event loop later calls <c>Node.OnPersisted(ticket)</c>, in ticket order. A completed ticket
+    /// implies that all earlier ones are complete, so completions may be combined.
     /// </summary>
     void Submit(PersistBatch batch);
 }

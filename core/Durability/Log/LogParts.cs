@@ -3,8 +3,8 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.Persistence;
 
 /// <summary>
-/// A batch as the writes that it becomes: itself where it is short, or else parts of it, in an order of which every prefix is what a crash within one write
-/// could have left (<see cref="ILogStorage.Write"/>). Remembers how far it has come when a part finds no room.
+/// Splits a batch into writes. A small batch is written whole. A large one is written in parts, in an order such that every prefix is a state that a crash
+/// during a single write could also have left (<see cref="ILogStorage.Write"/>). If the disk has no space for a part, the position is kept for the retry.
 /// </summary>
 internal sealed class LogParts
 {
@@ -16,19 +16,22 @@ internal sealed class LogParts
     private int _entries;
     private bool _isWhole;
 
-    /// <summary>The write that is next.</summary>
+    /// <summary>The next write.</summary>
     public PersistBatch Current => _isWhole ? _batch! : _part;
 
-    /// <summary>Bytes of payload in it.</summary>
+    /// <summary>The size of the entries in the next write.</summary>
     public long CurrentBytes { get; private set; }
 
-    /// <summary>It is the last of those that close a gap, and more of the batch follows.</summary>
+    /// <summary>Whether the current part has the last of the replacement entries that close a gap, and more of the batch follows.</summary>
     public bool ClosesGap { get; private set; }
 
-    /// <summary>All of the batch has been written.</summary>
+    /// <summary>Whether the whole batch has been written.</summary>
     public bool IsDone => _batch is null;
 
-    /// <summary>Takes up a batch, at its beginning or, if it is the one that was refused and all that was written of it is there, where it was.</summary>
+    /// <summary>
+    /// Starts writing a batch. If this is the batch that was interrupted by a full disk, and its written parts are still in the log, writing resumes where it
+    /// stopped.
+    /// </summary>
     public void Begin(PersistBatch batch, long bytesMax)
     {
         if (ReferenceEquals(batch, _batch) && batch.Ticket == _ticket) return;
@@ -44,14 +47,14 @@ internal sealed class LogParts
         if (!_isWhole) Cut(batch);
     }
 
-    /// <summary>The log has been cut: of a batch that was half written nothing is there any more.</summary>
+    /// <summary>Forgets the current batch. Call it after a truncation has removed the written parts of a partly written batch.</summary>
     public void Forget()
     {
         _part.Reset();
         _batch = null;
     }
 
-    /// <summary>The current part has been written.</summary>
+    /// <summary>Advances to the next part after the current one has been written.</summary>
     public void OnWritten()
     {
         PersistBatch batch = _batch!;
@@ -65,8 +68,9 @@ internal sealed class LogParts
     }
 
     /// <summary>
-    /// First the drop, the hard state and what closes a gap; with the last of that the end of the recovery, which rests on it. Then the truncation together
-    /// with the first entries; then the others; with the last of them the end of a recovery that had no gap.
+    /// Builds the next part. First come the prefix removal, the hard state and the entries that close a gap. The end of the recovery depends on those entries,
+    /// so it goes with the last of them. Next come the truncation together with the first new entries, and then the remaining entries. The end of a recovery
+    /// without a gap goes with the last of these.
     /// </summary>
     private void Cut(PersistBatch batch)
     {
@@ -108,7 +112,8 @@ internal sealed class LogParts
         while (_entries < batch.EntryCount && CurrentBytes + batch.Entries[_entries].Size <= _bytesMax);
         if (_entries < batch.EntryCount) return;
 
-        // Some of what is committed may be in the last part, and until that is written something else may be there (D11).
+        // The commit index goes in the last part. That part may contain committed entries, and until it is written, the log may have other entries at their
+        // indexes (D11).
         _part.Committed = batch.Committed;
         if (batch.Fills.Count == 0) _part.Recovery = batch.Recovery;
     }

@@ -5,7 +5,7 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.Persistence;
 
 /// <summary>
-/// Keeps the log above the floors that its latest batch has brought (<see cref="DiskFloors"/>), and asks the device for its free space as seldom as that allows.
+/// Keeps the log's free space above the floors of the latest batch (<see cref="DiskFloors"/>), and queries the device for its free space as rarely as possible.
 /// A command that would go below its floor has to wait (D7). Votes, terms and the leader's own entries never wait for a floor.
 /// </summary>
 internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
@@ -17,10 +17,12 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
     private bool _isBesideSnapshot;
     private bool _isStale;
 
-    /// <summary>Bytes that the device had free when it was looked at last.</summary>
+    /// <summary>The device's free space at the last measurement, in bytes.</summary>
     public long FreeBytes { get; private set; } = long.MaxValue;
 
-    /// <summary>The free space is below <see cref="DiskFloors.NewData"/>: the writes under way still fit, and the node should admit no more data.</summary>
+    /// <summary>
+    /// Whether the free space is below <see cref="DiskFloors.NewData"/>. The writes in progress still fit, but the node should admit no more data.
+    /// </summary>
     public bool IsFull
     {
         get
@@ -32,17 +34,17 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
         }
     }
 
-    /// <summary>A batch has come: it knows what the next snapshot needs now.</summary>
+    /// <summary>Takes the floors from a new batch, which reflect the space that the next snapshot now needs.</summary>
     public void OnAdded(PersistBatch batch)
     {
         _isStale |= _isBesideSnapshot && !batch.IsBesideSnapshot;
         (_fullBelow, _leavesFree, _deletionsLeaveFree, _isBesideSnapshot) = (batch.FullBelow, batch.LeavesFree, batch.DeletionsLeaveFree, batch.IsBesideSnapshot);
     }
 
-    /// <summary>Whether a write may be tried.</summary>
-    /// <param name="part">What is written at once.</param>
-    /// <param name="bytes">Its size.</param>
-    /// <param name="addsNoData">See <see cref="PersistBatch.AddsNoData"/> of the whole batch.</param>
+    /// <summary>Returns true if a write may be attempted.</summary>
+    /// <param name="part">The batch or part to write.</param>
+    /// <param name="bytes">The size of the write.</param>
+    /// <param name="addsNoData">The <see cref="PersistBatch.AddsNoData"/> flag of the whole batch.</param>
     public bool Admits(PersistBatch part, long bytes, bool addsNoData = false)
     {
         if (!part.HasCommands || Leaves(_leavesFree, bytes + (options.RoomMarginBytes / 2))) return true;
@@ -51,14 +53,14 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
 
     public void OnWritten(long bytes) => _written += bytes + Entry.HeaderSize;
 
-    /// <summary>Measures the free space only now and then, because that asks the operating system.</summary>
+    /// <summary>Measures the free space, but only occasionally, because that needs a system call.</summary>
     public void LookIfDue()
     {
         if (FreeBytes == long.MaxValue || (_written >= options.RoomLookBytes && !_isBesideSnapshot)) Look();
     }
 
     /// <summary>
-    /// Measures the free space after some time. A running save uses the space that is kept for it, so what it has taken is not subtracted again.
+    /// Measures the free space periodically. A save in progress uses the space that is reserved for it, so that space is not subtracted a second time.
     /// </summary>
     public void LookAgain()
     {
@@ -85,12 +87,12 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
         _isStale = false;
     }
 
-    /// <summary>Whether so many bytes are left after a write. If none have to be, the device is not asked.</summary>
+    /// <summary>Returns true if <paramref name="left"/> bytes remain free after a write. If that is 0, the device is not queried.</summary>
     private bool Leaves(long left, long bytes)
     {
         if (left == 0) return true;
 
-        // A snapshot that is being written takes of the room that is kept for it. Until it ends, only what the log takes counts.
+        // A snapshot that is being written uses the space that is reserved for it. Until it ends, only the log's own writes are subtracted.
         bool isNear = FreeBytes - _written - bytes < 2 * left;
         if (_isStale || FreeBytes == long.MaxValue || (isNear && _written > 0 && !_isBesideSnapshot)) Look();
         return FreeBytes - _written - bytes >= left;

@@ -6,19 +6,21 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Persistence;
 
 /// <summary>
-/// Does what a node asks of its log, one group commit a step: the order of batches, what shares a sync, whether the sync or the acknowledgement comes first,
-/// what waits for room and what does not, and how it ends. The owner decides on which thread and when: in production a thread of its own, in the simulator the
-/// event queue. One thread at a time.
-/// <para>What is on disk is at all times a prefix of what was submitted: no batch is written before an older one (D9). The one exception is a drop, which only
-/// forgets what a durable snapshot covers: while a batch waits for room, a later drop overtakes it (D7).</para>
+/// Executes a node's log writes, one group commit per step. It decides the order of batches, which of them share a sync, whether the sync or the acknowledgment
+/// comes first, which writes wait for disk space, and how the log shuts down. The owner decides on which thread and when steps run: a dedicated thread in
+/// production, and the event queue in the simulator. Use it from one thread at a time.
+/// <para>
+/// The disk always holds a prefix of what was submitted: no batch is written before an older one (D9). The only exception is a drop, which removes only entries
+/// that a durable snapshot covers. While a batch waits for disk space, a later drop may overtake it (D7).
+/// </para>
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LogWork
 {
-    /// <summary>So many intervals of a full device pass between two looks at one that is not.</summary>
+    /// <summary>The interval between periodic free space measurements, as a multiple of the retry interval for a full device.</summary>
     private const int RetriesPerLook = 8;
 
-    /// <summary>More than a log takes ahead of use.</summary>
+    /// <summary>An amount of free space that exceeds what a log preallocates.</summary>
     private const long AmpleBytes = 64 << 20;
 
     private readonly ILogStorage _storage;
@@ -41,9 +43,9 @@ public sealed class LogWork
     private bool _isStopping;
     private bool _hasGivenUp;
 
-    /// <param name="storage">Opened already. Stays the caller's.</param>
-    /// <param name="options">Limits.</param>
-    /// <param name="now">The instant of the start.</param>
+    /// <param name="storage">A storage that is already open. The caller keeps ownership of it.</param>
+    /// <param name="options">The limits.</param>
+    /// <param name="now">The current time.</param>
     public LogWork(ILogStorage storage, LogWorkOptions options, TimeSpan now)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -52,40 +54,45 @@ public sealed class LogWork
         _options = options;
         _room = new LogRoom(storage, options);
 
-        // A follower may write nothing for a long time, and its free space is a metric.
+        // Measure now, because the free space is reported as a metric and a follower may write nothing for a long time.
         _room.Look();
         _flush = new FlushSchedule(options.Flush);
         _scrub = new ScrubSchedule(options.Scrub, now);
     }
 
-    /// <summary>Null: a sync that is due holds up the writes behind it. So it does with a log that is no <see cref="IBackgroundSync"/>.</summary>
+    /// <summary>
+    /// The thread for background syncs. If it is null, or the log is not an <see cref="IBackgroundSync"/>, a sync blocks the writes after it.
+    /// </summary>
     internal ISyncThread? SyncThread { get; init; }
 
-    /// <summary>Of the last step that has synced: when the step began, or the sync in the background.</summary>
+    /// <summary>The start time of the most recent sync: when its step began, or when the background sync began.</summary>
     internal TimeSpan SyncBeganAt { get; private set; }
 
     /// <summary>
-    /// Bytes that the device had free when it was looked at last. None while it refuses a write for which it claims ample room, as it does without inodes or
-    /// over a quota: the node must not promise that deletions pass then.
+    /// Gets the device's free space at the last measurement, in bytes. It is 0 while the device rejects a write despite reporting ample space, as when it has
+    /// no inodes left or a quota is exceeded. The node must not promise that deletions succeed in that case.
     /// </summary>
     public long FreeBytes => _isRefused && _isRefusedDespiteRoom && _room.FreeBytes != long.MaxValue ? 0 : _room.FreeBytes;
 
-    /// <summary>There was no room for the batch that is next, or there will be none for the next snapshot if more commands come.</summary>
+    /// <summary>Gets whether there was no disk space for the next batch, or more commands would leave none for the next snapshot.</summary>
     public bool IsFull { get; private set; }
 
-    /// <summary>Entries written and not synced at this moment.</summary>
+    /// <summary>Gets the number of entries that have been written but not synced.</summary>
     public int BufferedEntries => _flush.BufferedEntries;
 
-    /// <summary>Batches that have not been written yet.</summary>
+    /// <summary>Gets the number of batches that have not been written yet.</summary>
     public int Waiting => _waiting.Count;
 
-    /// <summary>Where the log begins for what was dropped last; 0: nothing has been since the start.</summary>
+    /// <summary>Gets the index before which entries were last dropped, or 0 if none have been dropped since startup.</summary>
     public long DroppedBefore { get; private set; }
 
-    /// <summary>Nothing is left to do: everything has been written, or a stop has given up on a disk that stays full. Call <see cref="Finish"/>.</summary>
+    /// <summary>
+    /// Gets whether a stop has no work left: either everything has been written, or the disk is still full and the rest was abandoned. If so, call
+    /// <see cref="Finish"/>.
+    /// </summary>
     public bool IsOver => _isStopping && (_waiting.Count == 0 || _hasGivenUp);
 
-    /// <summary>When the next <see cref="Step"/> is due; null: not before something is added.</summary>
+    /// <summary>Gets the time of the next <see cref="Step"/>, or null if no step is needed until a batch is added.</summary>
     public TimeSpan? NextAt
     {
         get
@@ -94,18 +101,18 @@ public sealed class LogWork
             if (IsSyncDone) return TimeSpan.MinValue;
             TimeSpan? write = _waiting.Count > 0 && !_isRefused ? TimeSpan.MinValue : IsFull ? _retryAt : null;
 
-            // Look at the free space by a timer: other programs change it, and a node that refuses commands has no write that would notice.
+            // Measure the free space on a timer, because other programs change it, and a node that rejects commands has no write that would notice.
             if (write is null && FreeBytes != long.MaxValue) write = _lookAt;
             return write is null || _flush.Deadline < write ? _flush.Deadline : write;
         }
     }
 
-    /// <summary>When the next <see cref="Scrub"/> is due; null: never.</summary>
+    /// <summary>Gets the time of the next <see cref="Scrub"/>, or null if none is scheduled.</summary>
     public TimeSpan? NextScrubAt => _isStopping ? null : _scrub.NextAt;
 
     private bool IsSyncDone => _flush.IsSyncing && SyncThread!.IsDone;
 
-    /// <summary>Takes a batch over. They come in the order of their tickets.</summary>
+    /// <summary>Takes ownership of a batch. Batches must be added in ticket order.</summary>
     public void Add(PersistBatch batch)
     {
         ArgumentNullException.ThrowIfNull(batch);
@@ -122,9 +129,10 @@ public sealed class LogWork
     public bool IsScrubDue(TimeSpan now) => NextScrubAt <= now;
 
     /// <summary>
-    /// Does what is due: the sync that what was acknowledged waits for, or else one group commit. A batch whose ticket is returned is not touched again.
+    /// Does the next step: a sync of acknowledged data if one is needed, and otherwise one group commit. A batch whose ticket has been returned is not accessed
+    /// again.
     /// </summary>
-    /// <exception cref="IOException">The device failed: nothing may be assumed of what is not durable yet.</exception>
+    /// <exception cref="IOException">The device failed. Nothing can be assumed about data that was not durable yet.</exception>
     public LogStep Step(TimeSpan now)
     {
         if (IsSyncDone || _flush.IsOverdue(now) || _flush.IsDue(now)) return new LogStep(0, Synced: StepSync(now), Refused: false);
@@ -146,7 +154,7 @@ public sealed class LogWork
         bool isRefused = false;
         while (!isRefused && bytes < _options.WriteBytesMax && _waiting.TryPeek(out PersistBatch? batch))
         {
-            // Read before the batch is given back.
+            // Read the ticket before the batch is returned to the node.
             long next = batch.Ticket;
             isRefused = !TryWrite(batch, ref bytes, now);
             if (isRefused)
@@ -173,7 +181,7 @@ public sealed class LogWork
         return new LogStep(ticket, syncs, isRefused);
     }
 
-    /// <summary>Reads the next piece of the log again; see <see cref="ILogStorage.Scrub"/>.</summary>
+    /// <summary>Rereads and verifies the next piece of the log. See <see cref="ILogStorage.Scrub"/>.</summary>
     /// <exception cref="IOException">The device failed.</exception>
     public ScrubStep Scrub(TimeSpan now)
     {
@@ -183,9 +191,10 @@ public sealed class LogWork
     }
 
     /// <summary>
-    /// Nothing more is added. What waits is still written; what finds no room, tried once more, is left with everything behind it, so that a stop ends.
+    /// Starts stopping, after which no batch may be added. The waiting batches are still written. A batch without disk space is tried once more, and is then
+    /// abandoned with all later batches, so that the stop completes.
     /// </summary>
-    /// <param name="committed">As <see cref="PersistBatch.Committed"/>, of the last batch or later.</param>
+    /// <param name="committed">The commit index, as in <see cref="PersistBatch.Committed"/>, as of the last batch or later.</param>
     public void BeginStop(long committed = 0)
     {
         _isStopping = true;
@@ -193,28 +202,30 @@ public sealed class LogWork
         _retryAt = TimeSpan.MinValue;
     }
 
-    /// <summary>Ends the log's use in order, when <see cref="IsOver"/>. What was given up had not been acknowledged: nothing that was is missing.</summary>
-    /// <returns>False: there was no room for the note that it has ended in order, and half of it may be there.</returns>
+    /// <summary>
+    /// Shuts the log down cleanly. Call it when <see cref="IsOver"/> is true. Abandoned batches were never acknowledged, so no acknowledged data is lost.
+    /// </summary>
+    /// <returns>False if there was no disk space for the clean shutdown record, which may then be partly written.</returns>
     /// <exception cref="IOException">The device failed.</exception>
     public bool Finish()
     {
         Invariant.Holds(IsOver, "a log is finished when nothing is left to do");
         try
         {
-            // What was given up may be part of what is committed.
+            // Record the commit index only if nothing was abandoned, because abandoned batches may contain committed entries.
             if (_waiting.Count == 0 && _committed > 0) _storage.Write(new PersistBatch { Committed = _committed });
             _storage.Finish();
             return true;
         }
         catch (DiskFullException)
         {
-            // Nothing is lost without the note: the next opening takes the worst for it.
+            // Nothing is lost without the record. The next startup treats the shutdown as a crash.
             return false;
         }
     }
 
-    /// <summary>Begins or ends the sync of what has been acknowledged.</summary>
-    /// <returns>It has ended.</returns>
+    /// <summary>Starts or ends the sync of acknowledged data.</summary>
+    /// <returns>True if the sync has ended.</returns>
     private bool StepSync(TimeSpan now)
     {
         if (!_flush.IsSyncing) SyncBeganAt = now;
@@ -236,17 +247,17 @@ public sealed class LogWork
         return !_flush.IsSyncing;
     }
 
-    /// <summary>Whether the log is full now, so that a snapshot makes room, and no more commands come meanwhile.</summary>
+    /// <summary>Determines whether the log is now full, so that the node frees space with a snapshot and admits no more commands in the meantime.</summary>
     private void LookForRoom(TimeSpan now)
     {
         _room.LookIfDue();
 
-        // In this order: a log that has been refused is asked to give back what it can, too.
+        // The order matters: evaluating the free space first also asks a log that had a rejected write to release what space it can.
         IsFull = _room.IsFull || _isRefused;
         if (IsFull) _retryAt = now + _options.FullRetryInterval;
     }
 
-    /// <summary>Writes a batch, in as many parts as its length calls for; goes on where a refusal has stopped it.</summary>
+    /// <summary>Writes a batch, in as many parts as its size requires. After a full disk, it resumes where it stopped.</summary>
     private bool TryWrite(PersistBatch batch, ref long bytes, TimeSpan now)
     {
         for (_parts.Begin(batch, _options.WriteBytesMax); !_parts.IsDone; _parts.OnWritten())
@@ -266,7 +277,7 @@ public sealed class LogWork
             if (part.DropBefore is not null) _room.Look();
             DroppedBefore = Math.Max(DroppedBefore, part.DropBefore ?? 0);
 
-            // What follows a gap that has been closed is written when it is durable that it is closed.
+            // The entries after a closed gap are written only once the closing of the gap is durable.
             if (_parts.ClosesGap) Sync();
         }
 
@@ -287,10 +298,11 @@ public sealed class LogWork
     }
 
     /// <summary>
-    /// Cuts the log where the furthest of the waiting batches does that leaves nothing of those before it: what they write need not be written at all. What is
-    /// on disk then is what that batch begins with, and a prefix of what was submitted still. Their tickets come back with its own.
+    /// Applies the truncation of the latest waiting batch whose truncation would remove everything that the earlier waiting batches write, so that those
+    /// batches need not be written at all. The disk is then in the state with which that batch begins, which is still a prefix of what was submitted. The
+    /// tickets of the skipped batches complete with that batch's ticket.
     /// </summary>
-    /// <returns>The log is shorter: it is worth another try, with drops that may go further now.</returns>
+    /// <returns>True if the log was truncated. The write is then worth retrying, because drops may now go further.</returns>
     private bool TryCut(TimeSpan now)
     {
         _part.Reset();
@@ -311,18 +323,19 @@ public sealed class LogWork
                 (_part.TruncateFrom, _part.RestartsBehind) = (from, batch.RestartsBehind);
                 _part.HardState = hardState;
 
-                // A drop goes with the batch that asks for it. One beyond the cut is of a log that begins anew, which asks again.
+                // Include only the drops of earlier batches, because a batch's own drop is written with that batch. A drop beyond the truncation belongs to a
+                // log that restarts, which requests it again.
                 _part.DropBefore = dropped > 0 && dropped <= from ? dropped : null;
             }
 
             dropped = Math.Max(dropped, batch.DropBefore ?? 0);
             lowest = Math.Min(lowest, LowestIndex(batch));
 
-            // The end of a recovery is written with its own batch, and not passed over (Y2).
+            // The end of a recovery must be written with its own batch, so that batch is never skipped (Y2).
             if (batch.Recovery is not null) break;
         }
 
-        // Of no use where it spares no write and lets no drop go further: the log is only ever appended to.
+        // Truncating early is useless if it saves no write and lets no drop go further, because the log is append-only.
         if (until <= _cutTicket || (until == _waiting.Peek().Ticket && wanted <= _part.TruncateFrom)) return false;
         if (!TryWritePart(_part)) return false;
         _parts.Forget();
@@ -333,8 +346,8 @@ public sealed class LogWork
         return true;
     }
 
-    /// <summary>Lets the furthest drop that waits overtake what it waits behind.</summary>
-    /// <returns>Something has been dropped: it is worth another try.</returns>
+    /// <summary>Executes the furthest waiting drop ahead of the batches that precede it.</summary>
+    /// <returns>True if something was dropped, so that the write is worth retrying.</returns>
     private bool TryMakeRoom()
     {
         long drop = FindDrop();
@@ -350,8 +363,9 @@ public sealed class LogWork
     }
 
     /// <summary>
-    /// How far the drops that wait may go at once: no further than what any batch before them writes or cuts. What is on disk from there on may differ from
-    /// what the snapshot covers, and without what precedes it it would be taken for what follows the snapshot.
+    /// Returns how far the waiting drops may go immediately: no further than the lowest index that any earlier batch writes or truncates. From that index on,
+    /// the entries on disk may differ from what the snapshot covers, and without their predecessors they would be mistaken for the entries that follow the
+    /// snapshot.
     /// </summary>
     private long FindDrop()
     {

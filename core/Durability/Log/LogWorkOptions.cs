@@ -7,22 +7,22 @@ namespace DEngine.Core.Persistence;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogWorkOptions
 {
-    /// <summary>How much may be acknowledged before it is synced (memory-first persistence); null: nothing.</summary>
+    /// <summary>Gets how much may be acknowledged before it is synced (memory-first persistence), or null to always sync first.</summary>
     public FlushLimits? Flush { get; init; }
 
-    /// <summary>How fast the log is read again, to find damage; null: not at all.</summary>
+    /// <summary>Gets how fast the log is reread to detect corruption, or null to disable scrubbing.</summary>
     public ScrubLimits? Scrub { get; init; }
 
-    /// <summary>How long a batch that found no room waits before it is tried again; above 0.</summary>
+    /// <summary>Gets how long a batch waits after a full disk before it is retried. It must be positive.</summary>
     public TimeSpan FullRetryInterval { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
-    /// Bytes of payload that one write has, 1 and up; one entry is always written whole. A larger batch becomes several writes, and a group commit takes no
-    /// further batch when it has so many.
+    /// Gets the maximum size of one write, in bytes, which must be at least 1. A single entry is always written whole. A larger batch is split into several
+    /// writes, and a group commit takes no further batch once it has reached this size.
     /// </summary>
     public long WriteBytesMax { get; init; } = 16 << 20;
 
-    /// <summary>After so many bytes written the work looks again how much room there is; 1 and up.</summary>
+    /// <summary>Gets the number of bytes written after which the free space is measured again. The minimum is 1.</summary>
     public long RoomLookBytes { get; init; } = 1 << 20;
 
     /// <summary>

@@ -70,10 +70,16 @@ public sealed class PersistBatch
     /// </summary>
     public long FullBelow { get; set; }
 
-    /// <summary>In place of <see cref="LeavesFree"/> for commands that add no data; null: the node has no key-value store, so none is known as such.</summary>
+    /// <summary>
+    /// The floor that replaces <see cref="LeavesFree"/> for commands that add no data. It is null if the node has no key-value store, in which case no command
+    /// is known to add no data.
+    /// </summary>
     internal long? DeletionsLeaveFree { get; set; }
 
-    /// <summary>Its commands add no data, by the word of the application's state machines, which the log cannot ask. They pass as deletions do.</summary>
+    /// <summary>
+    /// Whether the batch's commands add no data according to the application's state machines, which the log cannot query. Such commands are treated as
+    /// deletions.
+    /// </summary>
     internal bool AddsNoData { get; set; }
 
     /// <summary>
@@ -126,7 +132,7 @@ public sealed class PersistBatch
         while (EntryCount > 0 && _entries[EntryCount - 1].Index >= fromIndex) _entries[--EntryCount] = default;
         if (EntryCount == 0) TruncateFrom = Math.Min(TruncateFrom ?? fromIndex, fromIndex);
 
-        // Commands that are gone must not make the rest wait for room.
+        // Recompute the flags, so that removed commands do not make the rest of the batch wait for disk space.
         HasMembership = HasCommands = false;
         foreach (ref readonly Entry entry in Entries) Note(entry.Kind);
     }

@@ -4,11 +4,11 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Persistence;
 
 /// <summary>
-/// Tickets: how a node learns what is durable without ever waiting. A sealed batch carries a ticket; when the ticket comes back, the hard state and the log as
-/// they were when it was sealed are durable, less what has been cut since. Invariant: <see cref="DurableIndex"/> &lt;= last index.
+/// Tracks tickets, through which a node learns what is durable without ever blocking. Each sealed batch has a ticket. When the ticket completes, the hard state
+/// and the log as of sealing are durable, except for what has been truncated since. Invariant: <see cref="DurableIndex"/> &lt;= last index.
 /// </summary>
-/// <param name="durableIndex">Where the log ends that was read from the disk.</param>
-/// <param name="durableHardState">Term and vote as read from the disk.</param>
+/// <param name="durableIndex">The last index of the log that was read from disk.</param>
+/// <param name="durableHardState">The term and vote that were read from disk.</param>
 internal sealed class PersistTickets(long durableIndex, HardState durableHardState)
 {
     private readonly Queue<PendingTicket> _pending = new();
@@ -16,19 +16,19 @@ internal sealed class PersistTickets(long durableIndex, HardState durableHardSta
     /// <summary>Highest index up to which the log is durable.</summary>
     public long DurableIndex { get; private set; } = durableIndex;
 
-    /// <summary>Term and vote as last made durable.</summary>
+    /// <summary>The last durable term and vote.</summary>
     public HardState DurableHardState { get; private set; } = durableHardState;
 
-    /// <summary>The latest ticket handed out; 0 before the first.</summary>
+    /// <summary>The latest ticket that was issued, or 0 before the first.</summary>
     public long Last { get; private set; }
 
-    /// <summary>The latest ticket that has come back.</summary>
+    /// <summary>The latest ticket that has completed.</summary>
     public long Durable { get; private set; }
 
-    /// <summary>When the oldest batch was sealed that is not durable yet; null when all are.</summary>
+    /// <summary>The time at which the oldest batch that is not durable yet was sealed, or null if all batches are durable.</summary>
     public TimeSpan? PendingSince => _pending.TryPeek(out PendingTicket oldest) ? oldest.SealedAt : null;
 
-    /// <summary>Hands out the ticket of a batch: it vouches for the log and the hard state as they are now.</summary>
+    /// <summary>Issues the ticket for a batch. The ticket covers the log and the hard state as they are now.</summary>
     public long Seal(long lastIndex, HardState hardState, TimeSpan now)
     {
         Invariant.Holds(lastIndex >= DurableIndex, "what is durable is in the log (D1)", lastIndex, DurableIndex);
@@ -37,7 +37,7 @@ internal sealed class PersistTickets(long durableIndex, HardState durableHardSta
         return Last;
     }
 
-    /// <summary>A ticket has come back: everything up to it is durable.</summary>
+    /// <summary>Records that a ticket has completed, so that everything up to it is durable.</summary>
     public void Complete(long ticket)
     {
         Invariant.Holds(ticket <= Last, "only tickets that were handed out come back (D3)", ticket, Last);
@@ -54,8 +54,8 @@ internal sealed class PersistTickets(long durableIndex, HardState durableHardSta
     }
 
     /// <summary>
-    /// The log was cut behind <paramref name="lastIndex"/>: tickets under way vouch for no more than that, whatever is appended there next (the "ABA"
-    /// race: an old completion must not vouch for an entry that has replaced the one it wrote; invariant D2).
+    /// Records that the log was truncated after <paramref name="lastIndex"/>. Pending tickets then cover nothing beyond that index, whatever is appended there
+    /// next. This prevents an ABA race, in which an old completion would cover an entry that has replaced the one that it wrote (invariant D2).
     /// </summary>
     public void Truncate(long lastIndex)
     {
@@ -67,7 +67,9 @@ internal sealed class PersistTickets(long durableIndex, HardState durableHardSta
         }
     }
 
-    /// <summary>The log begins anew behind a durable snapshot, which vouches for everything up to its end, whatever tickets are under way.</summary>
+    /// <summary>
+    /// Records that the log restarts after a durable snapshot. The snapshot makes everything up to its index durable, regardless of pending tickets.
+    /// </summary>
     public void Restart(long snapshotIndex)
     {
         for (int i = _pending.Count; i > 0; i--) _pending.Enqueue(_pending.Dequeue() with { LastIndex = snapshotIndex });

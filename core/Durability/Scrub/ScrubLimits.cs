@@ -2,11 +2,15 @@ using System.ComponentModel;
 
 namespace DEngine.Core.Scrub;
 
-/// <summary>How fast a node reads again what it keeps on disk, to find damage while it still has everything in memory.</summary>
-/// <param name="BytesPerSecond">The most that is read for it, by the log's thread and by the snapshots' each; 1 and up.</param>
-/// <param name="Interval">From the beginning of one pass over everything to the beginning of the next, at least; above 0. The start reads everything, so the
-/// first pass begins so long after it.</param>
-/// <param name="PieceBytes">The most that is read at a time, so that nothing waits long for it; 1 and up. One record or chunk is always read whole.</param>
+/// <summary>Limits how fast a node rereads its data on disk, which it does to detect corruption while it still has everything in memory.</summary>
+/// <param name="BytesPerSecond">The maximum read rate, which applies separately to the log's thread and to the snapshot thread. The minimum is 1.</param>
+/// <param name="Interval">
+/// The minimum time from the start of one pass over all data to the start of the next. It must be positive. Startup reads everything, so the first pass begins
+/// this long after startup.
+/// </param>
+/// <param name="PieceBytes">
+/// The maximum number of bytes to read in one step, so that other work does not wait long. The minimum is 1. A record or chunk is always read whole.
+/// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ScrubLimits(long BytesPerSecond, TimeSpan Interval, int PieceBytes)
 {

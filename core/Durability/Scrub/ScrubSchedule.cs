@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Scrub;
 
-/// <summary>When the next piece of what is on disk is to be read again. One thread: the one that drives the storage.</summary>
+/// <summary>Schedules the steps of a scrub, which rereads the data on disk. Use it only on the thread that drives the storage.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ScrubSchedule
 {
@@ -11,8 +11,8 @@ public sealed class ScrubSchedule
     private TimeSpan _passBegan;
     private TimeSpan _next;
 
-    /// <param name="limits">Null: nothing is read again.</param>
-    /// <param name="now">The instant of the start.</param>
+    /// <param name="limits">The limits, or null to disable scrubbing.</param>
+    /// <param name="now">The current time.</param>
     public ScrubSchedule(ScrubLimits? limits, TimeSpan now)
     {
         limits?.Validate();
@@ -20,13 +20,13 @@ public sealed class ScrubSchedule
         _passBegan = _next = limits is null ? now : now + limits.Interval;
     }
 
-    /// <summary>When the next piece is due; null: never.</summary>
+    /// <summary>Gets the time of the next step, or null if scrubbing is disabled.</summary>
     public TimeSpan? NextAt => _limits is null ? null : _next;
 
-    /// <summary>The most that the next piece may have.</summary>
+    /// <summary>Gets the maximum number of bytes to read in the next step.</summary>
     public int PieceBytes => _limits?.PieceBytes ?? 0;
 
-    /// <summary>A piece has been read. Only with limits: without them none is due.</summary>
+    /// <summary>Records a completed step. Call it only if the schedule has limits, because otherwise no step is scheduled.</summary>
     public void OnStep(in ScrubStep step, TimeSpan now)
     {
         Invariant.Holds(_limits is not null, "a piece is read only when one is due");

@@ -20,7 +20,10 @@ namespace DEngine.Core.Scrub;
 public readonly record struct ScrubStep(
     long Bytes, bool EndsPass, string Repaired = "", string Damage = "", long DropThrough = 0, SnapshotId DamagedSnapshot = default)
 {
-    /// <summary>A read that the system has refused, with file and error; null: none. The rest of that file is left for the next pass.</summary>
+    /// <summary>
+    /// A description of a read that failed with an I/O error, including the file and the error, or null if there was none. The rest of that file is left for
+    /// the next pass.
+    /// </summary>
     internal string? ReadFailure { get; init; }
 
     /// <summary>Gets the result for a storage that has nothing to verify: no bytes were read, and the verification pass is complete.</summary>

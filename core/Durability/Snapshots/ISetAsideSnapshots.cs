@@ -3,16 +3,16 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Snapshots;
 
-/// <summary>An <see cref="ISnapshotStorage"/> from which a start can take back a snapshot that an earlier start has set aside.</summary>
+/// <summary>An <see cref="ISnapshotStorage"/> from which startup can reinstate a snapshot that an earlier startup has set aside.</summary>
 internal interface ISetAsideSnapshots
 {
-    /// <summary>Newest first. A position that also has a snapshot in use is left out.</summary>
+    /// <summary>Returns the snapshots that have been set aside, newest first. Positions that also have a snapshot in use are omitted.</summary>
     IReadOnlyList<SnapshotId> ListSetAside();
 
-    /// <summary>As <see cref="ISnapshotStorage.Load"/>. The snapshot stays set aside.</summary>
-    /// <exception cref="StorageDamagedException">It is still damaged.</exception>
+    /// <summary>Loads a snapshot that has been set aside, as <see cref="ISnapshotStorage.Load"/> does. The snapshot stays set aside.</summary>
+    /// <exception cref="StorageDamagedException">The snapshot is still corrupted.</exception>
     SnapshotId LoadSetAside(SnapshotId snapshot, SnapshotRestore restore);
 
-    /// <summary>Puts the snapshot into use again, durably.</summary>
+    /// <summary>Durably puts a snapshot back into use.</summary>
     void TakeBack(SnapshotId snapshot);
 }

@@ -4,15 +4,15 @@ using DEngine.Core.Nodes;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// Where a node leaves what is to be done about snapshots. In production a thread of its own does it; in the simulator the event queue does. Neither holds up
-/// the log's disk or the loop.
+/// Accepts a node's snapshot requests. A dedicated thread executes them in production, and the event queue does in the simulator. Neither blocks the log's
+/// writes or the event loop.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISnapshotPort
 {
     /// <summary>
-    /// Takes a request over and returns at once; <see cref="Node.OnSnapshot"/> is called later, from the loop. Requests of one kind are done in the order in
-    /// which they came.
+    /// Takes ownership of a request, and returns immediately. The event loop later calls <see cref="Node.OnSnapshot"/>. Requests of the same kind are executed
+    /// in the order in which they were submitted.
     /// </summary>
     void Submit(SnapshotRequest request);
 }

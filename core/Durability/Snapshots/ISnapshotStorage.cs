@@ -8,16 +8,20 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// The seam for whatever keeps a node's snapshots. At most one is being written and at most one is coming in at a time. Called by one thread at a time;
-/// calls may block.
+/// Stores a node's snapshots. At any time, at most one snapshot is being written and at most one is being received. Only one thread calls the storage at a
+/// time, and calls may block.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISnapshotStorage : IDisposable
 {
-    /// <summary>What <see cref="Read"/> returns when it has compared a portion of what precedes the bytes, and is to be called again.</summary>
+    /// <summary>
+    /// The result of <see cref="Read"/> when it has only verified a portion of the data before the requested bytes, and must be called again.
+    /// </summary>
     const int ReadGoesOn = -1;
 
-    /// <summary>What is kept free for the log may be used: the log is full, and nothing but a snapshot makes room for it.</summary>
+    /// <summary>
+    /// Sets whether a snapshot may use the space that is reserved for the log. This is allowed when the log is full and only a snapshot can free space for it.
+    /// </summary>
     bool MayUseReserve
     {
         set
@@ -25,88 +29,99 @@ public interface ISnapshotStorage : IDisposable
         }
     }
 
-    /// <summary>Finds the newest whole snapshot and tidies up what an earlier process left half written. Once, before any other call.</summary>
-    /// <returns>None: there is none.</returns>
+    /// <summary>Finds the newest complete snapshot, and cleans up what an earlier process left partly written. Call it once, before any other member.</summary>
+    /// <returns>The snapshot's ID, or the default value if there is no snapshot.</returns>
     SnapshotId Open();
 
-    /// <summary>Hands every piece of a snapshot to <paramref name="restore"/>, in order.</summary>
-    /// <returns>Its name, as what was read has it; bits that had turned over have been put right.</returns>
-    /// <exception cref="StorageDamagedException">It cannot be read back as it was written.</exception>
-    /// <exception cref="InvalidDataException">Another version wrote it.</exception>
+    /// <summary>Passes every piece of a snapshot to <paramref name="restore"/>, in order.</summary>
+    /// <returns>The ID of the snapshot as it was read, after any flipped bits have been repaired.</returns>
+    /// <exception cref="StorageDamagedException">The snapshot is corrupted.</exception>
+    /// <exception cref="InvalidDataException">A different version wrote the snapshot.</exception>
     SnapshotId Load(SnapshotId snapshot, SnapshotRestore restore);
 
-    /// <summary>The newest whole snapshot that is older than another one; none: there is none.</summary>
+    /// <summary>Returns the newest complete snapshot that is older than the given one, or the default value if there is none.</summary>
     SnapshotId OlderThan(SnapshotId snapshot);
 
-    /// <summary>Takes a damaged snapshot out of use, durably; what there is of it is kept for people to look at.</summary>
+    /// <summary>Durably takes a corrupted snapshot out of use. Its data is kept for inspection.</summary>
     void SetAside(SnapshotId snapshot);
 
-    /// <summary>Removes a snapshot that no start is to find, durably; nothing happens when it is gone already.</summary>
+    /// <summary>Durably removes a snapshot, so that startup cannot find it. Does nothing if the snapshot does not exist.</summary>
     void Remove(SnapshotId snapshot);
 
-    /// <summary>Begins to write a snapshot; what was being written before is dropped.</summary>
-    /// <param name="last">Position of the last entry whose effect is in it.</param>
-    /// <param name="level">The feature level that a reader has to know.</param>
-    /// <exception cref="DiskFullException">No room; nothing is left of it.</exception>
+    /// <summary>Starts writing a snapshot. Any snapshot that was still being written is discarded.</summary>
+    /// <param name="last">The position of the last entry that the snapshot includes.</param>
+    /// <param name="level">The feature level that a reader must support.</param>
+    /// <exception cref="DiskFullException">The disk is full. Nothing of the snapshot remains.</exception>
     void BeginWrite(LogPosition last, FeatureLevel level = default);
 
     /// <summary>Writes the next piece.</summary>
-    /// <exception cref="DiskFullException">No room. The caller drops it by <see cref="DropWrite"/>.</exception>
+    /// <exception cref="DiskFullException">The disk is full. The caller must discard the snapshot with <see cref="DropWrite"/>.</exception>
     void Write(SnapshotSection section, ReadOnlySpan<byte> piece);
 
-    /// <summary>Completes it: durable, content and name, on return.</summary>
-    /// <exception cref="DiskFullException">No room. The caller drops it by <see cref="DropWrite"/>.</exception>
+    /// <summary>Completes the snapshot. On return, both its content and its name are durable.</summary>
+    /// <exception cref="DiskFullException">The disk is full. The caller must discard the snapshot with <see cref="DropWrite"/>.</exception>
     SnapshotId FinishWrite();
 
     /// <summary>Removes what has been written so far.</summary>
     void DropWrite();
 
-    /// <summary>Reads bytes of a snapshot as they travel. What is damaged does not: everything up to their end has been compared with its checksums.</summary>
-    /// <remarks>A read at offset 0, even of no bytes, has them compared anew.</remarks>
-    /// <returns>Fewer bytes than asked for at the end; 0 when there is no such snapshot any more; or <see cref="ReadGoesOn"/>.</returns>
-    /// <exception cref="StorageDamagedException">It is damaged at or before these bytes.</exception>
+    /// <summary>
+    /// Reads the raw bytes of a snapshot, to send them to a peer. Corrupted bytes are never returned: the checksums are verified up to the end of the requested
+    /// range.
+    /// </summary>
+    /// <remarks>A read at offset 0, even an empty one, restarts the verification from the beginning.</remarks>
+    /// <returns>
+    /// The number of bytes read, which is less than requested at the end of the snapshot; 0 if the snapshot no longer exists; or <see cref="ReadGoesOn"/>.
+    /// </returns>
+    /// <exception cref="StorageDamagedException">The snapshot is corrupted in or before the requested range.</exception>
     int Read(SnapshotId snapshot, long offset, Span<byte> bytes);
 
     /// <summary>
-    /// Reads the next piece of the snapshots that are kept again and compares it with its checksums. A damaged one that an older start could need is left where
-    /// it is until a newer one is durable; any other is set aside.
+    /// Rereads the next piece of the retained snapshots, and verifies its checksums. A corrupted snapshot that startup could still need is left in place until
+    /// a newer one is durable. Any other corrupted snapshot is set aside.
     /// </summary>
-    /// <param name="bytesMax">How much to read; 1 and up. One chunk is read whole however long it is.</param>
+    /// <param name="bytesMax">The number of bytes to read, at least 1. A chunk is always read in full, even if it is longer.</param>
     ScrubStep Scrub(int bytesMax) => ScrubStep.Nothing;
 
-    /// <summary>Whether older snapshots keep so much room that they are not worth having.</summary>
+    /// <summary>Gets whether the older snapshots use so much disk space that they are not worth keeping.</summary>
     bool AreOlderCostly => false;
 
-    /// <summary>Places that <see cref="Load"/> has put right so far.</summary>
+    /// <summary>Gets the number of errors that <see cref="Load"/> has repaired so far.</summary>
     int Repairs => 0;
 
-    /// <summary>Begins to take in a snapshot, or goes on where an earlier attempt, of an earlier process even, has stopped.</summary>
-    /// <returns>How many bytes are there.</returns>
-    /// <exception cref="DiskFullException">No room; nothing is left of it.</exception>
+    /// <summary>Starts receiving a snapshot, or resumes an earlier attempt, even one by an earlier process.</summary>
+    /// <returns>The number of bytes that have already been received.</returns>
+    /// <exception cref="DiskFullException">The disk is full. Nothing of the snapshot remains.</exception>
     long BeginReceive(SnapshotId snapshot);
 
-    /// <summary>Writes bytes behind those that are there.</summary>
-    /// <exception cref="DiskFullException">No room. None of the bytes count; may be tried again.</exception>
+    /// <summary>Appends bytes to those that have already been received.</summary>
+    /// <exception cref="DiskFullException">The disk is full. None of the bytes count as received, and the call may be retried.</exception>
     void Receive(ReadOnlySpan<byte> bytes);
 
     /// <summary>
-    /// All bytes are there: checks the next few of them and hands their pieces to <paramref name="restore"/>; with the last ones it makes the snapshot durable
-    /// under its name. Called until it is over, with the same restore; any other <see cref="BeginReceive"/> gives it up.
+    /// Verifies the next portion of a completely received snapshot, and passes its pieces to <paramref name="restore"/>. After the last portion, it makes the
+    /// snapshot durable under its final name. Call it repeatedly with the same restore until it finishes. Another call to <see cref="BeginReceive"/> abandons
+    /// the verification.
     /// </summary>
-    /// <exception cref="DiskFullException">No room for its name. It may be checked again, from its beginning, with a new restore.</exception>
+    /// <exception cref="DiskFullException">
+    /// The disk has no space for the snapshot's name. The snapshot may be verified again from the beginning, with a new restore.
+    /// </exception>
     SnapshotCheck FinishReceive(SnapshotRestore restore);
 
-    /// <summary>The node has taken a received snapshot over. Until this call or <see cref="Remove"/> its log may rest on the one before (K2).</summary>
+    /// <summary>
+    /// Records that the node has adopted a received snapshot. Until this method or <see cref="Remove"/> is called, the node's log may still depend on the
+    /// previous snapshot (K2).
+    /// </summary>
     void Keep(SnapshotId snapshot)
     {
     }
 
-    /// <summary>Removes what has come of a snapshot that ends before an index. To receive it, it has to be begun again.</summary>
+    /// <summary>Removes the received part of a snapshot that ends before an index. Receiving that snapshot then has to start again.</summary>
     void DropReceivedBefore(long index);
 
-    /// <summary>Removes everything that no start needs: it takes room that is needed now.</summary>
+    /// <summary>Frees disk space by removing everything that startup does not need.</summary>
     void MakeRoom() => Retain(1);
 
-    /// <summary>Removes all whole snapshots but the newest <paramref name="count"/>, and likewise those that were set aside.</summary>
+    /// <summary>Removes all complete snapshots except the newest <paramref name="count"/>, and does the same for those that were set aside.</summary>
     void Retain(int count);
 }

@@ -3,15 +3,15 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Snapshots;
 
-/// <summary>The snapshot that a follower is receiving, and in which term it was last sent.</summary>
+/// <summary>Tracks the snapshot that a follower is receiving, and the term in which it was last sent.</summary>
 internal sealed class IncomingSnapshot
 {
     private SnapshotId _snapshot;
     private long _term;
 
     /// <summary>
-    /// A part of a snapshot has come from the leader of a term. False when it is of an older one: a late copy must not push out the newer one that has begun to
-    /// come. A new leader may have an older one, and no other.
+    /// Records that part of a snapshot has arrived from the leader of a term. Returns false if it belongs to an older snapshot from the same term, because a
+    /// delayed message must not displace a newer transfer. An older snapshot from a new leader is accepted, because that leader may have no other.
     /// </summary>
     public bool TryReceive(SnapshotId snapshot, long term)
     {

@@ -4,45 +4,45 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// Drops the part of a log that a snapshot covers (paper §7), less what followers a little behind may still need; but memory has a limit. The disk drops the
-/// same part later, so it may owe that.
+/// Drops the part of the log that a snapshot covers (paper §7), but keeps entries that slightly lagging followers may still need, as far as the memory limit
+/// allows. The disk drops the same part later, so that drop may still be pending.
 /// </summary>
 internal sealed class LogCompaction(SnapshotPolicy policy)
 {
     /// <summary>
-    /// While a snapshot is getting on to a peer, the log may hold so many times what it may otherwise: what follows the snapshot must still be there when it
-    /// has arrived, or another one would have to be sent, for as long as clients write.
+    /// The factor by which the log may exceed its usual limit while a snapshot is being sent to a peer. The entries after the snapshot must still exist when it
+    /// has arrived. Otherwise, another snapshot would have to be sent, and so on for as long as clients write.
     /// </summary>
     public const int GrowthForTransfer = 4;
 
     /// <summary>
-    /// The disk may hold what the log here does not begin with any more: of a former life, which ended before it had dropped it, of before a leader's
-    /// snapshot, or in files that hold nothing else but what was cut.
+    /// Whether the disk may still hold entries from before the start of the in-memory log. They may be from an earlier incarnation that ended before dropping
+    /// them, from before a leader's snapshot, or in files that otherwise hold only truncated entries.
     /// </summary>
     private bool _isDropOwed = true;
 
-    /// <summary>The last entry of a part of the log that is damaged on disk: it is dropped as soon as a snapshot covers it (Y4).</summary>
+    /// <summary>The last index of a part of the log that is corrupted on disk. That part is dropped as soon as a snapshot covers it (Y4).</summary>
     public long DamagedThrough { get; set; }
 
-    /// <summary>Bytes of entries that the log may hold, before everything that a snapshot covers is dropped.</summary>
+    /// <summary>Returns the size that the log may reach before everything that a snapshot covers is dropped.</summary>
     public long BytesMax(long snapshotBytes, bool isSendingSnapshot) =>
         Math.Min(policy.LogBytesBeside(snapshotBytes) * (isSendingSnapshot ? GrowthForTransfer : 1), policy.LogBytesInTransferMax);
 
-    /// <summary>Entries were cut, which may be all that kept a file of the log.</summary>
+    /// <summary>Records a truncation. The truncated entries may have been the only reason to keep a log file.</summary>
     public void OnTruncated() => _isDropOwed = true;
 
-    /// <summary>Drops what need not be kept.</summary>
+    /// <summary>Drops the entries that no longer need to be kept.</summary>
     /// <param name="log">The log.</param>
-    /// <param name="snapshotIndex">What the newest snapshot covers.</param>
-    /// <param name="transferIndex">What the oldest snapshot covers that is on its way to a peer: the log has to go on from there.</param>
+    /// <param name="snapshotIndex">The last index that the newest snapshot covers.</param>
+    /// <param name="transferIndex">The last index of the oldest snapshot that is being sent to a peer. The entries after it must be kept.</param>
     /// <param name="appliedIndex">
-    /// What has been applied: the rest is still to be read from the log. For an archive it may lie before the log's base. The disk then keeps the base's entry,
-    /// or every start would cost the log one more entry.
+    /// The index up to which entries have been applied. Later entries still have to be read from the log. For an archive, this index may be before the log's
+    /// base. The disk then keeps the base's entry, because otherwise the log would lose one more entry at every startup.
     /// </param>
-    /// <param name="keepsLeast">Nothing is kept that the newest snapshot covers.</param>
-    /// <param name="beforeDrop">Told the last entry that goes.</param>
+    /// <param name="keepsLeast">True to keep nothing that the newest snapshot covers, apart from <paramref name="retainedBytes"/>.</param>
+    /// <param name="beforeDrop">Called with the index of the last entry to drop, before the entries are dropped.</param>
     /// <param name="retainedBytes">The size up to which the log keeps its usual entries despite <paramref name="keepsLeast"/>.</param>
-    /// <returns>Whether the disk is to drop what precedes the log.</returns>
+    /// <returns>True if the disk should drop the entries before the start of the log.</returns>
     public bool Compact(
         RaftLog log, long snapshotIndex, long transferIndex, long appliedIndex, bool keepsLeast, Action<long>? beforeDrop = null, long retainedBytes = 0)
     {

@@ -5,9 +5,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// Bytes of a snapshot on their way between the loop and the thread of the snapshots, in an array that is used again. A new array for each message would mean
-/// thousands of large ones for one transfer, and the garbage collector goes through a whole large state to find that they are not needed any more. One thread
-/// at a time; the last user releases them. Those that are never released are garbage like any other.
+/// Holds snapshot bytes in a pooled array while they pass between the event loop and the snapshot thread. A new array for each message would mean thousands of
+/// large allocations per transfer, and the garbage collector would have to traverse the whole state to free them. Use it from one thread at a time. The last
+/// user should release it. An array that is never released is garbage-collected as usual.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotBytes
@@ -20,16 +20,16 @@ public sealed class SnapshotBytes
         Length = length;
     }
 
-    /// <summary>How many; 0 and up.</summary>
+    /// <summary>Gets the number of bytes.</summary>
     public int Length { get; private set; }
 
-    /// <summary>Valid until <see cref="Release"/>.</summary>
+    /// <summary>Gets the bytes, which are valid until <see cref="Release"/> is called.</summary>
     public Span<byte> Span => _array.AsSpan(0, Length);
 
-    /// <summary>Room for so many, with anything in it.</summary>
+    /// <summary>Rents a buffer of the given length. Its initial content is undefined.</summary>
     public static SnapshotBytes Rent(int length) => new(length == 0 ? [] : ArrayPool<byte>.Shared.Rent(length), length);
 
-    /// <summary>A copy.</summary>
+    /// <summary>Returns a pooled copy of the bytes.</summary>
     public static SnapshotBytes CopyOf(ReadOnlySpan<byte> bytes)
     {
         SnapshotBytes copy = Rent(bytes.Length);
@@ -37,14 +37,14 @@ public sealed class SnapshotBytes
         return copy;
     }
 
-    /// <summary>There are fewer than there was room for.</summary>
+    /// <summary>Reduces the length, when fewer bytes were written than were rented.</summary>
     public void Shorten(int length)
     {
         Invariant.Holds(length >= 0 && length <= Length, "bytes are only left out at the end", length, Length);
         Length = length;
     }
 
-    /// <summary>They are not needed any more, and none are here from now on. Again does nothing.</summary>
+    /// <summary>Returns the array to the pool, and leaves this object empty. Further calls do nothing.</summary>
     public void Release()
     {
         byte[] array = _array;

@@ -11,7 +11,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// Everything replicated as of one applied entry, held still while the node goes on. Made by the loop; written out by one other thread, piece by piece.
+/// All replicated state as of one applied entry, which stays unchanged while the node continues. The event loop creates the capture, and one other thread
+/// writes it out piece by piece.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotCapture : IDisposable
@@ -43,13 +44,13 @@ public sealed class SnapshotCapture : IDisposable
         _time = time;
     }
 
-    /// <summary>The feature level that a reader has to know.</summary>
+    /// <summary>Gets the feature level that a reader must support.</summary>
     public FeatureLevel Level { get; init; }
 
-    /// <summary>Position of the last entry whose effect is in it.</summary>
+    /// <summary>Gets the position of the last entry that the capture includes.</summary>
     public LogPosition Last { get; }
 
-    /// <summary>What the state machine was told when it was captured; null: it was told nothing, or there is no state.</summary>
+    /// <summary>The purpose that was passed to the state machine when it was captured, or null if none was passed or there is no state.</summary>
     internal CapturePurpose? Purpose { get; init; }
 
     /// <inheritdoc cref="SnapshotDigest.DateMs"/>
@@ -58,21 +59,25 @@ public sealed class SnapshotCapture : IDisposable
     /// <summary>See <see cref="AccessSection"/>.</summary>
     internal ReadOnlyMemory<byte> Access { get; init; }
 
-    /// <summary>Null: there is no store, or no date.</summary>
+    /// <summary>The times of the store's revisions, or null if there is no store or no date.</summary>
     internal Timeline? Timeline { get; init; }
 
-    /// <summary>See <see cref="SnapshotSection.ArchivedMembers"/>; null: this is for no archive, or they have been written.</summary>
+    /// <summary>
+    /// See <see cref="SnapshotSection.ArchivedMembers"/>. It is null if the capture is not for an archive, or the section has already been written.
+    /// </summary>
     internal Membership? ArchivedMembers { private get; set; }
 
-    /// <summary>See <see cref="SnapshotSection.Origin"/>; none: it is not needed, or has been written.</summary>
+    /// <summary>
+    /// See <see cref="SnapshotSection.Origin"/>. It is <see cref="HistoryId.None"/> if the section is not needed, or has already been written.
+    /// </summary>
     internal HistoryId Origin { private get; set; }
 
-    /// <summary>What a witness keeps in place of a snapshot.</summary>
+    /// <summary>Creates the capture that a witness keeps in place of a full snapshot.</summary>
     internal static SnapshotCapture WithoutData(LogPosition last, Membership? membership) =>
         new(last, membership, null, null, 0, 0, TimeSpan.Zero) { Level = membership?.Level ?? default };
 
-    /// <summary>Writes the next piece; false, with nothing written, when there are no more.</summary>
-    /// <exception cref="StateDivergedException">The state is not what its own digest says: something other than a command has changed it.</exception>
+    /// <summary>Writes the next piece. Returns false, and writes nothing, if there are no more pieces.</summary>
+    /// <exception cref="StateDivergedException">The state does not match its own digest, because something other than a command has changed it.</exception>
     public bool WriteNext(IBufferWriter<byte> output, out SnapshotSection section)
     {
         ArgumentNullException.ThrowIfNull(output);
@@ -125,10 +130,12 @@ public sealed class SnapshotCapture : IDisposable
     /// <inheritdoc cref="IReadsAhead.ReadAhead"/>
     internal bool ReadAhead() => _state is IReadsAhead ahead && ahead.ReadAhead();
 
-    /// <summary>Lets go of the state.</summary>
+    /// <summary>Releases the captured state.</summary>
     public void Dispose() => _state?.Dispose();
 
-    /// <summary>Cuts a section into pieces that are short enough for a reader to repair. The digest of the sessions covers them.</summary>
+    /// <summary>
+    /// Writes the next piece of a section, in pieces that are short enough for a reader to repair. The digest of the sessions also covers these pieces.
+    /// </summary>
     private bool WritePiece(IBufferWriter<byte> output, ReadOnlyMemory<byte> whole, ref int written)
     {
         ReadOnlySpan<byte> piece = whole.Span.Slice(written, Math.Min(AccessSection.PieceBytes, whole.Length - written));

@@ -2,16 +2,16 @@ using System.ComponentModel;
 
 namespace DEngine.Core.Snapshots;
 
-/// <summary>How far the check of a snapshot has come that was sent by a leader; see <see cref="ISnapshotStorage.FinishReceive"/>.</summary>
+/// <summary>Specifies the progress of verifying a snapshot that a leader has sent. See <see cref="ISnapshotStorage.FinishReceive"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum SnapshotCheck : byte
 {
-    /// <summary>There is more to check.</summary>
+    /// <summary>More remains to be verified.</summary>
     GoesOn = 0,
 
-    /// <summary>It is what the sender's is, and durable.</summary>
+    /// <summary>The snapshot matches the sender's, and is durable.</summary>
     Whole = 1,
 
-    /// <summary>It is not: it is gone, and begins anew.</summary>
+    /// <summary>The snapshot is invalid. It has been deleted, and the transfer starts again from the beginning.</summary>
     Wrong = 2,
 }

@@ -6,17 +6,20 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Snapshots;
 
-/// <summary>What a snapshot says of itself, behind its state.</summary>
-/// <param name="Applied">Digest of everything applied up to its end, see <see cref="Applier.Digest"/>: a node that restores it goes on from there.</param>
-/// <param name="State">The state machine's own, see <see cref="IStateMachine.StateDigest"/>: what is read must come to the same.</param>
-/// <param name="Sessions">Of the pieces with the sessions, as they were written: what is read must come to the same.</param>
-/// <param name="Time">The cluster's time at its end, in whole milliseconds.</param>
+/// <summary>The digests and the time that a snapshot records after its state.</summary>
+/// <param name="Applied">
+/// The digest of everything applied up to the snapshot's last entry (see <see cref="Applier.Digest"/>). A node that restores the snapshot continues from this
+/// value.
+/// </param>
+/// <param name="State">The state machine's own digest (see <see cref="IStateMachine.StateDigest"/>), which the restored state must match.</param>
+/// <param name="Sessions">The digest of the session pieces as they were written, which the pieces that are read must match.</param>
+/// <param name="Time">The cluster time at the snapshot's last entry, in whole milliseconds.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SnapshotDigest(ulong Applied, ulong State, ulong Sessions, TimeSpan Time)
 {
     private const int Size = 4 * sizeof(ulong);
 
-    /// <summary>The date at its end, from feature level 0.4 on; 0: it has none, and the piece is 8 bytes shorter.</summary>
+    /// <summary>The date at the snapshot's last entry, from feature level 0.4 on. If it is 0, there is no date and the piece is 8 bytes shorter.</summary>
     internal long DateMs { get; init; }
 
     internal void Write(IBufferWriter<byte> output)
@@ -30,7 +33,7 @@ public readonly record struct SnapshotDigest(ulong Applied, ulong State, ulong S
         if (DateMs != 0) output.Write(EntryDate.Append([], DateMs));
     }
 
-    /// <exception cref="InvalidDataException">Its time is none that an entry can have.</exception>
+    /// <exception cref="InvalidDataException">The recorded time is outside the range that an entry can have.</exception>
     internal static bool TryRead(ReadOnlySpan<byte> piece, out SnapshotDigest digest)
     {
         digest = default;

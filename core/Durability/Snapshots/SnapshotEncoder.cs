@@ -8,11 +8,11 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// Writes a snapshot as it is in a file (docs/internals/snapshot-format.md), for wherever else it is to go: a backup, a connection. One after the other:
-/// <see cref="Begin"/>, any number of <see cref="Write"/>, <see cref="End"/>. One thread at a time.
+/// Encodes a snapshot in the file format (docs/internals/snapshot-format.md) for any destination, such as a backup or a connection. Call <see cref="Begin"/>,
+/// then <see cref="Write"/> any number of times, and then <see cref="End"/>. Use it from one thread at a time.
 /// </summary>
-/// <param name="last">Position of the last entry whose effect is in it.</param>
-/// <param name="level">The feature level that a reader has to know.</param>
+/// <param name="last">The position of the last entry that the snapshot includes.</param>
+/// <param name="level">The feature level that a reader must support.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotEncoder(LogPosition last, FeatureLevel level = default)
 {
@@ -22,7 +22,7 @@ public sealed class SnapshotEncoder(LogPosition last, FeatureLevel level = defau
     /// <summary>Bytes written so far.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The name of the whole; meaningful after <see cref="End"/>.</summary>
+    /// <summary>Gets the ID of the snapshot. It is meaningful only after <see cref="End"/>.</summary>
     public SnapshotId Id => new(last, Bytes, _checksum);
 
     /// <summary>Writes the header.</summary>
@@ -34,7 +34,7 @@ public sealed class SnapshotEncoder(LogPosition last, FeatureLevel level = defau
         Bytes = SnapshotFormat.HeaderBytes;
     }
 
-    /// <summary>Writes a piece as a chunk. Copies it.</summary>
+    /// <summary>Copies a piece to the output as a chunk.</summary>
     public void Write(IBufferWriter<byte> output, SnapshotSection section, ReadOnlySpan<byte> piece)
     {
         ArgumentNullException.ThrowIfNull(output);
@@ -48,7 +48,7 @@ public sealed class SnapshotEncoder(LogPosition last, FeatureLevel level = defau
         _chunks++;
     }
 
-    /// <summary>Writes the end: nothing follows.</summary>
+    /// <summary>Writes the end marker, after which nothing may be written.</summary>
     public void End(IBufferWriter<byte> output)
     {
         Span<byte> count = stackalloc byte[sizeof(long)];

@@ -6,8 +6,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// The bytes of a snapshot file (docs/internals/snapshot-format.md): a header, then chunks, each with a checksum that runs on from the one before, so that a chunk in the
-/// wrong place or of another snapshot is not believed.
+/// Defines the format of a snapshot file (docs/internals/snapshot-format.md): a header followed by chunks. Each chunk's checksum is chained from the previous
+/// one, so a chunk that is in the wrong place or belongs to another snapshot is rejected.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class SnapshotFormat
@@ -17,12 +17,14 @@ public static class SnapshotFormat
     public const int EndBytes = ChunkHeaderBytes + 8;
     public const uint Version = 2;
 
-    /// <summary>The largest chunk that is believed: far more than any writer makes, and little enough to be allocated for a reader.</summary>
+    /// <summary>
+    /// The maximum payload size of a chunk that a reader accepts. It is far larger than the usual piece, but small enough for a reader to allocate.
+    /// </summary>
     public const int ChunkBytesMax = 64 << 20;
 
     private const ulong Magic = 0x3150_414E_5347_4E45; // "ENGSNAP1", little-endian
 
-    /// <summary>Writes the header and gives its checksum, on which the first chunk's runs on.</summary>
+    /// <summary>Writes the header, and returns its checksum, from which the first chunk's checksum is chained.</summary>
     public static uint WriteHeader(Span<byte> target, LogPosition last, FeatureLevel level = default)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(target, Magic);
@@ -35,8 +37,8 @@ public static class SnapshotFormat
         return checksum;
     }
 
-    /// <summary>Reads a header; false when it is none.</summary>
-    /// <exception cref="InvalidDataException">It is sound, but of a version that this program does not know.</exception>
+    /// <summary>Reads a header. Returns false if the bytes are not a valid header.</summary>
+    /// <exception cref="InvalidDataException">The header is intact, but has a format version or feature level that this release does not support.</exception>
     public static bool TryReadHeader(ReadOnlySpan<byte> bytes, out LogPosition last, out uint checksum)
     {
         last = default;
@@ -55,7 +57,7 @@ public static class SnapshotFormat
 
     internal static FeatureLevel LevelIn(ReadOnlySpan<byte> header) => FeatureLevel.From(BinaryPrimitives.ReadUInt16LittleEndian(header[12..]));
 
-    /// <summary>Fills in the header of a chunk whose payload is in place behind it; gives the checksum.</summary>
+    /// <summary>Writes the header of a chunk whose payload is already in place after it, and returns the chunk's checksum.</summary>
     public static uint WriteChunkHeader(Span<byte> chunk, SnapshotSection section, uint previous)
     {
         BinaryPrimitives.WriteInt32LittleEndian(chunk, chunk.Length - ChunkHeaderBytes);
@@ -65,13 +67,13 @@ public static class SnapshotFormat
         return checksum;
     }
 
-    /// <summary>Length of the payload that a chunk's header announces.</summary>
+    /// <summary>Returns the payload length that a chunk's header specifies.</summary>
     public static int LengthOf(ReadOnlySpan<byte> chunk) => BinaryPrimitives.ReadInt32LittleEndian(chunk);
 
     public static SnapshotSection SectionOf(ReadOnlySpan<byte> chunk) => (SnapshotSection)BinaryPrimitives.ReadUInt32LittleEndian(chunk[4..]);
 
     public static uint ChecksumIn(ReadOnlySpan<byte> chunk) => BinaryPrimitives.ReadUInt32LittleEndian(chunk[8..]);
 
-    /// <summary>Checksum of length, section and payload, run on from the chunk before.</summary>
+    /// <summary>Computes the checksum of a chunk's length, section and payload, chained from the previous chunk's checksum.</summary>
     public static uint ChecksumOf(ReadOnlySpan<byte> chunk, uint previous) => Crc32C.Compute(chunk[ChunkHeaderBytes..], Crc32C.Compute(chunk[..8], previous));
 }

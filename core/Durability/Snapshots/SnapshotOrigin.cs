@@ -4,8 +4,8 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// The bytes of <see cref="SnapshotSection.Origin"/>. A backup's own bytes name the history that begins with it (Z6). A file with the same state and other bytes
-/// has to say that name, or nodes that were restored from one backup would refuse each other.
+/// Encodes <see cref="SnapshotSection.Origin"/>. The lineage that begins with a backup is identified by the backup's own bytes (Z6). A file with the same state
+/// but different bytes has to record that identity, or nodes that were restored from the same backup would reject each other.
 /// </summary>
 internal static class SnapshotOrigin
 {
@@ -16,7 +16,7 @@ internal static class SnapshotOrigin
         return bytes;
     }
 
-    /// <exception cref="InvalidDataException">Another version wrote it.</exception>
+    /// <exception cref="InvalidDataException">A different version wrote the section.</exception>
     public static HistoryId Read(ReadOnlySpan<byte> piece) => piece.Length == sizeof(ulong)
         ? new HistoryId(BinaryPrimitives.ReadUInt64LittleEndian(piece), 0, 0)
         : throw new InvalidDataException(

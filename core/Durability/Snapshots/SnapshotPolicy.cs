@@ -4,23 +4,26 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Snapshots;
 
-/// <summary>When a node writes snapshots, and how much of its log it keeps beside them.</summary>
+/// <summary>Specifies when a node writes snapshots, and how much of its log it keeps in addition to them.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotPolicy
 {
-    /// <summary>With <see cref="ScalesWithState"/>, a snapshot waits for entries of so many times the last one's bytes.</summary>
+    /// <summary>With <see cref="ScalesWithState"/>, the next snapshot waits until the new entries are this many times the size of the last snapshot.</summary>
     private const int WrittenPerSnapshot = 2;
 
-    /// <summary>It waits for at most so many times <see cref="EntriesMax"/>, because a restart applies them all.</summary>
+    /// <summary>The next snapshot waits for at most this many times <see cref="EntriesMax"/> entries, because a restart has to apply them all.</summary>
     private const int EntriesFactorMax = 10;
 
-    /// <summary>Whether the node writes any. One that does not keeps its whole log in memory and on disk.</summary>
+    /// <summary>Gets whether the node writes snapshots. A node that does not keeps its whole log in memory and on disk.</summary>
     public bool IsEnabled { get; init; } = true;
 
-    /// <summary>So many entries applied since the last snapshot call for the next; 1 and up.</summary>
+    /// <summary>Gets the number of entries applied since the last snapshot that triggers the next one. The minimum is 1.</summary>
     public long EntriesMax { get; init; } = 100_000;
 
-    /// <summary>A large state is saved less often than <see cref="EntriesMax"/> says, so that snapshots cost in proportion to what was written.</summary>
+    /// <summary>
+    /// Whether a large state is saved less often than <see cref="EntriesMax"/> specifies, so that the cost of snapshots is proportional to the amount of data
+    /// written.
+    /// </summary>
     internal bool ScalesWithState { get; init; }
 
     /// <summary>
@@ -29,21 +32,21 @@ public sealed record SnapshotPolicy
     /// </summary>
     internal long? EntriesOfCheapSnapshot { get; init; }
 
-    /// <summary>So many bytes of entries in memory (<see cref="Entry.Size"/>) call for the next too; 1 and up.</summary>
+    /// <summary>Gets the size of the entries in memory (<see cref="Entry.Size"/>) that also triggers the next snapshot. The minimum is 1.</summary>
     public long LogBytesMax { get; init; } = 256L << 20;
 
-    /// <summary>What the log may take beside the smallest snapshot; null: a quarter of <see cref="LogBytesMax"/>.</summary>
+    /// <summary>The size limit of the log when the snapshot is very small, or null for a quarter of <see cref="LogBytesMax"/>.</summary>
     internal long? LogBytesLeast { get; init; }
 
-    /// <summary>Lowers <see cref="LogBytesLeast"/> under memory pressure; null: it is constant.</summary>
+    /// <summary>Lowers <see cref="LogBytesLeast"/> under memory pressure. If null, that limit is constant.</summary>
     internal Func<long, long>? ShrinkLog { get; init; }
 
-    /// <summary>The log grows while a snapshot is on its way to a peer, but not beyond this.</summary>
+    /// <summary>The size beyond which the log does not grow, even while a snapshot is being sent to a peer.</summary>
     internal long LogBytesInTransferMax { get; init; } = long.MaxValue;
 
     /// <summary>
-    /// The limit of the log beside a snapshot of so many bytes. A small state is cheap to save and to send, so its log need not take all that it may (thesis
-    /// §5.1.3).
+    /// Returns the size limit of the log for a snapshot of the given size. A small state is cheap to save and to send, so its log need not grow to the maximum
+    /// (thesis §5.1.3).
     /// </summary>
     public long LogBytesBeside(long snapshotBytes)
     {
@@ -51,34 +54,41 @@ public sealed record SnapshotPolicy
         return Math.Clamp(ScalesWithState ? WrittenPerSnapshot * snapshotBytes : snapshotBytes, ShrinkLog?.Invoke(least) ?? least, LogBytesMax);
     }
 
-    /// <summary>Entries kept before the last snapshot, for followers a little behind; 0 and up. Fewer where they exceed <see cref="LogBytesMax"/>.</summary>
+    /// <summary>
+    /// Gets the number of entries before the last snapshot that are kept for slightly lagging followers. The minimum is 0. Fewer are kept if they exceed
+    /// <see cref="LogBytesMax"/>.
+    /// </summary>
     public long RetainedEntries { get; init; } = 5_000;
 
-    /// <summary>Bytes of a snapshot in one message; 1 and up.</summary>
+    /// <summary>Gets the number of snapshot bytes in one message. The minimum is 1.</summary>
     public int ChunkBytes { get; init; } = 1 << 20;
 
-    /// <summary>With so many bytes on their way to one peer and no answer, no more are sent; the chunk that reaches it may go beyond.</summary>
+    /// <summary>Gets the number of unacknowledged bytes at which sending to one peer pauses. The last chunk that is sent may exceed this limit.</summary>
     public long WindowBytes { get; init; } = 4 << 20;
 
-    /// <summary>The most that sending snapshots takes of the network, all peers together, in bytes a second; 0: no limit.</summary>
+    /// <summary>Gets the maximum rate for sending snapshots to all peers together, in bytes per second, or 0 for no limit.</summary>
     public long BytesPerSecondMax { get; init; }
 
-    /// <summary>How long a leader waits for news of a transfer before it asks.</summary>
+    /// <summary>Gets how long a leader waits for a response during a transfer before it asks the peer for its progress.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Bytes that a snapshot needs free beside itself to begin (the log's reserve, and the first portion); 0 and up.</summary>
+    /// <summary>
+    /// Gets the free space that a snapshot needs to begin, in addition to its own size: the log's reserve and the first portion. The minimum is 0.
+    /// </summary>
     public long ReserveBytes { get; init; } = DiskFloors.DefaultReserveBytes / 2 * 3;
 
-    /// <summary>See <see cref="DiskFloors.ReserveBytes"/>; null: its default, or two thirds of a smaller <see cref="ReserveBytes"/>.</summary>
+    /// <summary>
+    /// See <see cref="DiskFloors.ReserveBytes"/>. If null, it is the default reserve or two thirds of <see cref="ReserveBytes"/>, whichever is smaller.
+    /// </summary>
     internal long? LogReserveBytes { get; init; }
 
-    /// <summary>How long after a snapshot that found no room the next one is tried.</summary>
+    /// <summary>Gets how long the node waits before it retries a snapshot that failed on a full disk.</summary>
     public TimeSpan RetryInterval { get; init; } = TimeSpan.FromSeconds(10);
 
     internal DiskFloors FloorsFor(in DiskUse use) =>
         new(LogReserveBytes ?? Math.Min(DiskFloors.DefaultReserveBytes, ReserveBytes / 3 * 2), use, LowMarginBytes: ReserveBytes);
 
-    /// <summary>Whether the entries that were applied since the last snapshot are enough for the next.</summary>
+    /// <summary>Returns true if enough entries have been applied since the last snapshot to start the next one.</summary>
     internal bool IsDueAfter(long entries, long entryBytes, long snapshotBytes)
     {
         if (!ScalesWithState) return entries >= EntriesMax;

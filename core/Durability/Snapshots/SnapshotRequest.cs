@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Snapshots;
 
-/// <summary>What a node asks of <see cref="SnapshotWork"/>. Each but one is answered by a <see cref="SnapshotResult"/>.</summary>
+/// <summary>A request from a node to <see cref="SnapshotWork"/>. Most requests produce a <see cref="SnapshotResult"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record SnapshotRequest
 {
@@ -15,53 +15,55 @@ public abstract record SnapshotRequest
     {
     }
 
-    /// <summary>Write a snapshot. Answered by <see cref="SnapshotResult.Saved"/> or <see cref="SnapshotResult.NotSaved"/>.</summary>
-    /// <param name="Capture">The writer's from here on.</param>
-    /// <param name="MayUseReserve">The log has no room left: what was kept free for it serves it best as room for this.</param>
+    /// <summary>Writes a snapshot. The result is <see cref="SnapshotResult.Saved"/> or <see cref="SnapshotResult.NotSaved"/>.</summary>
+    /// <param name="Capture">The capture, which the writer takes ownership of.</param>
+    /// <param name="MayUseReserve">True if the log is out of disk space. The space that is reserved for the log is then best used for this snapshot.</param>
     public sealed record Save(SnapshotCapture Capture, bool MayUseReserve = false) : SnapshotRequest
     {
-        /// <summary>Done first; null: the store has no pages.</summary>
+        /// <summary>The pages to write before the snapshot, or null if the store has no pages.</summary>
         internal IPageWriting? Pages { get; init; }
 
-        /// <summary>The capture lacks the store's versions, so the snapshot names the pages.</summary>
+        /// <summary>Whether the capture omits the store's versions, so that the snapshot references the pages instead.</summary>
         internal bool IsCheckpoint => Capture.Purpose is CapturePurpose.Checkpoint;
 
-        /// <summary>Of a checkpoint: see <see cref="SnapshotSection.Ages"/>.</summary>
+        /// <summary>For a checkpoint, the content of <see cref="SnapshotSection.Ages"/>.</summary>
         internal ReadOnlyMemory<byte> Ages { get; init; }
     }
 
-    /// <summary>Work for a paged store. Answered by <see cref="SnapshotResult.ForStore"/>.</summary>
+    /// <summary>Runs a job for a paged store. The result is <see cref="SnapshotResult.ForStore"/>.</summary>
     internal sealed record ForStore(StoreJob Job) : SnapshotRequest;
 
-    /// <summary>Work on the whole state of one state machine. Answered by <see cref="SnapshotResult.ForMachine"/>.</summary>
+    /// <summary>Runs a job on the whole state of one state machine. The result is <see cref="SnapshotResult.ForMachine"/>.</summary>
     internal sealed record ForMachine(MachineJob Job) : SnapshotRequest;
 
-    /// <summary>The log needs room, and there is nothing new to save: only the newest snapshot is kept. Not answered.</summary>
+    /// <summary>Frees disk space for the log when there is nothing new to save, by keeping only the newest snapshot. There is no result.</summary>
     public sealed record MakeRoom : SnapshotRequest;
 
-    /// <summary>Read a part of a snapshot for a peer. Answered by <see cref="SnapshotResult.BytesRead"/> or <see cref="SnapshotResult.Damaged"/>.</summary>
-    /// <param name="Peer">The peer that needs it.</param>
-    /// <param name="Term">The leader's, when it asked.</param>
-    /// <param name="Snapshot">Which.</param>
-    /// <param name="Offset">From where.</param>
-    /// <param name="Length">How many bytes; 0 asks the peer how much it has.</param>
-    /// <param name="InMemory">The whole snapshot; empty: it is on the disk.</param>
+    /// <summary>Reads part of a snapshot for a peer. The result is <see cref="SnapshotResult.BytesRead"/> or <see cref="SnapshotResult.Damaged"/>.</summary>
+    /// <param name="Peer">The peer that needs the bytes.</param>
+    /// <param name="Term">The leader's term when it made the request.</param>
+    /// <param name="Snapshot">The snapshot to read.</param>
+    /// <param name="Offset">The offset to read from.</param>
+    /// <param name="Length">The number of bytes to read, or 0 to ask the peer how much it has received.</param>
+    /// <param name="InMemory">The whole snapshot, or empty if it is not held in memory.</param>
     public sealed record Read(NodeId Peer, long Term, SnapshotId Snapshot, long Offset, int Length, ReadOnlyMemory<byte> InMemory = default) : SnapshotRequest
     {
-        /// <summary>What makes the bytes, where no file holds them.</summary>
+        /// <summary>The offer that generates the bytes if no file holds them.</summary>
         internal StateOffer? Offer { get; init; }
     }
 
     /// <summary>
-    /// Keep a part of a snapshot that the leader has sent. Answered by <see cref="SnapshotResult.Stored"/>, or, when nothing is missing any more, by
+    /// Stores part of a snapshot that the leader has sent. The result is <see cref="SnapshotResult.Stored"/> or, once the snapshot is complete,
     /// <see cref="SnapshotResult.Received"/> or <see cref="SnapshotResult.NotAgreed"/>.
     /// </summary>
-    /// <param name="Snapshot">Which; another one than before replaces what had come of that.</param>
-    /// <param name="Offset">Where the bytes go.</param>
-    /// <param name="Bytes">Released when they are kept; none: only tell how much there is.</param>
+    /// <param name="Snapshot">The snapshot that the bytes belong to. If it differs from the previous one, the received part of that one is discarded.</param>
+    /// <param name="Offset">The offset of the bytes in the snapshot.</param>
+    /// <param name="Bytes">The bytes, which are released once they are stored. If empty, the request only reports how much has been received.</param>
     public sealed record Store(SnapshotId Snapshot, long Offset, SnapshotBytes Bytes) : SnapshotRequest
     {
-        /// <summary>The node agrees to be a witness. Otherwise a snapshot without data gets no name, for a start would take it over (W1).</summary>
+        /// <summary>
+        /// Gets whether the node agrees to be a witness. If not, a snapshot without data never gets its final name, because startup would then load it (W1).
+        /// </summary>
         public bool MayLackData { get; init; }
 
         /// <summary>Whether the state of a complete snapshot is built only after a <see cref="Build"/> request.</summary>
@@ -69,22 +71,25 @@ public abstract record SnapshotRequest
     }
 
     /// <summary>
-    /// Build the state of a snapshot that <see cref="SnapshotResult.Stored.AwaitsBuild"/>, unless another one has replaced it. The results are those of
-    /// <see cref="Store"/>, followed by <see cref="SnapshotResult.BuildEnded"/>.
+    /// Builds the state of a snapshot that was reported with <see cref="SnapshotResult.Stored.AwaitsBuild"/>, unless another snapshot has replaced it. The
+    /// results are those of <see cref="Store"/>, followed by <see cref="SnapshotResult.BuildEnded"/>.
     /// </summary>
     internal sealed record Build(SnapshotId Snapshot) : SnapshotRequest;
 
-    /// <summary>Read one of the node's own snapshots. Answered by <see cref="SnapshotResult.Reloaded"/>. A failure stops the node.</summary>
+    /// <summary>Loads one of the node's own snapshots. The result is <see cref="SnapshotResult.Reloaded"/>. A failure stops the node.</summary>
     internal sealed record Reload(SnapshotId Snapshot, Func<SnapshotRestore> BeginRestore) : SnapshotRequest;
 
-    /// <summary>A snapshot that was received is taken over: those before it need not be kept for the log any more. Not answered.</summary>
-    /// <param name="Snapshot">Which.</param>
+    /// <summary>Reports that the node has adopted a received snapshot, so that the log no longer needs the earlier ones. There is no result.</summary>
+    /// <param name="Snapshot">The adopted snapshot.</param>
     public sealed record Keep(SnapshotId Snapshot) : SnapshotRequest;
 
-    /// <summary>Remove a snapshot that was received and is not taken over. Not answered.</summary>
-    /// <param name="Snapshot">Which.</param>
+    /// <summary>Removes a received snapshot that the node has not adopted. There is no result.</summary>
+    /// <param name="Snapshot">The snapshot to remove.</param>
     public sealed record Remove(SnapshotId Snapshot) : SnapshotRequest;
 
-    /// <summary>The log grows fast behind the snapshot that is being saved, and stays in memory until the next one is whole: the save is not to rest any more.</summary>
+    /// <summary>
+    /// Makes the current save continue without pauses. It is used when the log after that snapshot grows quickly, because those entries stay in memory until
+    /// the next snapshot is complete.
+    /// </summary>
     internal sealed record Hurry : SnapshotRequest;
 }

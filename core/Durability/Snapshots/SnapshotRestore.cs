@@ -12,8 +12,8 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// Everything replicated, built aside from a snapshot's pieces while the node goes on with what it has; <see cref="Applier.Restore"/> puts it in place.
-/// One thread at a time.
+/// Builds all replicated state from a snapshot's pieces, separately from the state that the node continues to use. <see cref="Applier.Restore"/> installs it.
+/// Use it from one thread at a time.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotRestore : IDisposable
@@ -34,64 +34,71 @@ public sealed class SnapshotRestore : IDisposable
 
     internal IStateRestore State { get; }
 
-    /// <summary>Known once the digest has been read.</summary>
+    /// <summary>The users and roles, which are available once the digest has been read.</summary>
     internal AccessState Access { get; private set; } = AccessState.Blank;
 
-    /// <summary>Known once the digest has been read; null: the snapshot has none.</summary>
+    /// <summary>The times of the store's revisions, which are available once the digest has been read, or null if the snapshot has none.</summary>
     internal Timeline? Timeline { get; private set; }
 
-    /// <summary>Digest of the state as read so far; 0: the state machine has none.</summary>
+    /// <summary>Gets the digest of the state that has been read so far, or 0 if the state machine keeps no digest.</summary>
     public ulong StateDigest => State.StateDigest;
 
-    /// <summary>The members at the snapshot's end; null: it does not name them (a backup that a new cluster begins with).</summary>
+    /// <summary>
+    /// Gets the membership as of the snapshot's last entry, or null if the snapshot has none, as in a backup from which a new cluster starts.
+    /// </summary>
     public Membership? Membership { get; private set; }
 
-    /// <summary>See <see cref="SnapshotSection.ArchivedMembers"/>; null: the snapshot is of no archive.</summary>
+    /// <summary>See <see cref="SnapshotSection.ArchivedMembers"/>. It is null if the snapshot does not belong to an archive.</summary>
     internal Membership? ArchivedMembers { get; private set; }
 
-    /// <summary>See <see cref="SnapshotSection.Origin"/>; none: the snapshot does not say.</summary>
+    /// <summary>See <see cref="SnapshotSection.Origin"/>. It is the default value if the snapshot has no such section.</summary>
     internal HistoryId Origin { get; private set; }
 
-    /// <summary>The checkpoint that the storage has written in place of a received snapshot; none: it keeps the snapshot as it came.</summary>
+    /// <summary>
+    /// The checkpoint that the storage has written in place of a received snapshot, or the default value if it keeps the snapshot as it was received.
+    /// </summary>
     internal SnapshotId KeptAs { get; set; }
 
-    /// <summary>The disk has become full while a received snapshot was read, and its bytes are gone.</summary>
+    /// <summary>Whether the disk became full while a received snapshot was being read, and the snapshot's bytes were discarded.</summary>
     internal bool HasLackedSpace { get; set; }
 
-    /// <summary>The feature level in the header of the snapshot that a node starts with. A backup has no <see cref="Membership"/> to say it.</summary>
+    /// <summary>
+    /// The feature level in the header of the snapshot that a node starts with. It is needed for a backup, which has no <see cref="Membership"/> to supply the
+    /// level.
+    /// </summary>
     internal FeatureLevel BackupLevel { get; set; }
 
-    /// <summary>What the snapshot says of itself; it has been compared with what was read.</summary>
-    /// <exception cref="InvalidDataException">Nothing: the snapshot is not whole, or an earlier version wrote it.</exception>
+    /// <summary>The snapshot's digests, which have been verified against the data that was read.</summary>
+    /// <exception cref="InvalidDataException">There is no digest, because the snapshot is incomplete or an earlier version wrote it.</exception>
     internal SnapshotDigest Digest =>
         _digest ?? throw new InvalidDataException("The snapshot has no digest: a different version of DEngine wrote it. Run that version.");
 
-    /// <summary>The snapshot is a witness's: it has a position and members, and no state.</summary>
+    /// <summary>Gets whether the snapshot is for a witness, and so has a position and members but no state.</summary>
     public bool LacksData { get; private set; }
 
-    /// <summary>A witness's snapshot is of no use here (W1).</summary>
+    /// <summary>Whether a witness's snapshot must be rejected (W1).</summary>
     internal bool NeedsData { get; set; }
 
-    /// <summary>Reads the pages that a checkpoint names; null: a checkpoint is of no use here, as in a transfer or a backup.</summary>
+    /// <summary>Reads the pages that a checkpoint references. If null, as in a transfer or a backup, a checkpoint is rejected.</summary>
     internal IPageReading? Pages { get; set; }
 
-    /// <summary>Told before each piece how many bytes have been read, on the thread that reads.</summary>
+    /// <summary>Called on the reading thread before each piece, with the number of bytes read so far.</summary>
     internal Action<long>? OnProgress { get; set; }
 
-    /// <summary>It names pages of the node that wrote it.</summary>
+    /// <summary>Whether the snapshot references pages of the node that wrote it.</summary>
     internal bool IsCheckpoint => !Ages.IsEmpty;
 
     /// <summary>See <see cref="SnapshotSection.Ages"/>.</summary>
     internal ReadOnlyMemory<byte> Ages { get; private set; }
 
-    /// <summary>Why the snapshot is of no use here; null: nothing is known against it.</summary>
+    /// <summary>Gets the reason why this node cannot use the snapshot, or null if none is known.</summary>
     public string? Problem { get; private set; }
 
-    /// <summary>What was read is of no use.</summary>
+    /// <summary>Records why this node cannot use the snapshot.</summary>
     public void Refuse(string problem) => Problem = problem;
 
-    /// <summary>Takes in the next piece, in the order in which <see cref="SnapshotCapture.WriteNext"/> gave them.</summary>
-    /// <exception cref="InvalidDataException">The piece is none of a snapshot's: its checksum was right, so another version wrote it.</exception>
+    /// <summary>Reads the next piece, in the order in which <see cref="SnapshotCapture.WriteNext"/> wrote them.</summary>
+    /// <exception cref="InvalidDataException">The piece is invalid. Its checksum was correct, so most likely a different version wrote it.</exception>
     public void Read(SnapshotSection section, ReadOnlySpan<byte> piece)
     {
         OnProgress?.Invoke(_readBytes);
@@ -173,6 +180,6 @@ public sealed class SnapshotRestore : IDisposable
         _digest = digest;
     }
 
-    /// <summary>Lets go of what was not put in place.</summary>
+    /// <summary>Releases the state if it was not installed.</summary>
     public void Dispose() => State.Dispose();
 }

@@ -7,7 +7,7 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Snapshots;
 
-/// <summary>What has become of a <see cref="SnapshotRequest"/>; handed to <see cref="Node.OnSnapshot"/>.</summary>
+/// <summary>The result of a <see cref="SnapshotRequest"/>, which is passed to <see cref="Node.OnSnapshot"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record SnapshotResult : NodeEvent
 {
@@ -18,7 +18,7 @@ public abstract record SnapshotResult : NodeEvent
     /// <summary>A snapshot of this node's state is durable.</summary>
     public sealed record Saved(SnapshotId Snapshot) : SnapshotResult
     {
-        /// <summary>It names this node's pages, so no peer can use it.</summary>
+        /// <summary>Whether the snapshot references this node's pages, so that no peer can use it.</summary>
         internal bool IsCheckpoint { get; init; }
     }
 
@@ -28,31 +28,36 @@ public abstract record SnapshotResult : NodeEvent
     /// <summary>A state machine's job is done, or has failed.</summary>
     internal sealed record ForMachine(MachineJob Job) : SnapshotResult;
 
-    /// <summary>A snapshot was given up; nothing is left of it.</summary>
-    /// <param name="Problem">What the state machine has said; null: there was no room.</param>
+    /// <summary>A snapshot was abandoned, and nothing of it remains.</summary>
+    /// <param name="Problem">The error that the state machine reported, or null if the disk was full.</param>
     public sealed record NotSaved(string? Problem = null) : SnapshotResult;
 
-    /// <summary>Bytes for a peer; fewer than asked for when the snapshot is gone or cannot be read. Released when they are sent.</summary>
+    /// <summary>
+    /// Bytes have been read for a peer. There are fewer than requested if the snapshot no longer exists or cannot be read. The bytes are released once they are
+    /// sent.
+    /// </summary>
     public sealed record BytesRead(SnapshotRequest.Read Request, SnapshotBytes Bytes) : SnapshotResult;
 
-    /// <summary>A portion of what precedes the bytes of a read has been checked. The read goes on, and the disk does not hang.</summary>
+    /// <summary>
+    /// A portion of the data before the requested bytes has been verified. The read continues, and this result shows that the disk is not hung.
+    /// </summary>
     public sealed record ReadGoesOn : SnapshotResult;
 
-    /// <summary>What was to be sent is damaged; another one is wanted before anything is sent.</summary>
-    /// <param name="Request">What was asked for.</param>
-    /// <param name="Damage">What is damaged, with file and offset, for people.</param>
+    /// <summary>The snapshot that was to be sent is corrupted. A new one is needed before anything can be sent.</summary>
+    /// <param name="Request">The read request.</param>
+    /// <param name="Damage">A human-readable description of the corruption, with the file and offset.</param>
     public sealed record Damaged(SnapshotRequest.Read Request, string Damage) : SnapshotResult;
 
-    /// <summary>A piece of the snapshots kept has been read again, and there is something to tell.</summary>
+    /// <summary>A scrub step has found a problem in the retained snapshots that the node must handle.</summary>
     public sealed record Scrubbed(ScrubStep Step) : SnapshotResult;
 
-    /// <summary>So many bytes of a snapshot have come and been written; not necessarily durable.</summary>
+    /// <summary>The bytes of a snapshot up to an offset have been received and written. They are not necessarily durable.</summary>
     public sealed record Stored(SnapshotId Snapshot, long NextOffset) : SnapshotResult
     {
-        /// <summary>There was no room for more.</summary>
+        /// <summary>Gets whether there was no disk space for more.</summary>
         public bool IsFull { get; init; }
 
-        /// <summary>It has come whole and is of no use, for this reason; null: nothing is wrong with it.</summary>
+        /// <summary>Gets the reason why the completely received snapshot cannot be used, or null if there is no problem.</summary>
         public string? Problem { get; init; }
 
         /// <summary>Whether the snapshot is complete, and waits for a <see cref="SnapshotRequest.Build"/> request.</summary>
@@ -65,9 +70,9 @@ public abstract record SnapshotResult : NodeEvent
     /// <summary>A <see cref="SnapshotRequest.Reload"/> request has succeeded.</summary>
     internal sealed record Reloaded(SnapshotRestore Restore) : SnapshotResult;
 
-    /// <summary>A snapshot without data has come to a node that is to keep its data; nothing is left of it.</summary>
+    /// <summary>A snapshot without data has arrived at a node that must keep its data. The snapshot has been discarded.</summary>
     public sealed record NotAgreed(SnapshotId Snapshot) : SnapshotResult;
 
-    /// <summary>A snapshot has come whole; it is durable, and what it holds has been built.</summary>
+    /// <summary>A snapshot has been received completely. It is durable, and its state has been built.</summary>
     public sealed record Received(SnapshotId Snapshot, SnapshotRestore Restore) : SnapshotResult;
 }

@@ -10,22 +10,25 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// Does what a node asks about its snapshots, in steps that each move one piece, so that a peer's transfer and a long save take turns. The owner decides on
-/// which thread and when: in production a thread of its own, in the simulator the event queue. One thread at a time.
+/// Executes a node's snapshot requests in steps of one piece each, so that a transfer to a peer and a long save take turns. The owner decides on which thread
+/// and when steps run: a dedicated thread in production, and the event queue in the simulator. Use it from one thread at a time.
 /// </summary>
-/// <param name="storage">Opened already.</param>
-/// <param name="retainCount">Whole snapshots that are kept; 1 and up.</param>
-/// <param name="beginRestore">Makes an empty state to build a snapshot's in.</param>
-/// <param name="scrub">How fast snapshots are read again; null: not at all.</param>
-/// <param name="now">The instant of the start.</param>
+/// <param name="storage">A storage that is already open.</param>
+/// <param name="retainCount">The number of complete snapshots to keep, at least 1.</param>
+/// <param name="beginRestore">Creates an empty restore in which to build a snapshot's state.</param>
+/// <param name="scrub">How fast snapshots are reread to detect corruption, or null to disable scrubbing.</param>
+/// <param name="now">The current time.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotWork(
     ISnapshotStorage storage, int retainCount, Func<SnapshotRestore> beginRestore, ScrubLimits? scrub = null, TimeSpan now = default)
 {
-    /// <summary>Whole snapshots that are kept where nothing else is said: the newest, and one to fall back on if that is damaged.</summary>
+    /// <summary>The default number of complete snapshots to keep: the newest, and a fallback in case that one is corrupted.</summary>
     public const int RetainCount = 2;
 
-    /// <summary>Short jobs may come without end, as from a peer that has lost many values. A leader whose other work waited for that would never lead again.</summary>
+    /// <summary>
+    /// The maximum number of consecutive short jobs while other work is waiting. Short jobs may never stop coming, as from a peer that has lost many values,
+    /// and a leader whose other work waited for them would never lead again.
+    /// </summary>
     private const int ShortJobsInARowMax = 4;
 
     private const int LaneCount = (int)Lane.Requests + 1;
@@ -38,10 +41,13 @@ public sealed class SnapshotWork(
     private readonly Queue<StoreJob> _longJobs = new();
     private readonly ArrayBufferWriter<byte> _piece = new();
 
-    /// <summary>Received whole, and the node has not said yet whether it takes them over: its log may go on resting on the one before (K2).</summary>
+    /// <summary>
+    /// The snapshots that have been received completely, but that the node has neither adopted nor rejected yet. Its log may still depend on the previous
+    /// snapshot (K2).
+    /// </summary>
     private readonly List<SnapshotId> _undecided = [];
 
-    /// <summary>Peers to which a transfer has begun, and no bytes have been read for it yet.</summary>
+    /// <summary>The peers for which a transfer has begun, but no bytes have been read yet.</summary>
     private readonly List<NodeId> _beginning = [];
     private SnapshotRequest.Save? _saving;
     private bool _isWritingPages;
@@ -56,7 +62,7 @@ public sealed class SnapshotWork(
     private int _shortJobsInARow;
     private Lane _lastTurn = Lane.Requests;
 
-    /// <summary>The kinds of work that take turns, one step each, in this order. Short jobs go before all of them.</summary>
+    /// <summary>The kinds of work that take turns, one step each, in this order. Short jobs take priority over all of them.</summary>
     private enum Lane
     {
         LongJobs,
@@ -65,16 +71,16 @@ public sealed class SnapshotWork(
         Requests,
     }
 
-    /// <summary>A snapshot of the node's own state is being written, or is to be.</summary>
+    /// <summary>Gets whether a snapshot of the node's own state is being written or is queued.</summary>
     public bool IsSaving => _saving is not null || _captures.Count > 0;
 
     /// <summary>See <see cref="SnapshotRequest.Hurry"/>.</summary>
     internal bool IsHurried { get; private set; }
 
-    /// <summary>A snapshot is being read for a peer.</summary>
+    /// <summary>Whether a snapshot is being read for a peer.</summary>
     internal bool IsSending => (_requests.TryPeek(out SnapshotRequest? next) && next is SnapshotRequest.Read) || (_longJobs.TryPeek(out StoreJob? job) && job is StateOffer);
 
-    /// <summary>There is a step to do.</summary>
+    /// <summary>Gets whether there is a step to do.</summary>
     public bool HasWork => _shortJobs.Count > 0 || NextTurn() is not null;
 
     public void Add(SnapshotRequest request)
@@ -86,8 +92,8 @@ public sealed class SnapshotWork(
         else _requests.Enqueue(request);
     }
 
-    /// <summary>Does one step; null when it has not come to a result.</summary>
-    /// <exception cref="IOException">The device failed: nothing that depends on it may go on.</exception>
+    /// <summary>Does one step. Returns its result, or null if it has none.</summary>
+    /// <exception cref="IOException">The device failed. Nothing that depends on it may continue.</exception>
     public SnapshotResult? Step()
     {
         Lane? next = NextTurn();
@@ -105,13 +111,13 @@ public sealed class SnapshotWork(
         };
     }
 
-    /// <summary>When the next <see cref="Scrub"/> is due; null: never.</summary>
+    /// <summary>Gets the time of the next <see cref="Scrub"/>, or null if scrubbing is disabled.</summary>
     public TimeSpan? NextScrubAt => _scrub.NextAt;
 
-    /// <summary>Reads the next piece of what is kept again, beside everything else; see <see cref="ISnapshotStorage.Scrub"/>.</summary>
-    /// <param name="time">The present instant.</param>
-    /// <param name="result">What the node has to hear of it; null: nothing.</param>
-    /// <exception cref="IOException">The device failed: nothing that depends on it may go on.</exception>
+    /// <summary>Rereads the next piece of the retained snapshots, independently of the other work. See <see cref="ISnapshotStorage.Scrub"/>.</summary>
+    /// <param name="time">The current time.</param>
+    /// <param name="result">The result to pass to the node, or null if there is none.</param>
+    /// <exception cref="IOException">The device failed. Nothing that depends on it may continue.</exception>
     public ScrubStep Scrub(TimeSpan time, out SnapshotResult? result)
     {
         ScrubStep step = storage.Scrub(_scrub.PieceBytes);
@@ -122,7 +128,7 @@ public sealed class SnapshotWork(
 
     private static SnapshotResult Step(Queue<StoreJob> jobs) => jobs.Peek().Step() ? new SnapshotResult.ReadGoesOn() : new SnapshotResult.ForStore(jobs.Dequeue());
 
-    /// <summary>The first lane with work after the one that had the last turn; null: none has work.</summary>
+    /// <summary>Returns the first lane with work after the lane that had the last turn, or null if no lane has work.</summary>
     private Lane? NextTurn()
     {
         for (int i = 1; i <= LaneCount; i++)
@@ -201,15 +207,19 @@ public sealed class SnapshotWork(
 
     private void Remove(SnapshotId snapshot)
     {
-        // Should the same one come again, it is received again.
+        // If the same snapshot is sent again, it must be received again.
         if (_lastReceived == snapshot) _lastReceived = default;
         _undecided.Remove(snapshot);
 
-        // A position has one file. While this request has waited, a save or a later transfer may have replaced it, and the log may rest on that (K2).
+        // Each position has only one file. While this request was waiting, a save or a later transfer may have replaced that file, and the log may depend on
+        // the new one (K2).
         if (!MayRestOn(snapshot.Last)) storage.Remove(snapshot);
     }
 
-    /// <summary>The node may have taken the file of a position over by now: its word on a received one waits behind all parts that it has let in.</summary>
+    /// <summary>
+    /// Returns true if the node's log may already depend on the file at a position. The node's decision about a received snapshot is queued after all the
+    /// chunks that it has already accepted, so the decision may not have arrived yet.
+    /// </summary>
     private bool MayRestOn(LogPosition last) => last == _lastSaved || _undecided.Exists(other => other.Last == last);
 
     private void Retain() => storage.Retain(retainCount + _undecided.Count);
@@ -227,7 +237,7 @@ public sealed class SnapshotWork(
             {
                 _saving = _captures.Dequeue();
 
-                // A process that ended before it got to this may have left one too many, and this one may need the room (S3).
+                // An earlier process may have ended before it deleted an extra snapshot, and this save may need the space (S3).
                 storage.MayUseReserve = _saving.MayUseReserve;
                 if (_saving.MayUseReserve) MakeRoom();
                 else Retain();
@@ -256,7 +266,7 @@ public sealed class SnapshotWork(
             _lastSaved = saved.Last;
             bool isCheckpoint = _saving.IsCheckpoint;
 
-            // The file that was received may be gone now, and a damaged state may need the same one again.
+            // The received file may have been deleted now, and a corrupted state may need the same snapshot again.
             if (isCheckpoint && saved.Last.Index >= _lastReceived.Last.Index && _undecided.Count == 0) _lastReceived = default;
             EndSave();
             Retain();
@@ -266,7 +276,7 @@ public sealed class SnapshotWork(
         }
         catch (DiskFullException)
         {
-            // The next one finds the room of the older ones.
+            // Delete the older snapshots, so that the next attempt can use their space.
             storage.DropWrite();
             EndSave();
             MakeRoom();
@@ -288,7 +298,10 @@ public sealed class SnapshotWork(
         storage.Write(SnapshotSection.Ages, save.Ages.Span);
     }
 
-    /// <summary>No sender says that it has given a transfer up. A newer snapshot of the node's own state shows it (S3).</summary>
+    /// <summary>
+    /// Discards a partly received snapshot before an index. A sender never reports that it has abandoned a transfer, but a newer snapshot of the node's own
+    /// state shows that the transfer is obsolete (S3).
+    /// </summary>
     private void DropReceivedBefore(long index)
     {
         if (_receiving.Last.Index < index) _receiving = default;
@@ -330,8 +343,8 @@ public sealed class SnapshotWork(
     }
 
     /// <summary>
-    /// A new transfer has the snapshot checked from the front, also where the peer has a part of it already (Y4). Not at the question with which it begins:
-    /// that is repeated for as long as a peer is down.
+    /// Reads from a stored snapshot. A new transfer verifies the snapshot from the beginning, even if the peer already has part of it (Y4). This is not done
+    /// for the probe that starts a transfer, because that probe is repeated for as long as a peer is down.
     /// </summary>
     private int ReadStored(SnapshotRequest.Read read, Span<byte> bytes)
     {
@@ -341,7 +354,7 @@ public sealed class SnapshotWork(
 
     private SnapshotResult? Store(SnapshotRequest.Store store)
     {
-        // A question that has waited while the snapshot was put together.
+        // This request was queued while the snapshot was being completed.
         if (store.Snapshot == _lastReceived) return new SnapshotResult.Stored(store.Snapshot, store.Snapshot.Bytes);
         try
         {
@@ -353,10 +366,11 @@ public sealed class SnapshotWork(
                 _receiving = store.Snapshot;
             }
 
-            // Nothing is said of bytes that are there already: the sender would take it for a loss, and repeat what is on its way, again and again.
+            // Do not respond to bytes that have already been received. The sender would interpret the response as a loss, and repeatedly retransmit the bytes
+            // that are in flight.
             if (store.Offset < _received && store.Bytes.Length > 0) return null;
 
-            // Before bytes that do not follow, something was lost: the sender is told how far it is.
+            // If the bytes are not contiguous, something was lost, and the result tells the sender where to continue.
             if (store.Offset == _received && store.Bytes.Length > 0)
             {
                 storage.Receive(store.Bytes.Span);
@@ -381,7 +395,9 @@ public sealed class SnapshotWork(
         return StepFinish(_finishing);
     }
 
-    /// <summary>Tells the sender that the state is being built. A restore that fails and begins again makes progress only beyond the step at which it failed.</summary>
+    /// <summary>
+    /// Tells the sender that the state is being built. A restore that fails and restarts reports progress only once it has passed the step at which it failed.
+    /// </summary>
     private SnapshotResult.Stored? ReportRestoreStep(SnapshotId snapshot)
     {
         if (++_restoreSteps <= _furthestRestore.Steps && snapshot == _furthestRestore.Snapshot) return null;
@@ -389,14 +405,16 @@ public sealed class SnapshotWork(
         return new SnapshotResult.Stored(snapshot, snapshot.Bytes);
     }
 
-    /// <summary>What else is asked for waits: it may be about the same snapshot.</summary>
+    /// <summary>
+    /// Does one step of verifying and building a received snapshot. Other requests wait until that has finished, because they may concern the same snapshot.
+    /// </summary>
     private SnapshotResult? StepFinish(SnapshotRestore restore)
     {
         SnapshotId snapshot = _receiving;
         if (!restore.NeedsData && MayRestOn(snapshot.Last))
         {
-            // One without data must not replace that file: if the node refuses it, it can neither stay (W1) nor go (K2). The sender learns with its next
-            // chunk that the position is committed here, or sends it again.
+            // A snapshot without data must not replace that file, because if the node rejected it, it could be neither kept (W1) nor removed (K2). With its
+            // next chunk, the sender either learns that the position is committed here, or sends the snapshot again.
             _finishing = null;
             restore.Dispose();
             DropReceivedBefore(snapshot.Last.Index + 1);
@@ -411,7 +429,7 @@ public sealed class SnapshotWork(
         }
         catch (DiskFullException)
         {
-            // No room for its name. All bytes stay: the next question has it checked again.
+            // There is no disk space for the snapshot's name. All bytes are kept, and the sender's next probe restarts the verification.
             _finishing = null;
             restore.Dispose();
             return new SnapshotResult.Stored(snapshot, _received) { IsFull = true };

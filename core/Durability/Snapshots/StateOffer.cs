@@ -4,8 +4,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// A pinned state that peers get as a snapshot in the released format, though no file holds it. Its steps are a first pass, which finds its length and checksum.
-/// The snapshots' thread, but for <see cref="Last"/> and what the loop reads when the steps are done.
+/// A pinned state that peers receive as a snapshot in the released format, although no file holds it. The job's steps make a first pass over the bytes, which
+/// determines their length and checksum. Use it only on the snapshot thread, except for <see cref="Last"/> and the results that the event loop reads after the
+/// steps are done.
 /// </summary>
 internal abstract class StateOffer(LogPosition last) : StoreJob
 {
@@ -15,17 +16,17 @@ internal abstract class StateOffer(LogPosition last) : StoreJob
 
     public LogPosition Last => last;
 
-    /// <summary>Counts the steps that have given no bytes yet, of the first pass and of reads. Any thread.</summary>
+    /// <summary>Counts the steps, of the first pass and of reads, that have not produced any bytes yet. Thread-safe.</summary>
     public int Steps
     {
         get => _steps;
         protected set => _steps = value;
     }
 
-    /// <summary>None: the first pass is under way, or has failed.</summary>
+    /// <summary>The ID of the snapshot, or the default value if the first pass is in progress or has failed.</summary>
     public SnapshotId Id { get; protected set; }
 
-    /// <summary>The read that the system has refused in the first pass; null: none.</summary>
+    /// <summary>A description of a read that failed with an I/O error in the first pass, or null if there was none.</summary>
     public string? ReadFailure { get; protected set; }
 
     /// <summary>The disk space that the first pass must leave free, or 0 for no limit. Set it before the first step.</summary>
@@ -34,9 +35,9 @@ internal abstract class StateOffer(LogPosition last) : StoreJob
     /// <summary>Whether the first pass has failed for lack of disk space.</summary>
     public bool HasLackedSpace { get; protected set; }
 
-    /// <summary>As <see cref="ISnapshotStorage.Read"/>, with a place of its own for each peer. It gives 0 if a value cannot be read.</summary>
+    /// <summary>Reads like <see cref="ISnapshotStorage.Read"/>, with a separate position for each peer. Returns 0 if a value cannot be read.</summary>
     public abstract int Read(NodeId peer, long offset, Span<byte> bytes);
 
-    /// <summary>Lets go of the state, and ends the first pass.</summary>
+    /// <summary>Releases the state, and ends the first pass.</summary>
     public abstract void Close();
 }

@@ -1,19 +1,21 @@
 namespace DEngine.Core.Snapshots;
 
-/// <summary>Disk work for a paged store, which the loop hands over and gets back when it is done.</summary>
+/// <summary>Disk work for a paged store. The event loop submits the job, and gets it back when it is done.</summary>
 internal abstract class StoreJob
 {
-    /// <summary>Short jobs go before other work, a few at a time, in the order in which they came. A long one takes turns with it.</summary>
+    /// <summary>
+    /// Whether the job takes turns with other work. Short jobs instead run before other work, a few at a time, in the order in which they were submitted.
+    /// </summary>
     public virtual bool IsLong => false;
 
-    /// <summary>For the job's reads of values. The thread that takes the job may set better ones before the first step.</summary>
+    /// <summary>Executes the job's value reads. The thread that runs the job may set a faster implementation before the first step.</summary>
     public Readers Readers { get; set; } = Readers.OneByOne;
 
-    /// <returns>False: it is done.</returns>
+    /// <returns>False if the job is done.</returns>
     /// <exception cref="IOException">The device failed.</exception>
     public abstract bool Step();
 
-    /// <summary>A job of one step, whose outcome the loop does not need.</summary>
+    /// <summary>Creates a job with a single step, whose outcome the event loop does not need.</summary>
     public static StoreJob Of(Action work) => new Once(work);
 
     private sealed class Once(Action work) : StoreJob

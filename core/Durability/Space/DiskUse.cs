@@ -1,28 +1,28 @@
 namespace DEngine.Core.DiskSpace;
 
-/// <summary>What a node has stored, as far as the size of its next save depends on it. The default is an empty node.</summary>
+/// <summary>Describes what a node has stored, as far as it affects the size of the next save. The default value is an empty node.</summary>
 internal readonly record struct DiskUse
 {
-    /// <summary>The file of the newest snapshot or checkpoint, without its pages; 0: there is none.</summary>
+    /// <summary>The file size of the newest snapshot or checkpoint, excluding its pages, or 0 if there is none.</summary>
     public long SnapshotBytes { get; init; }
 
     public long LogBytes { get; init; }
 
-    /// <summary>The versions that a store with pages has in no page yet.</summary>
+    /// <summary>The size of the versions that a paged store has not written to a page yet.</summary>
     public long UnwrittenBytes { get; init; }
 
-    /// <summary>What one step of cleaning pages writes; null: the node saves whole snapshots, and cleans nothing.</summary>
+    /// <summary>The number of bytes that one step of cleaning pages writes, or null if the node saves full snapshots and has nothing to clean.</summary>
     public long? CleaningBytes { get; init; }
 
-    /// <summary>The leader's state, if the node cannot apply its log and needs that state in its place.</summary>
+    /// <summary>The size of the leader's state, if the node cannot apply its log and needs that state instead.</summary>
     public long AwaitedStateBytes { get; init; }
 
-    /// <summary>The node has a key-value store, so deletions can make its state smaller.</summary>
+    /// <summary>Whether the node has a key-value store, so that deletions can make its state smaller.</summary>
     public bool HasStore { get; init; }
 
-    /// <summary>The node has a database that writes each change to its own log first, so that a deletion needs space before it frees any.</summary>
+    /// <summary>Whether the node has a database that writes each change to its own log first, so that a deletion needs space before it frees any.</summary>
     public bool HasDeferredWrites { get; init; }
 
-    /// <summary>A save, or the leader's state, would let the node drop a part of its log.</summary>
+    /// <summary>Whether a save, or the leader's state, would let the node drop part of its log.</summary>
     public bool CanDropLog { get; init; }
 }

@@ -61,25 +61,25 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     }
 #pragma warning restore RS0030
 
-    /// <summary><see cref="UtcNow"/> in milliseconds since 1970; 0: the entry has no date.</summary>
+    /// <summary><see cref="UtcNow"/> in milliseconds since 1970, or 0 if the entry has no date.</summary>
     internal long DateMs { get; init; }
 
     /// <summary>The <see cref="HistoryId.Branch"/> that the entry belongs to; 0 below feature level 0.4.</summary>
     internal ulong History { get; init; }
 
     /// <summary>
-    /// Names the log that the entry is in: its history, and its term. A backup of a stopped node may hold entries that were never committed, while the cluster
-    /// has written others in their place, in the same history but a later term.
+    /// Identifies the log that the entry is in, by its branch and its term. The term is needed because a backup of a stopped node may hold entries that were
+    /// never committed, and that the cluster has replaced with others on the same branch but in a later term.
     /// </summary>
     internal ulong Origin => History + ((ulong)(Term - 1) * 0x9E37_79B9_7F4A_7C15);
 
-    /// <summary>A caller has sent the command, and is told if it throws.</summary>
+    /// <summary>Whether a caller sent the command, and is notified if the command throws.</summary>
     internal bool HasSender { get; init; }
 
-    /// <summary>Null: events go nowhere.</summary>
+    /// <summary>The buffer for emitted events, or null if they are discarded.</summary>
     internal EventBuffer? Events { get; init; }
 
-    /// <summary>Null: the context was not made by the engine.</summary>
+    /// <summary>The scope of the command, or null if the engine did not create this context.</summary>
     internal CommandScope? Scope { get; init; }
 
     /// <summary>
@@ -203,7 +203,9 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     /// <summary>Returns a random number that is at least 0 and less than 1, and is the same on every node. It is not cryptographically secure.</summary>
     public double NextRandom() => ScopeFor(nameof(NextRandom)).RandomOf(this).NextDouble();
 
-    /// <summary>A context that a test has made by hand has no level.</summary>
+    /// <summary>
+    /// Returns true if the entry's feature level is below the given one. A context that a test has created directly has no level, and is never below.
+    /// </summary>
     private bool IsBelow(FeatureLevel level) => Level < level && Level != FeatureLevel.None;
 
     private CommandScope ScopeFor(string member) => ScopeFor(member, FeatureLevel.Fourth);
@@ -217,7 +219,7 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     private InvalidOperationException LacksDate(string member) =>
         new($"{member} is not known, because entry {Index} has no date. A RawNode needs RawNodeOptions.WallClock for one, and a test sets {member} in its context.");
 
-    /// <summary>The compiler's own would read <see cref="UtcNow"/>, which may throw.</summary>
+    /// <summary>Replaces the compiler-generated method, which would read <see cref="UtcNow"/> and so might throw.</summary>
     private bool PrintMembers(StringBuilder builder)
     {
         builder.Append(CultureInfo.InvariantCulture, $"Index = {Index}, Term = {Term}, Time = {Time}, Level = {Level}, Version = {Version}");

@@ -3,28 +3,37 @@ using DEngine.Protocol.Client;
 
 namespace DEngine.Core.StateMachine;
 
-/// <summary>What applying one entry came to. Decided by the log alone, so it is the same on every replica.</summary>
+/// <summary>Specifies the result of applying one entry. It depends only on the log, so it is the same on every replica.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum ApplyStatus
 {
-    /// <summary>Applied now, for the first time. The reply is the state machine's (or the session's identity; none for a no-op).</summary>
+    /// <summary>The entry was applied for the first time. The reply is the state machine's reply, the ID of a new session, or empty for a no-op.</summary>
     Applied,
 
-    /// <summary>A retry of what had been applied before. Not applied again; the reply is the remembered one.</summary>
+    /// <summary>The entry is a retry of a command that was already applied. It was not applied again, and the reply is the remembered one.</summary>
     Duplicate,
 
-    /// <summary>Not applied: the session was never opened or has been evicted. Whether an earlier attempt was applied is no longer known.</summary>
+    /// <summary>
+    /// The entry was not applied, because its session was never opened or has been evicted. Whether an earlier attempt was applied is no longer known.
+    /// </summary>
     SessionExpired,
 
-    /// <summary>Not applied: the sequence has been used for another command. A fault of the client.</summary>
+    /// <summary>The entry was not applied, because its sequence number has been used for another command. This is a client error.</summary>
     SequenceReused,
 
-    /// <summary>Not applied: the client has said that it has the reply of this sequence. A late copy, or a fault of the client.</summary>
+    /// <summary>
+    /// The entry was not applied, because the client has already acknowledged the reply for this sequence number. It is a delayed duplicate or a client error.
+    /// </summary>
     SequenceForgotten,
 
-    /// <summary>Not applied: too far ahead of the first sequence that the client has not acknowledged. May be sent again after acknowledging more.</summary>
+    /// <summary>
+    /// The entry was not applied, because its sequence number is too far ahead of the first one that the client has not acknowledged. The client may retry
+    /// after it has acknowledged more replies.
+    /// </summary>
     SessionWindowExceeded,
 
-    /// <summary>Not applied: the payload is no <see cref="SessionEnvelope"/>, or lacks the caller that authentication requires.</summary>
+    /// <summary>
+    /// The entry was not applied, because its payload is not a <see cref="SessionEnvelope"/>, or lacks the caller that authentication requires.
+    /// </summary>
     Malformed,
 }

@@ -9,7 +9,9 @@ internal abstract record CapturePurpose
     {
     }
 
-    /// <summary>Whether the node's log will rest on the result. A state machine that cannot be saved then halts, or the log would never shrink.</summary>
+    /// <summary>
+    /// Whether the node's log will depend on the result. If so, a state machine that cannot be saved halts, because otherwise the log would never shrink.
+    /// </summary>
     public bool IsOwnSave => this is Snapshot or Checkpoint;
 
     /// <summary>The whole state, for a backup or a tool. <see cref="IStateMachine.Capture"/> has this purpose.</summary>
@@ -18,10 +20,12 @@ internal abstract record CapturePurpose
     /// <summary>The whole state, for the node's own snapshot.</summary>
     public sealed record Snapshot : CapturePurpose;
 
-    /// <summary>For the node's own checkpoint. A paged store leaves its versions out, because the checkpoint names the pages that hold them.</summary>
+    /// <summary>
+    /// The state for the node's own checkpoint. A paged store omits its versions, because the checkpoint references the pages that hold them.
+    /// </summary>
     public sealed record Checkpoint : CapturePurpose;
 
-    /// <summary>For a peer that needs the whole state. A paged store writes nothing, because the offer reads the store's part from the pages.</summary>
+    /// <summary>The state for a peer that needs all of it. A paged store writes nothing, because the offer reads the store's part from the pages.</summary>
     public sealed record Offer : CapturePurpose
     {
         /// <summary>What a paged store returns as its capture.</summary>
@@ -32,7 +36,7 @@ internal abstract record CapturePurpose
 /// <summary>A capture without pieces. It tells an offer where the store's pieces belong among those of the other state machines.</summary>
 internal sealed class StorePlaceholder : IStateCapture
 {
-    /// <summary>The enclosing capture has asked for the store's pieces, so all pieces that it writes from now on follow the store's.</summary>
+    /// <summary>Whether the enclosing capture has asked for the store's pieces, so that all pieces that it writes from now on follow the store's.</summary>
     public bool IsReached { get; private set; }
 
     public bool WriteNext(IBufferWriter<byte> output)

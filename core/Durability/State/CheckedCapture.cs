@@ -4,12 +4,12 @@ using DEngine.Core.Snapshots;
 namespace DEngine.Core.StateMachine;
 
 /// <summary>
-/// The one reader of an application's capture. Snapshots, backups, comparisons and transfers all read through it, so they see the same pieces, and only pieces
-/// that a snapshot can hold (U4).
+/// Wraps an application's capture, and is its only reader. Snapshots, backups, comparisons and transfers all read through this class, so they see the same
+/// pieces, and only pieces that a snapshot can hold (U4).
 /// </summary>
-/// <param name="capture">The application's. This disposes of it.</param>
-/// <param name="prefixBytes">What a snapshot stores in front of each piece.</param>
-/// <param name="calls">Null: the host does not watch the application's calls.</param>
+/// <param name="capture">The application's capture. This object disposes of it.</param>
+/// <param name="prefixBytes">The number of bytes that a snapshot stores before each piece.</param>
+/// <param name="calls">The observer of calls into the application, or null if the host does not monitor them.</param>
 internal sealed class CheckedCapture(IStateCapture? capture, int prefixBytes = 0, ICallObserver? calls = null) : IStateCapture, IBufferWriter<byte>
 {
     private readonly IStateCapture _capture = capture ?? throw new InvalidOperationException("Capture has returned null.");
@@ -19,7 +19,7 @@ internal sealed class CheckedCapture(IStateCapture? capture, int prefixBytes = 0
 
     private IBufferWriter<byte> Output => _output ?? throw new InvalidOperationException("A piece can be written only while WriteNext runs.");
 
-    /// <remarks>A capture that returns "more follows" writes its last piece with false. That piece is kept.</remarks>
+    /// <remarks>A capture that uses its result to mean "more follows" returns false with its last piece. That piece is kept.</remarks>
     public bool WriteNext(IBufferWriter<byte> output)
     {
         if (_hasEnded) return false;
@@ -39,7 +39,7 @@ internal sealed class CheckedCapture(IStateCapture? capture, int prefixBytes = 0
 
     void IBufferWriter<byte>.Advance(int count)
     {
-        // Refused at once, because a whole state in one piece could exhaust the heap.
+        // Reject the piece immediately, because a whole state in one piece could exhaust the heap.
         _pieceBytes += count;
         ThrowIfTooLong();
         Output.Advance(count);

@@ -1,10 +1,10 @@
 namespace DEngine.Core.StateMachine;
 
-/// <summary>Is told while the engine waits for a state machine's code, so that the host can name a call that does not return. Any thread.</summary>
+/// <summary>Is notified of each call into a state machine's code, so that the host can report a call that does not return. Thread-safe.</summary>
 internal interface ICallObserver
 {
-    /// <param name="member">What is called.</param>
-    /// <param name="index">The entry that the call is about; 0: none.</param>
-    /// <returns>To be disposed of when the call has returned; null: this call is not watched.</returns>
+    /// <param name="member">The name of the member that is being called.</param>
+    /// <param name="index">The index of the entry that the call concerns, or 0 if there is none.</param>
+    /// <returns>An object to dispose of when the call has returned, or null if this call is not monitored.</returns>
     IDisposable? Enter(string member, long index = 0);
 }

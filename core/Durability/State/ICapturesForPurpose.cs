@@ -10,8 +10,8 @@ internal interface ICapturesForPurpose
     IStateCapture CaptureFor(CapturePurpose purpose);
 
     /// <summary>
-    /// Captures any state machine. An application's own state machine is always captured whole. That is right even if it wraps a store, because the node does
-    /// not see that store, and so asks for no checkpoint and no offer.
+    /// Captures any state machine. An application's own state machine is always captured in full. That is correct even if it wraps a store, because the node
+    /// does not see that store, and so never requests a checkpoint or an offer.
     /// </summary>
     static IStateCapture Capture(IStateMachine machine, CapturePurpose purpose) =>
         machine is ICapturesForPurpose aware ? aware.CaptureFor(purpose) : new CheckedCapture(machine.Capture());

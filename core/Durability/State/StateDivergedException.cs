@@ -13,7 +13,7 @@ public sealed class StateDivergedException : Exception
     {
     }
 
-    /// <summary>A majority of the voters has another digest at the same entry.</summary>
+    /// <summary>Creates the exception for a digest that differs from that of a majority of the voters at the same entry.</summary>
     internal static StateDivergedException FromMajority(NodeId node, long index, ulong own, ulong majority) => new(
         $"The state of node {node.Value} has diverged from the majority: after entry {index} its digest is {own:x16}, but a majority of the voters has "
         + $"{majority:x16}. If the application has custom state machines, check their code first: look for an Apply that uses a clock, random numbers or "
@@ -21,7 +21,7 @@ public sealed class StateDivergedException : Exception
         + "On restart, the node replays its log from its newest snapshot, which may fix the state. If it stops with this error again, remove its data "
         + "directory and replace it with a new node.");
 
-    /// <summary>The state is not what its own digest says.</summary>
+    /// <summary>Creates the exception for a state that does not match its own digest.</summary>
     internal static StateDivergedException InMemory(ulong digest, ulong found) => new(
         $"The store is corrupted in memory: its records have digest {found:x16}, but the commands that wrote them produced {digest:x16}. Something other "
         + "than a command changed them. No snapshot was written. Check this machine's memory. On restart, the node replays its log from its newest snapshot.");

@@ -6,14 +6,18 @@ using System.Runtime.CompilerServices;
 namespace DEngine.Core.StateMachine;
 
 /// <summary>
-/// A 64-bit digest of a sequence of numbers and byte strings: the same on every machine, sensitive to order and to where a string ends. Finds replicas that
-/// have drifted apart by accident; an attacker can make collisions. XXH3 of each part, seeded with what came before. A mutable struct.
+/// A 64-bit digest of a sequence of numbers and byte strings. It is the same on every machine, and depends on the order of the parts and on their boundaries.
+/// It detects accidental divergence between replicas, but an attacker can construct collisions. Each part is hashed with XXH3, seeded with the digest so far.
+/// This is a mutable struct.
 /// </summary>
 internal struct StateHash
 {
     private ulong _state;
 
-    /// <summary>XXH3 of the number's eight bytes, little-endian, as its specification has it for that length. A put adds a dozen, and a call would cost more.</summary>
+    /// <summary>
+    /// Adds a number, as the XXH3 hash of its eight little-endian bytes. The algorithm for that length is inlined, because a put adds about a dozen numbers and
+    /// a library call would cost more.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void Add(ulong number)
     {
