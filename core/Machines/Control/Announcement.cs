@@ -2,9 +2,11 @@ using System.Collections.Immutable;
 
 namespace DEngine.Core.StateMachine.Control;
 
-/// <summary>The state machines of a member's program.</summary>
-/// <param name="Starts">How often the member has started, so that each start is announced and its state compared anew.</param>
-/// <param name="Machines">By name.</param>
+/// <summary>Describes the state machines in a member's application.</summary>
+/// <param name="Starts">
+/// The number of times that the member has started. It makes each startup a new announcement, so that the member's state is compared again.
+/// </param>
+/// <param name="Machines">The state machines, by name.</param>
 internal sealed record Announcement(uint Starts, SortedDictionary<string, MachineCode> Machines)
 {
     public static Announcement Read(BinaryReader reader)
@@ -27,18 +29,22 @@ internal sealed record Announcement(uint Starts, SortedDictionary<string, Machin
     public bool IsSameAs(Announcement other) => Fields.Write([], Write).AsSpan().SequenceEqual(Fields.Write([], other.Write));
 }
 
-/// <summary>A member's heap is nearly full, and a state machine may be the cause. The default: it has room.</summary>
-/// <param name="HeapBytes">The limit of that heap.</param>
-/// <param name="IsCertain">The state is known to be large; false: it is being measured.</param>
+/// <summary>
+/// Indicates that a member's heap is nearly full, and that a state machine may be the cause. The default value means that there is no shortage.
+/// </summary>
+/// <param name="HeapBytes">The size limit of the member's heap.</param>
+/// <param name="IsCertain">True if the state is known to be large, or false if it is still being measured.</param>
 internal readonly record struct MemoryShortage(long HeapBytes, bool IsCertain);
 
-/// <summary>What a program says of one of its state machines.</summary>
-/// <param name="Version">0: none is declared.</param>
-/// <param name="Words">Hashes of the words that its commands may use, ascending; empty: it does not say.</param>
-/// <param name="Initial">The snapshot pieces of its initial state; empty: it does not say.</param>
+/// <summary>Describes the code of one state machine, as a member's application announces it.</summary>
+/// <param name="Version">The version that the code declares, or 0 if it declares none.</param>
+/// <param name="Words">
+/// The hashes of the words that the state machine's commands may use, in ascending order. It is empty if the code does not list them.
+/// </param>
+/// <param name="Initial">The snapshot pieces of the initial state. It is empty if the initial state is not announced.</param>
 internal sealed record MachineCode(int Version, List<uint> Words, List<byte[]> Initial)
 {
-    /// <summary>Stands where releases before feature level 0.4 have the version, and precedes the fields that they lack.</summary>
+    /// <summary>A marker that precedes the fields added in feature level 0.4. It is written at the position where earlier releases have the version.</summary>
     private const int FourthLevelMark = int.MinValue;
 
     public static ImmutableSortedDictionary<string, string> NoDefaults { get; } = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
@@ -48,7 +54,7 @@ internal sealed record MachineCode(int Version, List<uint> Words, List<byte[]> I
     /// <summary>See <see cref="Named.MemberDefaults.Declared"/>. Empty below feature level 0.4.</summary>
     public ImmutableSortedDictionary<string, string> Defaults { get; init; } = NoDefaults;
 
-    /// <summary>The default below feature level 0.4.</summary>
+    /// <summary>The member's memory shortage. It always has the default value below feature level 0.4.</summary>
     public MemoryShortage Shortage { get; init; }
 
     public static MachineCode Read(BinaryReader reader)

@@ -2,9 +2,11 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Control;
 
-/// <summary>What one replica has come to at a check.</summary>
-/// <param name="Replies">A chain over all its replies so far.</param>
-/// <param name="Shape">Names the code's way to write its state: only states of one shape can be compared. 0: the state was not hashed.</param>
+/// <summary>The digests that one replica has computed at a check.</summary>
+/// <param name="Replies">A hash chain over all the replica's replies so far.</param>
+/// <param name="Shape">
+/// Identifies the format in which the code writes its state, or is 0 if the state was not hashed. Only states with the same shape can be compared.
+/// </param>
 /// <param name="State">A hash of the state's snapshot pieces.</param>
 internal readonly record struct CheckResult(ulong Replies, uint Shape, ulong State)
 {
@@ -18,30 +20,32 @@ internal readonly record struct CheckResult(ulong Replies, uint Shape, ulong Sta
     }
 }
 
-/// <summary>The comparison of one state machine's replicas (U6). Replicated: the log alone decides it.</summary>
+/// <summary>Tracks the comparison of one state machine's replicas (U6). It is replicated state, which depends only on the log.</summary>
 internal sealed class Comparison
 {
     private readonly SortedDictionary<uint, CheckResult> _results = [];
     private bool _isWithState;
 
-    /// <summary>The newest check; answers to older ones no longer count. 0: there is none.</summary>
+    /// <summary>The index of the newest check, or 0 if there is none. Results for older checks are ignored.</summary>
     public long CheckIndex { get; private set; }
 
-    /// <summary>The newest check at which a majority has given the same replies.</summary>
+    /// <summary>The index of the newest check at which a majority reported the same replies.</summary>
     public long AgreedIndex { get; private set; }
 
-    /// <summary>The check at which voters differ while no majority agrees; 0: there is none. Nothing is served meanwhile.</summary>
+    /// <summary>
+    /// The index of the check at which voters differ and no majority agrees, or 0 if there is no such dispute. Nothing is served during a dispute.
+    /// </summary>
     public long DisputedIndex { get; private set; }
 
-    /// <summary>Something has happened since the last check.</summary>
+    /// <summary>Whether anything has changed since the last check.</summary>
     public bool AreRepliesUnchecked { get; private set; }
 
-    /// <summary>Something has happened since the last check of the state.</summary>
+    /// <summary>Whether anything has changed since the last check that included the state.</summary>
     public bool IsStateUnchecked { get; private set; }
 
     public bool IsSettled => DisputedIndex == 0 && AgreedIndex >= CheckIndex;
 
-    /// <summary>A majority has had the same state at the newest check.</summary>
+    /// <summary>Whether a majority reported the same state at the newest check.</summary>
     public bool IsStateAgreed { get; private set; }
 
     public static Comparison Read(BinaryReader reader)
@@ -64,7 +68,7 @@ internal sealed class Comparison
         });
     }
 
-    /// <summary>Whether a voter's answer to the newest check could still decide something.</summary>
+    /// <summary>Returns whether a voter's result for the newest check is missing and could still affect the outcome.</summary>
     public bool Awaits(NodeId voter) => !_results.ContainsKey(voter.Value) && (AgreedIndex < CheckIndex || (_isWithState && !IsStateAgreed));
 
     public void OnChanged() => AreRepliesUnchecked = IsStateUnchecked = true;
@@ -78,7 +82,7 @@ internal sealed class Comparison
         _results.Clear();
     }
 
-    /// <summary>An operator has decided, so the open check is void.</summary>
+    /// <summary>Cancels the open check and any dispute, after an operator has skipped a command or adopted a state.</summary>
     public void Restart()
     {
         OnCheck(0, withState: false);
@@ -86,8 +90,8 @@ internal sealed class Comparison
         OnChanged();
     }
 
-    /// <summary>Counts a voter's answer to the newest check.</summary>
-    /// <returns>Whether the answer has made a majority for its replies, and for its state.</returns>
+    /// <summary>Counts a voter's result for the newest check.</summary>
+    /// <returns>Whether this result has completed a majority for its replies, and whether it has completed one for its state.</returns>
     public (bool Replies, bool State) OnResult(NodeId voter, CheckResult result, NodeId[] voters)
     {
         _results[voter.Value] = result;

@@ -14,7 +14,7 @@ internal static class Fields
         return stream.ToArray();
     }
 
-    /// <exception cref="InvalidDataException">The bytes are cut short, or too many.</exception>
+    /// <exception cref="InvalidDataException">The bytes are truncated, or are followed by extra bytes.</exception>
     public static T Read<T>(ReadOnlySpan<byte> bytes, Func<BinaryReader, T> read)
     {
         using var stream = new MemoryStream(bytes.ToArray());

@@ -3,17 +3,17 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Control;
 
 /// <summary>
-/// A command about the application's state machines, from feature level 0.2 on. Members tell each other through the log what code they run and what it comes
-/// to, so every node draws the same conclusions at the same entry, also in a replay.
+/// A control command for the application's state machines, available from feature level 0.2. Members report through the log which code they run and which
+/// digests it produces, so every node reaches the same conclusions at the same entry, even during a replay.
 /// </summary>
 internal abstract record MachineControl
 {
-    /// <summary>The prefix of a state machine whose name is empty.</summary>
+    /// <summary>The prefix of every control command. It is the prefix that a state machine with an empty name would have.</summary>
     public static ReadOnlySpan<byte> Prefix => [0xFF, 0xFF, 0xFF, 0xFF, 0];
 
     public static bool IsIn(ReadOnlySpan<byte> bytes) => bytes.StartsWith(Prefix);
 
-    /// <returns>Null: the bytes are no control command.</returns>
+    /// <returns>The control command, or null if the bytes are not a valid one.</returns>
     public static MachineControl? TryRead(ReadOnlySpan<byte> command)
     {
         try
@@ -42,7 +42,7 @@ internal abstract record MachineControl
         _ => throw Fields.Unreadable(),
     };
 
-    /// <summary>A member says which state machines its program has, once after each start.</summary>
+    /// <summary>Announces the state machines in a member's application. A member sends it after each startup.</summary>
     internal sealed record Announce(NodeId Node, Announcement Program) : MachineControl
     {
         protected override void Write(BinaryWriter writer)
@@ -63,7 +63,7 @@ internal abstract record MachineControl
         }
     }
 
-    /// <summary>A member's replica has halted; without a fault, it runs again.</summary>
+    /// <summary>Reports that a member's replica has halted or, if the fault is null, that it is running again.</summary>
     internal sealed record Report(string Name, NodeId Node, MachineFault? Fault) : OfMachine(Name)
     {
         protected override void Write(BinaryWriter writer)
@@ -75,7 +75,7 @@ internal abstract record MachineControl
         }
     }
 
-    /// <summary>The leader asks every replica what it has come to at this entry.</summary>
+    /// <summary>A request from the leader that every replica compute its digests as of this entry.</summary>
     internal sealed record Check(string Name, bool WithState) : OfMachine(Name)
     {
         protected override void Write(BinaryWriter writer)
@@ -85,7 +85,7 @@ internal abstract record MachineControl
         }
     }
 
-    /// <summary>A voter's answer to the <see cref="Check"/> at an index.</summary>
+    /// <summary>A voter's response to the <see cref="Check"/> at an index.</summary>
     internal sealed record Result(string Name, NodeId Node, long CheckIndex, CheckResult Digests) : OfMachine(Name)
     {
         protected override void Write(BinaryWriter writer)
@@ -97,13 +97,13 @@ internal abstract record MachineControl
         }
     }
 
-    /// <summary>An operator raises the version to the one that all members have.</summary>
+    /// <summary>An admin request to upgrade the state machine to the newest version that all members have.</summary>
     internal sealed record Raise(string Name) : OfMachine(Name)
     {
         protected override void Write(BinaryWriter writer) => Begin(writer, 5);
     }
 
-    /// <summary>An operator has every replica leave out the command at an index.</summary>
+    /// <summary>An admin request that every replica skip the command at an index.</summary>
     internal sealed record Skip(string Name, long Index) : OfMachine(Name)
     {
         protected override void Write(BinaryWriter writer)
@@ -113,7 +113,7 @@ internal abstract record MachineControl
         }
     }
 
-    /// <summary>An operator declares one member's state the right one.</summary>
+    /// <summary>An admin request that every replica adopt one member's state.</summary>
     internal sealed record Adopt(string Name, NodeId Node) : OfMachine(Name)
     {
         protected override void Write(BinaryWriter writer)
@@ -125,8 +125,8 @@ internal abstract record MachineControl
 }
 
 /// <summary>The reply to an operator's <see cref="MachineControl"/>.</summary>
-/// <param name="Version">The state machine's version afterwards.</param>
-/// <param name="Refusal">Why nothing has happened; empty: it is done.</param>
+/// <param name="Version">The state machine's version after the command.</param>
+/// <param name="Refusal">The reason why the command was rejected, or an empty string if it succeeded.</param>
 internal readonly record struct ControlReply(int Version, string Refusal)
 {
     public static ControlReply Read(ReadOnlySpan<byte> bytes) => Fields.Read(bytes, reader => new ControlReply(reader.ReadInt32(), reader.ReadString()));

@@ -2,13 +2,13 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Control;
 
-/// <summary>Why a replica has halted. The numbers are in the log: never renumber.</summary>
+/// <summary>The reason why a replica has halted. The values are stored in the log, so never renumber them.</summary>
 internal enum HaltKind : byte
 {
     /// <summary>The code has failed on a command.</summary>
     Command = 1,
 
-    /// <summary>Its replies or its state are not what the cluster has agreed on.</summary>
+    /// <summary>The replica's replies or state differ from those that the cluster has agreed on.</summary>
     Differs = 2,
 
     /// <summary>The code has failed to save or publish its state.</summary>
@@ -17,19 +17,19 @@ internal enum HaltKind : byte
     /// <summary>The code cannot read a saved state.</summary>
     Restore = 4,
 
-    /// <summary>The program lacks the state machine, or its version.</summary>
+    /// <summary>The application does not have the state machine, or does not have the required version of it.</summary>
     Outdated = 5,
 
     /// <summary>An operator has chosen a state that this replica does not have.</summary>
     Overruled = 6,
 
-    /// <summary>The program gives a stored member another default than the cluster's. From feature level 0.4 on.</summary>
+    /// <summary>The application gives a stored member a default value that differs from the cluster's. Used from feature level 0.4.</summary>
     ChangedDefault = 7,
 }
 
 /// <summary>Why a replica has halted.</summary>
-/// <param name="Kind">What an operator can do about it.</param>
-/// <param name="Index">The entry at which it happened.</param>
+/// <param name="Kind">The kind of halt, which determines what an operator can do about it.</param>
+/// <param name="Index">The index of the entry at which the replica halted.</param>
 /// <param name="Cause">A clause that names the entry, such as "its Apply threw ... at entry 7".</param>
 internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
 {
@@ -39,25 +39,32 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
         "If the disk is full, free some space, and the node continues automatically. Otherwise, the node copies the state from a healthy replica. "
         + "If there is none, see \"Recovery\" in docs/guides/durable-state-machines.md.";
 
-    /// <summary>What is wrong with code whose replicas differ, the most likely first.</summary>
+    /// <summary>Advice that lists the possible reasons why replicas differ, starting with the most likely.</summary>
     public const string WhereToLook =
         "Check the application's code for an Apply that uses a clock, random numbers or fields, and for an Apply or initial state that was changed without a new "
         + "version. A changed JSON format of the state, such as another encoder or collection type, also causes this. Faulty RAM is the least likely cause.";
 
-    /// <summary>Why a default must stay, and what to write instead.</summary>
+    /// <summary>Advice that explains why a default value must not change, and what to do instead.</summary>
     public const string KeepDefaults =
         "A member that has its default is not stored, so another default would change stored data. Put the old default back. "
         + "For another value, set the member in your code, such as in OnVersionRaised.";
 
-    /// <summary>Begins the cause of a halt after a restore. That has no kind of its own, because a cluster below feature level 0.5 could not report one.</summary>
+    /// <summary>
+    /// The prefix of the cause of a halt after a restore. Such a halt has no kind of its own, because a cluster below feature level 0.5 could not report one.
+    /// </summary>
     public const string OfRestore = "its restored state may not be the old cluster's, because ";
 
-    /// <summary>Begins the cause of a halt for the files of a durable state machine. Older releases could not read a new kind of halt.</summary>
+    /// <summary>
+    /// The prefix of the cause of a halt that is due to the files of a durable state machine. Older releases could not read a new kind of halt.
+    /// </summary>
     public const string OfFiles = "its files cannot be used at entry ";
 
     public static MachineFault Read(BinaryReader reader) => new(reader.ReadEnum<HaltKind>(), reader.ReadInt64(), reader.ReadString());
 
-    /// <summary>An exception as part of a <see cref="Cause"/>. Its message may hold users' text, which must not forge lines of a log.</summary>
+    /// <summary>
+    /// Formats an exception for use in a <see cref="Cause"/>. Its message may contain text from users, so control characters are replaced to prevent forged log
+    /// lines.
+    /// </summary>
     public static string Quote(Exception failure)
     {
         string message = failure is TypeInitializationException { InnerException: { } inner } ? $"{failure.Message} {inner.Message}" : failure.Message;
@@ -71,7 +78,7 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
         writer.Write(Cause);
     }
 
-    /// <summary>What has happened, and what to do.</summary>
+    /// <summary>Returns a message that says what has happened and what to do.</summary>
     /// <remarks>The first sentence and the advice for a changed default can become a reply that replicas compare, so they must never be reworded.</remarks>
     public string Describe(string name, NodeId node) => $"The state machine \"{name}\" has halted on node {node.Value}: {Cause}. " + Kind switch
     {

@@ -1,26 +1,26 @@
 namespace DEngine.Core.StateMachine.Control;
 
-/// <summary>What the log says about one state machine. It is the same on every node, whatever code that runs.</summary>
+/// <summary>The information that the log holds about one state machine. It is the same on every node, regardless of which code the node runs.</summary>
 internal sealed class MachineRecord
 {
-    /// <summary>It has had a command.</summary>
+    /// <summary>Whether the state machine has received a command.</summary>
     public bool IsUsed { get; set; }
 
     /// <summary>The cluster's version, with the words that its commands may use, and the defaults of all its versions so far.</summary>
     public MachineCode Code { get; set; } = MachineCode.None;
 
-    /// <summary>Of all its commands so far.</summary>
+    /// <summary>The total size of all the state machine's commands so far.</summary>
     public long Bytes { get; set; }
 
     public Comparison Comparison { get; private init; } = new();
 
-    /// <summary>The members that have said that their replica is halted, by id.</summary>
+    /// <summary>The halts that members have reported for their replicas, by node ID.</summary>
     public SortedDictionary<uint, Halt> Halts { get; } = [];
 
-    /// <summary>The commands that were skipped lately, so that an order to skip one may be repeated.</summary>
+    /// <summary>The indexes of recently skipped commands, which are kept so that a request to skip one can be retried.</summary>
     public SortedSet<long> Skipped { get; } = [];
 
-    /// <summary>There is nothing to keep in a snapshot (U2).</summary>
+    /// <summary>Whether the record has nothing that a snapshot must store (U2).</summary>
     public bool IsBlank => !IsUsed && Halts.Count == 0;
 
     /// <summary>Takes the version and the words of a member's code. The defaults stay, because data that was stored with them may still be there.</summary>
@@ -56,7 +56,7 @@ internal sealed class MachineRecord
         writer.WriteList(Skipped, writer.Write);
     }
 
-    /// <param name="Fault">As the member has reported it.</param>
-    /// <param name="SinceBytes"><see cref="Bytes"/> at its first report: it keeps all commands since.</param>
+    /// <param name="Fault">The fault that the member has reported.</param>
+    /// <param name="SinceBytes">The value of <see cref="Bytes"/> when the member first reported the halt. The member keeps all commands since then.</param>
     internal sealed record Halt(MachineFault Fault, long SinceBytes);
 }

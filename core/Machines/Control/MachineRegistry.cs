@@ -5,19 +5,19 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Control;
 
 /// <summary>
-/// The replicated knowledge about the application's state machines: which code each member runs, the cluster's versions, and what the replicas have come to.
-/// It turns entries into the steps of replicas, and runs no code of the application.
+/// Holds the replicated metadata of the application's state machines: which code each member runs, the cluster's versions, and the results that the replicas
+/// have reported. It converts log entries to steps for the replicas, and runs no application code.
 /// </summary>
 internal sealed class MachineRegistry
 {
     private NodeId[] _members = [];
 
-    /// <summary>By id, of the members with data that have announced their programs.</summary>
+    /// <summary>The announcements of the members that store data, by node ID. A member that has not announced its state machines is absent.</summary>
     public SortedDictionary<uint, Announcement> Programs { get; } = [];
 
     public SortedDictionary<string, MachineRecord> Records { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The voters with data: a majority of them decides a comparison.</summary>
+    /// <summary>The voters that store data. A majority of them decides a comparison.</summary>
     public NodeId[] Voters { get; private set; } = [];
 
     public bool IsBlank => Programs.Count == 0 && Records.Values.All(record => record.IsBlank);
@@ -46,10 +46,12 @@ internal sealed class MachineRegistry
 
     public MachineRecord RecordOf(string name) => Records.TryGetValue(name, out MachineRecord? record) ? record : Records[name] = new MachineRecord();
 
-    /// <summary>What a member has announced of a state machine; null: nothing, or that it lacks it.</summary>
+    /// <summary>
+    /// Returns the code that a member has announced for a state machine, or null if the member has announced nothing or does not have that state machine.
+    /// </summary>
     public MachineCode? CodeOf(NodeId member, string name) => Programs.GetValueOrDefault(member.Value)?.Machines.GetValueOrDefault(name);
 
-    /// <summary>The code with which a state machine's first command is applied: the oldest that a member has.</summary>
+    /// <summary>Returns the oldest code that any member has for a state machine. The state machine's first command is applied with that version.</summary>
     public MachineCode OldestOf(string name) =>
         _members.Select(member => CodeOf(member, name)).OfType<MachineCode>().MinBy(code => code.Version) is { Version: > 0 } oldest ? oldest : MachineCode.None;
 
@@ -67,8 +69,10 @@ internal sealed class MachineRegistry
         bool IsGone(uint node) => !_members.Contains(new NodeId(node));
     }
 
-    /// <summary>The first command of a state machine fixes its version and its initial state, so that a later change of either cannot rewrite the past.</summary>
-    /// <returns>The step that precedes the command; null: there is none.</returns>
+    /// <summary>
+    /// Records a state machine's version and initial state at its first command, so that a later change to either cannot alter the results of past commands.
+    /// </summary>
+    /// <returns>The step that precedes the command, or null if there is none.</returns>
     public MachineStep? OnFirstCommand(string name, in ApplyContext context)
     {
         MachineRecord record = RecordOf(name);
@@ -84,7 +88,7 @@ internal sealed class MachineRegistry
 
     public static MachineStep OnCommand(MachineRecord record, StepKind kind, in ApplyContext context, ReadOnlyMemory<byte> command)
     {
-        // Nodes have counted nothing before this level, and began to count at different snapshots.
+        // Nodes count nothing below this feature level. Otherwise their counts would differ, because they would start from different snapshots.
         if (context.Level >= FeatureLevel.Second)
         {
             record.Bytes += command.Length + MachineStep.OverheadBytes;
@@ -149,8 +153,8 @@ internal sealed class MachineRegistry
     }
 
     /// <summary>
-    /// The first default that a program of the cluster's version announces for a member is the cluster's for good. A newer program fixes none, so a release that
-    /// is rolled back leaves no trace.
+    /// Records the defaults that nodes announce for the cluster's version. The first default that is announced for a stored member becomes the cluster's
+    /// permanently. Code with a newer version records none, so a release that is rolled back leaves no trace.
     /// </summary>
     private void KeepDefaults(string name, MachineRecord record)
     {
@@ -161,7 +165,9 @@ internal sealed class MachineRegistry
         }
     }
 
-    /// <summary>Why a raise would leave a member halted, with no way back to its old code; null: all defaults agree.</summary>
+    /// <summary>
+    /// Returns the reason why a version upgrade would leave a member halted and unable to return to its old code, or null if all defaults agree.
+    /// </summary>
     private string? ChangedDefaultOf(string name, MachineRecord record)
     {
         var known = record.Code.Defaults.ToBuilder();
@@ -219,7 +225,7 @@ internal sealed class MachineRegistry
         if (!record.IsUsed || record.Halts.Count == 0) return $"The state machine \"{skip.Name}\" is not halted, so no command is skipped.";
         if (skip.Index < record.Comparison.AgreedIndex) return $"A majority has got past entry {skip.Index}, so it is not skipped.";
 
-        // Any command may have made a state that cannot be saved.
+        // If the state cannot be saved, any command up to the fault may have caused that.
         bool isGuilty = record.Halts.Values.Any(halt => halt.Fault.Kind == HaltKind.Save ? skip.Index <= halt.Fault.Index
             : halt.Fault.Kind == HaltKind.Command && skip.Index == halt.Fault.Index);
         return isGuilty && skip.Index > 0 && skip.Index < index ? ""

@@ -3,47 +3,51 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Control;
 
-/// <summary>The numbers are in snapshots: never renumber.</summary>
+/// <summary>The kind of a step. The values are stored in snapshots, so never renumber them.</summary>
 internal enum StepKind : byte
 {
-    /// <summary>Apply the bytes.</summary>
+    /// <summary>Applies the step's bytes as a command.</summary>
     Command = 1,
 
-    /// <summary>Begin with the state whose pieces are in the bytes.</summary>
+    /// <summary>Starts from the initial state whose snapshot pieces are in the step's bytes.</summary>
     Begin = 2,
 
-    /// <summary>The cluster's version is the context's from here on. The subject is the version before, plus one; 0: release 0.3.0 or older wrote the step.</summary>
+    /// <summary>
+    /// Switches to the version in the step's context. The subject is the previous version plus one, or 0 if release 0.3.0 or older wrote the step.
+    /// </summary>
     Version = 3,
 
-    /// <summary>Note the replies so far; with subject 1, the state too.</summary>
+    /// <summary>Records the digest of the replies so far. If the subject is 1, it also records the digest of the state.</summary>
     Check = 4,
 
-    /// <summary>A majority had the digest of replies at the check whose index is the subject.</summary>
+    /// <summary>A majority reported the step's digest for their replies, at the check whose index is the subject.</summary>
     RepliesAgreed = 5,
 
-    /// <summary>A majority had the digest of state, in the shape, at the check whose index is the subject.</summary>
+    /// <summary>A majority reported the step's digest and shape for their state, at the check whose index is the subject.</summary>
     StateAgreed = 6,
 
-    /// <summary>The command whose index is the subject is left out.</summary>
+    /// <summary>Skips the command whose index is the subject.</summary>
     Skip = 7,
 
-    /// <summary>The state of the node whose id is the subject is the right one.</summary>
+    /// <summary>Adopts the state of the node whose ID is the subject.</summary>
     Adopt = 8,
 
-    /// <summary>Apply the bytes as the body of a <see cref="ServiceCommand"/> or of a <see cref="CommandBatch"/>. From feature level 0.4 on.</summary>
+    /// <summary>
+    /// Applies the step's bytes as the body of a <see cref="ServiceCommand"/> or of a <see cref="CommandBatch"/>. Used from feature level 0.4.
+    /// </summary>
     Service = 9,
 }
 
-/// <summary>What an entry asks of a state machine's replica. A halted replica keeps its steps, and takes them when it runs again.</summary>
+/// <summary>The work that a log entry requires of a state machine's replica. A halted replica keeps its steps, and executes them when it runs again.</summary>
 internal readonly record struct MachineStep(
     StepKind Kind, ApplyContext Context, ReadOnlyMemory<byte> Bytes = default, long Subject = 0, ulong Digest = 0, uint Shape = 0)
 {
-    /// <summary>About what a step takes in memory beside its bytes.</summary>
+    /// <summary>The approximate memory that a step uses in addition to its bytes.</summary>
     public const int OverheadBytes = 96;
 
     public long Index => Context.Index;
 
-    /// <summary>Of a <see cref="StepKind.Version"/>.</summary>
+    /// <summary>The version before the upgrade, for a <see cref="StepKind.Version"/> step.</summary>
     public int PreviousVersion => (Subject > 0 ? (int)Subject : Context.Version) - 1;
 
     /// <summary>Whether the step is a <see cref="CommandBatch"/>. It has no kind of its own, because earlier releases keep it as a service's step.</summary>
@@ -52,19 +56,19 @@ internal readonly record struct MachineStep(
     /// <summary>The number of the application's commands, timers or call results in the step.</summary>
     public int CommandCount => IsBatch ? CommandBatch.CountIn(Bytes.Span) : RunsCode && Kind != StepKind.Version ? 1 : 0;
 
-    /// <summary>It runs a handler of the application, and is not just the engine's bookkeeping.</summary>
+    /// <summary>Whether the step runs one of the application's handlers, as opposed to only the engine's bookkeeping.</summary>
     public bool RunsCode => Kind is StepKind.Command or StepKind.Version || IsBatch
         || (Kind == StepKind.Service && (ServiceCommand.IsCall(Bytes.Span) || ServiceCommand.IsForKept(Bytes.Span)));
 
-    /// <summary>The oldest version whose branch a step that <see cref="RunsCode"/> needs.</summary>
+    /// <summary>The oldest version that the application's code must still support to execute a step that <see cref="RunsCode"/>.</summary>
     public int OldestVersion => Kind == StepKind.Version ? PreviousVersion : Context.Version;
 
     /// <summary>See <see cref="EndOfArchive"/>.</summary>
     public bool EndsArchive => Kind == StepKind.RepliesAgreed && Subject == 0;
 
     /// <summary>
-    /// Follows the last step that a restore has taken from an archive. It has the form of an agreement on no check, which release 0.4.0 passes over, so it can be
-    /// written at every feature level.
+    /// Returns the marker that follows the last step that a restore has taken from an archive. It is encoded as an agreement on check 0, which release 0.4.0
+    /// ignores, so it can be written at every feature level.
     /// </summary>
     public static MachineStep EndOfArchive(in MachineStep last) => new(StepKind.RepliesAgreed, last.Context);
 

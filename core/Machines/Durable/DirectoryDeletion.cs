@@ -11,7 +11,9 @@ internal sealed class DirectoryDeletion(IStateDirectories directories, StateDire
 
     public bool IsDone { get; private set; }
 
-    /// <summary>The warning to log when the job has ended, or null. Only the first failure for a directory has one, because the attempts never stop.</summary>
+    /// <summary>
+    /// The warning to log when the job has ended, or null. Only the first failure for a directory produces a warning, because deletion is retried indefinitely.
+    /// </summary>
     public MachineWarning? Warning => _error is not null && directory.DeletionAttempts == 1 ? MachineWarning.OfFailedDeletion(directory.Path, _error) : null;
 
     protected override void Release() => IsDone = true;

@@ -6,7 +6,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Durable;
 
-/// <summary>Knows what uses each directory of a durable state machine, and has the unused ones deleted. Loop thread only, unless noted.</summary>
+/// <summary>
+/// Tracks what uses each directory of a durable state machine, and schedules the deletion of unused ones. Use it only on the event loop, unless a member says
+/// otherwise.
+/// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The keeper disposes of a job when it comes back, and a checkpoint disposes of its capture.")]
 internal sealed class DirectoryTracker(IStateDirectories directories)
 {
@@ -20,7 +23,10 @@ internal sealed class DirectoryTracker(IStateDirectories directories)
     /// <summary>The directory that the state machine was last told to use, or null.</summary>
     public StateDirectory? Current { get; private set; }
 
-    /// <summary>Call it before the state machine opens a directory, even the current one, because that closes the files that a pending sync uses.</summary>
+    /// <summary>
+    /// Makes a directory the current one. Call it before the state machine opens a directory, even the current one, because opening closes the files that a
+    /// pending sync uses.
+    /// </summary>
     public void SwitchTo(StateDirectory directory)
     {
         Invariant.Holds(!directory.IsDiscarded, "a directory whose deletion has begun is never opened (U16)", directory.Path, directory.DeletionAttempts);
@@ -37,7 +43,7 @@ internal sealed class DirectoryTracker(IStateDirectories directories)
 
     public StateDirectory? Find(ulong id) => directories.List().FirstOrDefault(directory => directory.Id == id && !directory.IsDiscarded);
 
-    /// <summary>Begins a restore in a new directory. Any thread.</summary>
+    /// <summary>Begins a restore in a new directory. Thread-safe.</summary>
     public DirectoryRestore BeginRestore(IDurableStateMachine machine)
     {
         StateDirectory directory = directories.Create();
@@ -82,7 +88,7 @@ internal sealed class DirectoryTracker(IStateDirectories directories)
         return _sync is { IsSuperseded: false };
     }
 
-    /// <summary>The node has saved a running replica, so no startup needs the directories of earlier checkpoints.</summary>
+    /// <summary>Releases the directories of earlier checkpoints, which no startup needs once the node has saved a running replica.</summary>
     /// <param name="referenced">The ID of the directory that the new checkpoint references, or null if it contains the state.</param>
     public void OnSaved(ulong? referenced)
     {
@@ -173,7 +179,10 @@ internal sealed class DirectoryTracker(IStateDirectories directories)
         {
         }
 
-        /// <summary>Reopening may close or delete a file that the sync needs, as a database does with its write-ahead log. That loses no data.</summary>
+        /// <summary>
+        /// Returns whether a failed sync indicates corruption. Reopening the directory may close or delete a file that the sync needs, as a database does with
+        /// its write-ahead log, but that loses no data.
+        /// </summary>
         private bool IsCorruption(Exception failure) =>
             _isSuperseded ? failure is IOException and not (DiskFullException or FileNotFoundException) : failure is not DiskFullException;
     }

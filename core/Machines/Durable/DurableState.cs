@@ -8,7 +8,7 @@ namespace DEngine.Core.StateMachine.Durable;
 
 /// <summary>
 /// The engine's side of an <see cref="IDurableStateMachine"/> that has directories. It writes a receipt with every group, and verifies the receipts of a
-/// directory before that is used (U15). Loop thread only.
+/// directory before the directory is used (U15). Use it only on the event loop.
 /// </summary>
 /// <param name="machine">The application's state machine.</param>
 /// <param name="directories">Its directories.</param>
@@ -34,7 +34,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
 
     public int FirstVersion { get; } = Math.Max(1, machine.FirstDurableVersion);
 
-    /// <summary>Whether the state is in a directory. It is not before the first command or restore.</summary>
+    /// <summary>Whether the state is in a directory. This is false before the first command or restore.</summary>
     public bool IsOpen => Directories.Current is not null;
 
     /// <summary>The steps that the directory had beyond its checkpoint when it was opened, or null if it was filled by a restore.</summary>
@@ -53,8 +53,10 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     }
 
     /// <summary>Opens the directory that a checkpoint references.</summary>
-    /// <param name="reference">From the checkpoint.</param>
-    /// <param name="isAdopted">An operator has chosen this node's state, so <see cref="Adopt"/> follows, and judges any known corruption.</param>
+    /// <param name="reference">The reference that the checkpoint contains.</param>
+    /// <param name="isAdopted">
+    /// Whether an operator has chosen this node's state. If so, <see cref="Adopt"/> is called next, and decides how to handle any known corruption.
+    /// </param>
     /// <returns>The <see cref="ReceiptFooter.DivergedIndex"/> of the newest receipt.</returns>
     /// <exception cref="StorageDamagedException">The files are missing, corrupted, older than the checkpoint, or from another directory.</exception>
     public long Open(StateReference reference, bool isAdopted)
@@ -170,9 +172,9 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
         return Directories.BeginSync(machine.BeginSync() ?? throw new InvalidOperationException("BeginSync has returned null."));
     }
 
-    /// <summary>The node has saved the running replica, which releases older receipts and directories.</summary>
+    /// <summary>Releases older receipts and directories after the node has saved the running replica.</summary>
     /// <param name="saved">The state that was saved.</param>
-    /// <param name="isReferenced">The save is a checkpoint that references the directory, and does not contain the state.</param>
+    /// <param name="isReferenced">Whether the save is a checkpoint that references the directory instead of containing the state.</param>
     public void OnSaved(StateReference saved, bool isReferenced)
     {
         Directories.OnSaved(isReferenced ? saved.Directory : null);
@@ -182,9 +184,9 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     /// <summary>Releases all receipts but the newest. Call it only while the feature level lets no checkpoint reference a directory.</summary>
     public void ReleaseReceipts() => _saved = (_newest.Number, _newest.Number);
 
-    /// <summary>The node has abandoned a save because the state could not be flushed or captured.</summary>
+    /// <summary>Handles a save that the node has abandoned because the state could not be flushed or captured.</summary>
     /// <param name="unsaved">The state that was to be saved.</param>
-    /// <param name="isReferenced">The save was a checkpoint that references the directory, and does not contain the state.</param>
+    /// <param name="isReferenced">Whether the save was a checkpoint that references the directory instead of containing the state.</param>
     /// <returns>Whether the failure concerns the files that are open now.</returns>
     public bool OnSaveFailed(StateReference unsaved, bool isReferenced) =>
         isReferenced ? Directories.OnSyncFailed() : unsaved.Directory == Directories.Current?.Id;

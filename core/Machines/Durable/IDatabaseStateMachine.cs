@@ -1,18 +1,20 @@
 namespace DEngine.Core.StateMachine.Durable;
 
 /// <summary>
-/// What the engine shows an operator of a replicated database. Its commands have the format of <see cref="DatabaseCommand"/>. A failed migration does not halt
-/// it, so its schema can be older than the cluster's version.
+/// Provides the information about a replicated database that the engine shows to operators. The database's commands have the format of
+/// <see cref="DatabaseCommand"/>. A failed migration does not halt the database, so its schema can be older than the cluster's version.
 /// </summary>
 internal interface IDatabaseStateMachine
 {
-    /// <summary>Gets the version of the last migration that has succeeded, or 0 if none has. Event loop only.</summary>
+    /// <summary>Gets the version of the last migration that has succeeded, or 0 if none has. Read it only on the event loop.</summary>
     int SchemaVersion { get; }
 
     /// <summary>Gets the size of the database's write-ahead log on disk. Thread-safe.</summary>
     long WalBytes { get; }
 
-    /// <summary>Returns the exception of the last attempt to migrate to a version, or null if this process has not seen one fail. Event loop only.</summary>
+    /// <summary>
+    /// Returns the exception of the last attempt to migrate to a version, or null if this process has not seen one fail. Call it only on the event loop.
+    /// </summary>
     Exception? FindMigrationFailure(int version);
 
     /// <summary>Returns the result in a reply as JSON, or false if the command was rolled back. Thread-safe.</summary>

@@ -13,7 +13,9 @@ namespace DEngine.Core.StateMachine.Durable;
 /// <param name="Reply">The reply, or null if it was too long for a session to keep.</param>
 internal readonly record struct RecordedStep(long Index, long Term, ulong Fingerprint, ulong Replies, ReadOnlyMemory<byte>? Reply)
 {
-    /// <summary>Hashes what identifies a step. The position alone does not, because an accepted loss or a restore can reuse it.</summary>
+    /// <summary>
+    /// Returns a hash that identifies a step. The log position alone is not enough, because an accepted data loss or a restore can reuse a position.
+    /// </summary>
     public static ulong FingerprintOf(in MachineStep step)
     {
         var hash = default(StateHash);
@@ -27,12 +29,12 @@ internal readonly record struct RecordedStep(long Index, long Term, ulong Finger
 }
 
 /// <summary>The fields of a receipt that follow its steps.</summary>
-/// <param name="Directory">The <see cref="StateDirectory.Id"/> of the directory for which it was written.</param>
+/// <param name="Directory">The <see cref="StateDirectory.Id"/> of the directory for which the receipt was written.</param>
 /// <param name="Number">See <see cref="StateReceipt.Number"/>.</param>
-/// <param name="StateDigest">The <see cref="IStateMachine.StateDigest"/> after its steps.</param>
+/// <param name="StateDigest">The <see cref="IStateMachine.StateDigest"/> after the receipt's steps.</param>
 /// <param name="DivergedIndex">The check at which the state differed from the majority's, or 0.</param>
-/// <param name="Time">The <see cref="AppliedEntry.Time"/> of its last step, if it has any steps.</param>
-/// <param name="Branch">The <see cref="AppliedEntry.Branch"/> of its last step, if it has any steps.</param>
+/// <param name="Time">The <see cref="AppliedEntry.Time"/> of the receipt's last step, if it has any steps.</param>
+/// <param name="Branch">The <see cref="AppliedEntry.Branch"/> of the receipt's last step, if it has any steps.</param>
 internal readonly record struct ReceiptFooter(ulong Directory, long Number, ulong StateDigest, long DivergedIndex, TimeSpan Time, ulong Branch);
 
 /// <summary>A receipt that has been read back and verified.</summary>

@@ -13,7 +13,7 @@ internal sealed class ReceiptReplay
     private readonly Queue<RecordedStep> _steps = new();
     private long _number;
 
-    /// <summary>The fingerprints of the steps that <see cref="Adopt"/> has passed over, or null outside an adoption.</summary>
+    /// <summary>The fingerprints of the steps that <see cref="Adopt"/> has accepted without matching them, or null outside an adoption.</summary>
     private HashSet<ulong>? _adopted;
 
     /// <param name="read">Reads a receipt, or throws.</param>
@@ -31,13 +31,13 @@ internal sealed class ReceiptReplay
     /// <summary>The oldest step that has not been matched yet, or null if there is none.</summary>
     public RecordedStep? Next => _steps.Count > 0 ? _steps.Peek() : null;
 
-    /// <summary>Whether the files are in another state than the one at the replica's current step.</summary>
+    /// <summary>Whether the state in the files differs from the state at the replica's current step.</summary>
     public bool IsAhead => _steps.Count > 0 || _adopted is not null;
 
     /// <summary>Takes <see cref="Next"/> if it is the given step, and otherwise returns null.</summary>
     public RecordedStep? TryTake(in MachineStep step) => Next?.Fingerprint == RecordedStep.FingerprintOf(step) ? Take() : null;
 
-    /// <summary>Accepts all that the files contain before an adoption, whether or not the log has it.</summary>
+    /// <summary>Accepts every step that the files contain before an adoption, whether or not the log has it.</summary>
     /// <param name="adoption">The step at which an operator has adopted this node's state, or null to accept everything.</param>
     /// <returns>The chain of replies after the accepted steps, or null if there were none.</returns>
     public ulong? Adopt(MachineStep? adoption)

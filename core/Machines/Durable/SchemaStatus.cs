@@ -10,7 +10,7 @@ internal sealed record SchemaStatus(int Version, int ClusterVersion, Exception? 
 {
     public int PendingMigrations => Math.Max(0, ClusterVersion - Version);
 
-    /// <summary>Says what has happened and what to do, or returns null if the schema is current.</summary>
+    /// <summary>Returns a message that says what has happened and what to do, or null if the schema is current.</summary>
     public string? DescribeFailure(string name) => PendingMigrations == 0 ? null
         : $"The migration of the database \"{name}\" to version {ClusterVersion} has failed{(Failure is null ? " or was skipped" : "")}, "
             + $"and its schema is still at version {Version}"

@@ -2,7 +2,7 @@ using DEngine.Core.Persistence;
 
 namespace DEngine.Core.StateMachine.Durable;
 
-/// <summary>The directories of one durable state machine on a node's disk. Any thread may call any member.</summary>
+/// <summary>The directories of one durable state machine on a node's disk. Thread-safe.</summary>
 internal interface IStateDirectories
 {
     /// <summary>Returns the directories that exist, including those of earlier processes. A directory is always represented by the same object.</summary>
@@ -28,8 +28,8 @@ internal interface IStateDirectories
 }
 
 /// <summary>A directory that holds one state of a durable state machine.</summary>
-/// <param name="id">Random, so that the files of another node or another restore never have it.</param>
-/// <param name="path">What the state machine is given.</param>
+/// <param name="id">A random ID, so that the files of another node or another restore never have the same one.</param>
+/// <param name="path">The path that is passed to the state machine.</param>
 internal sealed class StateDirectory(ulong id, string path)
 {
     private volatile bool _isBeingFilled;
@@ -39,10 +39,10 @@ internal sealed class StateDirectory(ulong id, string path)
 
     public string Path => path;
 
-    /// <summary>Whether a restore is writing to the directory. Any thread.</summary>
+    /// <summary>Whether a restore is writing to the directory. Thread-safe.</summary>
     public bool IsBeingFilled { get => _isBeingFilled; set => _isBeingFilled = value; }
 
-    /// <summary>The corruption that is known in the directory, or null. Any thread.</summary>
+    /// <summary>The corruption that has been found in the directory, or null. Thread-safe.</summary>
     public StorageDamagedException? Corruption { get => _corruption; set => _corruption = value; }
 
     /// <summary>Whether the next startup may need the directory, because a checkpoint may reference it.</summary>

@@ -2,13 +2,13 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
-/// <summary>An image that is put together piece by piece. Its first pieces stay in memory, and the rest goes to a scratch file.</summary>
-/// <param name="header">Of the image.</param>
-/// <param name="space">Default: all pieces stay in memory.</param>
-/// <param name="expectedBytes">A file is begun only if the disk has room for so many.</param>
+/// <summary>An image that is built piece by piece. Its first pieces stay in memory, and the rest are written to a scratch file.</summary>
+/// <param name="header">The header of the image.</param>
+/// <param name="space">Where the pieces are stored. With the default value, all pieces stay in memory.</param>
+/// <param name="expectedBytes">The expected size. A scratch file is created only if the disk has that much free space.</param>
 internal sealed class CopiedImage(ImageHeader header, ImageSpace space = default, long expectedBytes = 0) : MachineImage(header)
 {
-    /// <summary>What an array takes beside its bytes.</summary>
+    /// <summary>The memory that an array uses in addition to its bytes.</summary>
     private const int PieceOverheadBytes = 32;
 
     private readonly List<byte[]> _held = [];
@@ -17,13 +17,13 @@ internal sealed class CopiedImage(ImageHeader header, ImageSpace space = default
 
     public int Count { get; private set; }
 
-    /// <summary>Its owner has to have <see cref="DeleteFile"/> called.</summary>
+    /// <summary>Whether the image has a scratch file. If so, its owner must make sure that <see cref="DeleteFile"/> is called.</summary>
     public bool HasFile => _file is not null;
 
-    /// <summary>Whether the next piece would stay in memory. Only such a piece may be added on the loop.</summary>
+    /// <summary>Returns whether the next piece would stay in memory. Only such a piece may be added on the event loop.</summary>
     public bool WouldHold(int pieceBytes) => space.Files is null || (_file is null && _heldBytes + pieceBytes + PieceOverheadBytes <= space.HeldBytesMax);
 
-    /// <exception cref="Persistence.DiskFullException">No room.</exception>
+    /// <exception cref="Persistence.DiskFullException">The disk is full.</exception>
     /// <exception cref="IOException">The device failed.</exception>
     public void Add(ReadOnlySpan<byte> piece)
     {
@@ -40,7 +40,7 @@ internal sealed class CopiedImage(ImageHeader header, ImageSpace space = default
         Count++;
     }
 
-    /// <returns>Null: the piece is in the file.</returns>
+    /// <returns>The piece, or null if it is in the scratch file.</returns>
     public byte[]? HeldPiece(int number) => number < _held.Count ? _held[number] : null;
 
     /// <exception cref="ImageLostException">The file cannot be read.</exception>

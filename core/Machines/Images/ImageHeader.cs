@@ -2,11 +2,11 @@ using DEngine.Core.StateMachine.Durable;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
-/// <summary>What a replica needs beside its state's pieces to go on from an entry.</summary>
+/// <summary>The information that a replica needs, in addition to the pieces of its state, to continue from a log entry.</summary>
 /// <param name="Index">The last entry whose effect is in the state.</param>
-/// <param name="Replies">The chain over its replies up to there.</param>
-/// <param name="StateDigest">See <see cref="IStateMachine.StateDigest"/>; null: it is not known.</param>
-/// <param name="IsInitial">There are no pieces: it is the state before the first command.</param>
+/// <param name="Replies">The hash chain over the replica's replies up to that entry.</param>
+/// <param name="StateDigest">The <see cref="IStateMachine.StateDigest"/> of the state, or null if it is not known.</param>
+/// <param name="IsInitial">Whether this is the state before the first command, which has no pieces.</param>
 internal readonly record struct ImageHeader(long Index, ulong Replies = 0, ulong? StateDigest = null, bool IsInitial = false)
 {
     /// <summary>The directory that has the state, or null if pieces follow. <see cref="SetPieces"/> stores it after the other fields.</summary>

@@ -3,11 +3,13 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>Where a node keeps its images.</summary>
-/// <param name="Files">Null: in memory alone.</param>
-/// <param name="Limits">The simulator's.</param>
+/// <param name="Files">The files that hold images, or null if images are kept only in memory.</param>
+/// <param name="Limits">Limits that the simulator overrides.</param>
 internal readonly record struct ImageSpace(IImageFiles? Files, StepLimits Limits = default)
 {
-    /// <summary>So much of an image stays in memory. A small state can therefore recover even on a disk that is full or damaged.</summary>
+    /// <summary>
+    /// The maximum number of bytes of an image that stay in memory. A small state can therefore recover even if the disk is full or corrupted.
+    /// </summary>
     public int HeldBytesMax => Limits.Of(StepLimit.HeldImageBytes, 4 << 20);
 }
 
@@ -17,40 +19,42 @@ internal interface IKeepsImages
     IImageFiles ImageFiles { get; }
 }
 
-/// <summary>The files that hold what does not stay in memory. Any thread may read them; only the snapshots' thread writes and deletes.</summary>
+/// <summary>
+/// The files that hold the parts of images that do not stay in memory. Any thread may read them, but only the snapshot thread writes and deletes them.
+/// </summary>
 internal interface IImageFiles
 {
-    /// <summary>Finds the oldest snapshot that ends at or after an entry; null: there is none.</summary>
-    /// <exception cref="ImageLostException">It cannot be read.</exception>
+    /// <summary>Returns the oldest snapshot that ends at or after an entry, or null if there is none.</summary>
+    /// <exception cref="ImageLostException">The snapshot cannot be read.</exception>
     ISnapshotPieces? FindSnapshot(long index);
 
-    /// <exception cref="Persistence.DiskFullException">The disk has no room for the expected bytes.</exception>
+    /// <exception cref="Persistence.DiskFullException">The disk does not have enough free space for the expected bytes.</exception>
     IPieceFile CreateScratch(long expectedBytes);
 }
 
-/// <summary>The pieces of the state in one snapshot, from the front.</summary>
+/// <summary>Reads the pieces of the state in one snapshot, from the beginning.</summary>
 internal interface ISnapshotPieces
 {
     long LastIndex { get; }
 
-    /// <param name="piece">Valid until the next call. Empty for a chunk that is no part of the state.</param>
-    /// <returns>False: the snapshot has no further piece.</returns>
-    /// <exception cref="ImageLostException">It is damaged or gone, or cannot be read.</exception>
+    /// <param name="piece">The next piece, which is valid until the next call. It is empty for a chunk that is not part of the state.</param>
+    /// <returns>False if the snapshot has no more pieces.</returns>
+    /// <exception cref="ImageLostException">The snapshot is corrupted, has been deleted, or cannot be read.</exception>
     bool TryRead(out ReadOnlySpan<byte> piece);
 }
 
-/// <summary>Pieces in a file that no start reads.</summary>
+/// <summary>A scratch file of pieces. It is never read at startup.</summary>
 internal interface IPieceFile
 {
-    /// <exception cref="Persistence.DiskFullException">No room.</exception>
+    /// <exception cref="Persistence.DiskFullException">The disk is full.</exception>
     void Append(ReadOnlySpan<byte> piece);
 
-    /// <exception cref="ImageLostException">The piece is damaged, or the file is gone.</exception>
+    /// <exception cref="ImageLostException">The piece is corrupted, or the file has been deleted.</exception>
     byte[] Read(int number);
 
     void Delete();
 }
 
-/// <summary>An image cannot be read back. That is no fault of the application's code.</summary>
+/// <summary>Thrown when an image cannot be read back. This is not a fault in the application's code.</summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1032", Justification = "Only the engine throws it.")]
 internal sealed class ImageLostException(string message, Exception? inner = null) : IOException(message, inner);

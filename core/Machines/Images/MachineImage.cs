@@ -1,8 +1,8 @@
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// A state machine's state as bytes, which a node can keep and pass on without the application's code. A large image is on the disk, because the state may
-/// be larger than the heap (S3). It never changes once it is whole, and then any thread may read it.
+/// A state machine's state as bytes, which a node can store and send without the application's code. A large image is kept on disk, because the state may be
+/// larger than the heap (S3). Once an image is complete, it never changes, and any thread may read it.
 /// </summary>
 internal abstract class MachineImage(ImageHeader header)
 {
@@ -10,13 +10,13 @@ internal abstract class MachineImage(ImageHeader header)
 
     public long Index => header.Index;
 
-    /// <summary>A read has failed, so the image is of no further use.</summary>
+    /// <summary>Whether a read has failed, which makes the image unusable.</summary>
     public bool IsLost { get; private set; }
 
     public static MachineImage Initial(long index) => new CopiedImage(new ImageHeader(index, IsInitial: true));
 
-    /// <summary>Reads the pieces from the first one on.</summary>
-    /// <returns>Each item has cost one read. Null stands for a read that has found no piece, so that a long search can be spread over many steps.</returns>
+    /// <summary>Reads the pieces in order, starting with the first.</summary>
+    /// <returns>One item for each read. An item is null if its read found no piece, so that a long search can be spread over many steps.</returns>
     /// <exception cref="ImageLostException">Thrown by the enumeration.</exception>
     public IEnumerable<byte[]?> ReadInSteps()
     {
@@ -24,7 +24,7 @@ internal abstract class MachineImage(ImageHeader header)
         while (NoteLoss(pieces.MoveNext)) yield return pieces.Current;
     }
 
-    /// <summary>For a tool, which has no other work to take turns with.</summary>
+    /// <summary>Returns only the pieces. It is meant for tools, which do not need to interleave the reads with other work.</summary>
     public IEnumerable<byte[]> Pieces() => ReadInSteps().OfType<byte[]>();
 
     protected abstract IEnumerable<byte[]?> Read();

@@ -3,13 +3,14 @@ using DEngine.Core.StateMachine.Control;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// Reads one state machine's part of a snapshot, without its code: a header, the pieces of a state, and the steps from that state to the snapshot's end. It
-/// does not keep the snapshot from being deleted (D7). Each later snapshot of a halted replica repeats the state, so the reading goes on there.
+/// Reads one state machine's part of a snapshot, without the application's code. The part consists of a header, the pieces of a state, and the steps from that
+/// state to the end of the snapshot. Reading does not prevent the snapshot from being deleted (D7). Every later snapshot of a halted replica contains the same
+/// state, so reading then continues in a later one.
 /// </summary>
-/// <param name="files">Null: the storage cannot read its snapshots back.</param>
-/// <param name="prefix">Of the state machine.</param>
-/// <param name="index">Where the wanted snapshot ends.</param>
-/// <param name="header">Of the wanted state; null: any that is not later than the snapshot.</param>
+/// <param name="files">The node's image files, or null if the storage cannot read its snapshots back.</param>
+/// <param name="prefix">The prefix of the state machine.</param>
+/// <param name="index">The last index of the requested snapshot.</param>
+/// <param name="header">The header of the requested state, or null to accept any state that is not newer than the snapshot.</param>
 internal sealed class SavedPart(IImageFiles? files, byte[] prefix, long index, ImageHeader? header = null)
 {
     private ISnapshotPieces? _snapshot;
@@ -17,13 +18,13 @@ internal sealed class SavedPart(IImageFiles? files, byte[] prefix, long index, I
     private int _seenPieces;
     private int _givenPieces;
 
-    /// <summary>Known before the first piece, and at the end.</summary>
+    /// <summary>The header of the state. It is known by the time the first piece is returned, or the enumeration ends.</summary>
     public ImageHeader? Header { get; private set; } = header;
 
-    /// <summary>Complete at the end.</summary>
+    /// <summary>The steps that follow the state. The list is complete when the enumeration ends.</summary>
     public List<MachineStep> Steps { get; } = [];
 
-    /// <summary>Enumerate it once.</summary>
+    /// <summary>Reads the pieces in order. Enumerate the result only once.</summary>
     /// <inheritdoc cref="MachineImage.ReadInSteps" path="/returns|/exception"/>
     public IEnumerable<byte[]?> ReadInSteps()
     {

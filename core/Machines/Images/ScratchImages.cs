@@ -2,14 +2,17 @@ using DEngine.Core.Snapshots;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
-/// <summary>Knows the images that have a scratch file, and has each file deleted when nothing refers to its image any more (S3). Loop thread only.</summary>
+/// <summary>
+/// Tracks the images that have a scratch file, and schedules the deletion of each file when its image is no longer referenced (S3). Use it only on the event
+/// loop.
+/// </summary>
 internal sealed class ScratchImages(ISnapshotPort port)
 {
     private readonly List<CopiedImage> _images = [];
 
     public bool IsEmpty => _images.Count == 0;
 
-    /// <summary>Only jobs write files, so each file is seen here.</summary>
+    /// <summary>Starts tracking the scratch file that a job has written, if any. Only jobs write such files, so none is missed.</summary>
     public void OnJobDone(MachineJob job)
     {
         if (job.Written is { HasFile: true } image && !_images.Contains(image)) _images.Add(image);

@@ -7,12 +7,13 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// Converts an <c>ImmutableSortedDictionary&lt;string, T&gt;</c> for whose <c>T</c> a native program has no generic converter. The serializer's own converter
-/// would give it the default comparer, so a restored replica would sort differently.
+/// Converts an <c>ImmutableSortedDictionary&lt;string, T&gt;</c> when a Native AOT application has no generic converter for <c>T</c>. The serializer's own
+/// converter would give the dictionary the default comparer, so a restored replica would sort differently.
 /// </summary>
 /// <remarks>
-/// A native program of release 0.4 uses the serializer's converter, and cannot read the name of an order. So a snapshot has the same bytes at every level, and
-/// the order of its keys tells their comparer. If both comparers give that order, it is the one of <see cref="JsonRules.IsOrdinal"/>.
+/// A Native AOT application built with release 0.4 uses the serializer's converter, and cannot read the marker that names a sort order. A snapshot therefore
+/// has the same bytes at every feature level, and the comparer is inferred from the order of the keys. If both comparers produce that order,
+/// <see cref="JsonRules.IsOrdinal"/> decides.
 /// </remarks>
 internal sealed class BoxedDictionaryConverter(Type type) : CollectionConverter<IDictionary, KeyValuePair<string, object?>>
 {
@@ -23,7 +24,7 @@ internal sealed class BoxedDictionaryConverter(Type type) : CollectionConverter<
 
     public override bool IsDictionary => true;
 
-    /// <summary>All keys are needed to tell their order.</summary>
+    /// <summary>Always true, because all keys are needed to infer their sort order.</summary>
     protected override bool IsCopiedByAppend => true;
 
     public static bool IsNeededFor(Type collection) => TextDictionaries.Includes(collection) && collection.GenericTypeArguments[1].IsValueType;
@@ -46,7 +47,10 @@ internal sealed class BoxedDictionaryConverter(Type type) : CollectionConverter<
         _ => Ascends(items, Comparer<string>.Default) ? Empty(null) : collection,
     }, items);
 
-    /// <summary>Only the commands of a <c>JsonStateMachine</c> with a version need one: these are strict, and not ordinal by themselves.</summary>
+    /// <summary>
+    /// Returns the marker that names the sort order, or null if none is written. Only the commands of a versioned <c>JsonStateMachine</c> need a marker,
+    /// because their rules are strict but not ordinal by default.
+    /// </summary>
     protected override string? MarkOf(IComparer<string> order, JsonScope scope) =>
         scope.Rules is { IsStrict: true, IsOrdinal: false, IsReleased: false } && StringComparer.Ordinal.Equals(order) ? ExactText.OrdinalMark : null;
 

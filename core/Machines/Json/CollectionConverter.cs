@@ -6,8 +6,8 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// Writes an immutable collection as System.Text.Json does, but can do so in batches, and keeps the order of string keys. Where that is not the order of
-/// <see cref="JsonRules.IsOrdinal"/>, a first item names it.
+/// Writes an immutable collection as System.Text.Json does, but can do so in batches, and preserves the sort order of string keys. If that order differs from
+/// the one that <see cref="JsonRules.IsOrdinal"/> selects, an extra first item names it.
 /// </summary>
 internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<TCollection>, ICollectionConverter
     where TCollection : notnull
@@ -16,7 +16,7 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
 
     public virtual bool IsDictionary => false;
 
-    /// <summary><see cref="Append"/> copies what is there, so it is called once.</summary>
+    /// <summary>Whether <see cref="Append"/> copies the existing items. If so, it is called only once.</summary>
     protected virtual bool IsCopiedByAppend => false;
 
     public IBatchWriter BeginWrite(object collection, JsonSerializerOptions options) => new BatchWriter(this, (TCollection)collection, options);
@@ -58,7 +58,7 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
         WriteEnd(writer);
     }
 
-    /// <param name="order">Of string keys; null: the default.</param>
+    /// <param name="order">The comparer for string keys, or null for the default comparer.</param>
     protected abstract TCollection Empty(StringComparer? order);
 
     protected abstract TCollection Append(TCollection collection, List<TItem> items);
@@ -67,7 +67,7 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
 
     protected virtual bool HasMoreThan(TCollection collection, int count) => ((IReadOnlyCollection<TItem>)collection).Count > count;
 
-    /// <summary>Its comparer, if its keys are strings.</summary>
+    /// <summary>Returns the collection's comparer if its keys are strings, and otherwise null.</summary>
     protected virtual IComparer<string>? OrderOf(TCollection collection) => null;
 
     protected virtual bool Precedes(TCollection collection, TItem first, TItem second) => true;
@@ -77,7 +77,7 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
 
     protected virtual TItem ReadItem(ref Utf8JsonReader reader, JsonSerializerOptions options) => JsonSerializer.Deserialize(ref reader, options.InfoOf<TItem>())!;
 
-    /// <summary>The first item that names an order; null: none is written.</summary>
+    /// <summary>Returns the marker that is written as the first item to name the sort order, or null if none is written.</summary>
     protected virtual string? MarkOf(IComparer<string> order, JsonScope scope)
     {
         bool isOrdinal = StringComparer.Ordinal.Equals(order), isDefault = order == Comparer<string>.Default;
@@ -105,7 +105,7 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
         else writer.WriteEndArray();
     }
 
-    /// <summary>Returns the empty collection into which the items belong.</summary>
+    /// <summary>Reads the items into a list, and returns the empty collection, with the right comparer, to which they should be added.</summary>
     private TCollection ReadItems(ref Utf8JsonReader reader, List<TItem> items, JsonSerializerOptions options)
     {
         if (reader.TokenType != (IsDictionary ? JsonTokenType.StartObject : JsonTokenType.StartArray)) throw new JsonException();

@@ -8,15 +8,19 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// The collections that a state may hold. Hash tables are left out, because their order differs between processes; a stack, because JSON turns it over.
+/// Provides converters for the collections that a state may contain. Hash tables are excluded because their order differs between processes. Stacks are
+/// excluded because a JSON round trip reverses them.
 /// </summary>
 internal static class CollectionConverters
 {
     public static bool Knows(Type collection) => DefinitionFor(collection) is not null;
 
-    /// <summary>Null: the serializer's own converter stays, so the collection is not streamed and has the default comparer.</summary>
-    /// <param name="collection">Under the application's options.</param>
-    /// <param name="isNative">Acts as Native AOT does, which has no code for a type argument that is a struct.</param>
+    /// <summary>
+    /// Returns a converter for a collection, or null if the serializer's own converter is kept. In that case, the collection is not streamed, and is restored
+    /// with the default comparer.
+    /// </summary>
+    /// <param name="collection">The collection's contract under the application's options.</param>
+    /// <param name="isNative">Whether to behave as under Native AOT, which has no code for a type argument that is a struct.</param>
     [UnconditionalSuppressMessage("Trimming", "IL2055", Justification = "The converters ask nothing of their type arguments.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Missing code is caught.")]
     public static JsonConverter? For(JsonTypeInfo collection, bool isNative)
@@ -30,12 +34,14 @@ internal static class CollectionConverters
         }
         catch (NotSupportedException)
         {
-            // A program that was compiled ahead of time has no code for these type arguments.
+            // An application that was compiled ahead of time has no code for these type arguments.
             return Boxed(collection.Type);
         }
     }
 
-    /// <summary>Only string keys have an order that is not the default.</summary>
+    /// <summary>
+    /// Returns a non-generic converter for a sorted dictionary with string keys, or null for other collections. Only string keys can have a non-default order.
+    /// </summary>
     private static BoxedDictionaryConverter? Boxed(Type collection) => TextDictionaries.Includes(collection) ? new(collection) : null;
 
     [return: DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)]

@@ -4,13 +4,15 @@ using System.Text.Json;
 
 namespace DEngine.Core.StateMachine.Json;
 
-// The types of the clock are only looked at here, as values of the application.
+// The date and time types are only inspected here, as values of the application.
 #pragma warning disable RS0030
 
-/// <summary>Compares a value with what JSON gives back, field by field, and looks for what would be another value on another machine.</summary>
+/// <summary>
+/// Compares a value with the result of its JSON round trip, field by field, and detects anything that would have a different value on another machine.
+/// </summary>
 /// <param name="root">The path of the value, such as <c>state.Orders</c>.</param>
-/// <param name="rules">Null: whatever is equal is the same, as for the replies of feature level 0.1.</param>
-/// <param name="holes">They are told their paths.</param>
+/// <param name="rules">The JSON rules, or null to treat all equal values as identical, as for replies at feature level 0.1.</param>
+/// <param name="holes">The holes whose paths the comparison fills in.</param>
 internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? holes = null)
 {
     private const string Changed = "comes back with another value. It must be a public property with init, or a parameter that the record's constructor keeps as it is";
@@ -26,18 +28,18 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
     private const string RandomOrder =
         "has another order in each process. Use ImmutableSortedDictionary or ImmutableSortedSet, with StringComparer.Ordinal for strings";
 
-    /// <summary>From the root to what is being compared; null stands for an item.</summary>
+    /// <summary>The path from the root to the value that is being compared. A null element stands for an item of a collection.</summary>
     private readonly List<StoredMember?> _path = [];
 
     private readonly StoredMembers _members = rules?.Members ?? StoredMembers.OfRuntime;
 
-    /// <summary>The items are what <c>root</c> names.</summary>
+    /// <summary>Whether <c>root</c> is the path of the items themselves, rather than of their collection.</summary>
     public bool IsRootAnItem { get; init; }
 
     /// <summary>The field that holds the root.</summary>
     public StoredMember? RootMember { get; init; }
 
-    /// <summary>Whether two values that are equal also behave alike: 0.00 prints otherwise than 0, and 1 / -0.0 is not 1 / 0.0.</summary>
+    /// <summary>Returns whether two equal values also behave alike. For example, 0.00 prints differently from 0, and 1 / -0.0 is not 1 / 0.0.</summary>
     public static bool IsIdentical(object? one, object? other, StoredMembers members) => (one, other) switch
     {
         (decimal a, decimal b) => a.Scale == b.Scale && decimal.IsNegative(a) == decimal.IsNegative(b),
@@ -50,7 +52,7 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
         _ => true,
     };
 
-    /// <summary>The path to the first difference, and its cure; null: there is none.</summary>
+    /// <summary>Returns a message with the path of the first difference and how to fix it, or null if there is no difference.</summary>
     public string? OfValues(object? written, object? read)
     {
         if (written is IEnumerable and not string && rules is not null)
@@ -167,7 +169,7 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
         return isDefault ? Unportable(CultureOrder) : null;
     }
 
-    /// <summary>The collection came back as itself. If it is a hole, its items are compared later.</summary>
+    /// <summary>Records the path of a collection that was read back as the same instance, if it is a hole. A hole's items are compared later.</summary>
     private string? NameHole(object collection)
     {
         for (int i = 0; i < holes?.Count; i++)
@@ -180,7 +182,10 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
         return null;
     }
 
-    /// <summary>A refusal under strict rules, else a warning.</summary>
+    /// <summary>
+    /// Reports a value that may differ between nodes. Returns the reason for rejecting it under strict rules. Under other rules, records a warning and returns
+    /// null.
+    /// </summary>
     private string? Unportable(string cause)
     {
         if (rules is null) return null;

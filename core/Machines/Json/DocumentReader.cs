@@ -6,8 +6,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// Reads a state from a JSON document that comes in pieces. A collection that goes on beyond a piece is built batch by batch, and is a hole in the value that
-/// holds it. So only the serializer makes values, and never from much more than a piece.
+/// Reads a state from a JSON document that arrives in pieces. A collection that extends beyond one piece is built batch by batch, and is represented by a hole
+/// in the value that contains it. As a result, only the serializer creates values, and never from much more than one piece.
 /// </summary>
 internal sealed class DocumentReader<T>
 {
@@ -17,7 +17,10 @@ internal sealed class DocumentReader<T>
     private ArrayBufferWriter<byte> _unread = new();
     private JsonReaderState _state = new(new JsonReaderOptions { MaxDepth = RoundTrip.DepthMax });
 
-    /// <summary>A long value that cannot be split is tried again when its bytes have doubled, so that the work stays linear.</summary>
+    /// <summary>
+    /// The number of unread bytes to wait for. A long value that cannot be split is parsed again only when its bytes have doubled, so that the total work stays
+    /// linear.
+    /// </summary>
     private long _bytesWanted;
 
     public DocumentReader(JsonTypeInfo<T> json, JsonRules rules)
@@ -28,7 +31,7 @@ internal sealed class DocumentReader<T>
         _open.Push(new Frame(new Batch(new CollectionConverters.Lists<T>(), _options, rules)));
     }
 
-    /// <summary>The members that are open, such as <c>state.Orders[]</c>.</summary>
+    /// <summary>The path of the members that are being read, such as <c>state.Orders[]</c>.</summary>
     public string Path => "state" + string.Concat(_open.Reverse().Select(frame => frame.Name));
 
     public void Read(ReadOnlySpan<byte> piece, bool isLast)
@@ -46,10 +49,12 @@ internal sealed class DocumentReader<T>
         _unread.Write(rest);
     }
 
-    /// <summary>The state, after the last piece.</summary>
+    /// <summary>Returns the state. Call it after the last piece.</summary>
     public T Finish() => ((ImmutableList<T>)_open.Peek().Batch.Finish().Collection)[0];
 
-    /// <summary>Takes in a whole value, or the start or end of one that is split. False: that takes more bytes, and nothing has changed.</summary>
+    /// <summary>
+    /// Consumes a complete value, or the start or end of a value that is split. Returns false, without changing anything, if more bytes are needed.
+    /// </summary>
     private bool TryStep(ref Utf8JsonReader reader, ReadOnlySpan<byte> bytes)
     {
         if (!reader.Read()) return false;
@@ -86,7 +91,7 @@ internal sealed class DocumentReader<T>
         return true;
     }
 
-    /// <summary>Null: the value cannot be split.</summary>
+    /// <summary>Returns a frame for a value that is read in parts, or null if the value cannot be split.</summary>
     private Frame? Open(Frame outer, string? member, bool isObject)
     {
         Type? type = outer.Object is null ? outer.Batch.Converter.ValueType : outer.Object.Properties.FirstOrDefault(property =>
@@ -120,14 +125,14 @@ internal sealed class DocumentReader<T>
         if (derived is not null) frame.Object = _options.GetTypeInfo(derived);
     }
 
-    /// <summary>A collection that is open, or an object that is open within the batch of one.</summary>
+    /// <summary>A collection that is being read, or an object that is being read within a collection's batch.</summary>
     private sealed class Frame(Batch batch)
     {
         private bool _hasValues;
 
         public Batch Batch { get; } = batch;
 
-        /// <summary>Null: this is the collection.</summary>
+        /// <summary>The contract of the object, or null if this frame is the collection itself.</summary>
         public JsonTypeInfo? Object { get; set; }
 
         public string Name { get; init; } = "";
@@ -149,7 +154,7 @@ internal sealed class DocumentReader<T>
         }
     }
 
-    /// <summary>The items of a collection that have come, and are not built yet.</summary>
+    /// <summary>The items of a collection that have been received but not yet deserialized.</summary>
     private sealed class Batch
     {
         private readonly IBatchReader _items;

@@ -7,11 +7,11 @@ namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
 /// Writes a state as one JSON document, a batch at a time. A batch holds some items of one collection, with holes for the large collections inside them. Each
-/// batch is read back and compared before any of it is given out (U4). The bytes do not depend on where batches end.
+/// batch is read back and compared before any of it is returned (U4). The bytes do not depend on where batches end.
 /// </summary>
 internal sealed class DocumentWriter
 {
-    /// <summary>A batch ends with the item that reaches this.</summary>
+    /// <summary>A batch ends with the item that brings it to at least this size.</summary>
     public const int BatchBytes = 16 << 10;
 
     private const int InlineItemsMax = 16;
@@ -19,13 +19,13 @@ internal sealed class DocumentWriter
     private readonly JsonTypeInfo _json;
     private readonly JsonRules _rules;
 
-    /// <summary>One for each collection that is open.</summary>
+    /// <summary>One level for each nested collection that is being written.</summary>
     private readonly List<Level> _levels = [];
 
     private DocumentWriter(JsonTypeInfo json, JsonRules rules) => (_json, _rules) = (json, rules);
 
-    /// <summary>The document in parts, each valid until the next is asked for.</summary>
-    /// <exception cref="NotSupportedException">From the enumeration: the state cannot be written, or comes back changed.</exception>
+    /// <summary>Returns the document in parts. Each part is valid until the next one is requested.</summary>
+    /// <exception cref="NotSupportedException">Thrown by the enumeration if the state cannot be written, or changes when it is read back.</exception>
     public static IEnumerable<Part> Write<T>(T state, JsonTypeInfo<T> json, JsonRules rules, bool isChecked)
     {
         // The state is the only item of a list whose brackets are left out.
@@ -73,7 +73,8 @@ internal sealed class DocumentWriter
             }
             catch (Exception failure) when (failure is not OutOfMemoryException && level.Scope.Holes.Count > 0)
             {
-                // A converter of the application may write a collection through the serializer, and read it by itself. It knows no placeholder.
+                // One of the application's converters may write a collection through the serializer, but read it with its own code, which does not understand
+                // placeholders.
                 level.Write(batches.Rewrite, hasHoles: false);
                 difference = ReadBack();
             }
@@ -95,7 +96,7 @@ internal sealed class DocumentWriter
     }
 
     /// <param name="Bytes">The next bytes of the document.</param>
-    /// <param name="NeedsSecondLevel">A program of feature level 0.1 cannot read the document.</param>
+    /// <param name="NeedsSecondLevel">Whether the document cannot be read by a release that supports only feature level 0.1.</param>
     internal readonly record struct Part(ReadOnlyMemory<byte> Bytes, bool NeedsSecondLevel = false);
 
     private static class Punctuation

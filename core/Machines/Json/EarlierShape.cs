@@ -56,7 +56,10 @@ internal sealed class EarlierShape
         || type.OnSerializing is not null || type.PolymorphismOptions is { TypeDiscriminatorPropertyName: not "$type" }
         || (type.KeyType is { } key && type.Options.TryGetTypeInfo(key, out JsonTypeInfo? keys) && !JsonOptions.IsOfSerializer(keys.Converter));
 
-    /// <summary>A computed property counts too, because a correct release may compute it from an added member.</summary>
+    /// <summary>
+    /// Returns whether application code can affect how a property is written. That includes a computed property, because a correct release may compute it from
+    /// an added member.
+    /// </summary>
     private static bool HasCustomFormat(JsonPropertyInfo property) => property.Get is not null
         && (!StoredMembers.IsRestored(property) || property.CustomConverter is not null || property.NumberHandling is not null
             || property.IsExtensionData || property.AttributeProvider?.IsDefined(typeof(JsonIgnoreAttribute), inherit: false) == true);
@@ -90,7 +93,7 @@ internal sealed class EarlierShape
             return hasWritten;
         }
 
-        /// <summary>The result outlives the capture, and must not keep an old state in memory.</summary>
+        /// <summary>Releases the capture. This object outlives it, and must not keep an old state in memory.</summary>
         public void Dispose()
         {
             _capture?.Dispose();

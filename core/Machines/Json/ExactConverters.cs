@@ -8,7 +8,10 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>Keep what System.Text.Json changes: a lone surrogate, and the sign of a decimal zero. All other values are written as it writes them.</summary>
+/// <summary>
+/// Converters that preserve the values that System.Text.Json would change: a lone surrogate, and the sign of a decimal zero. All other values are written as
+/// System.Text.Json writes them.
+/// </summary>
 internal static class ExactConverters
 {
     public static JsonConverter[] All { get; } = [new Strings(), new Chars(), new Decimals()];
@@ -43,7 +46,10 @@ internal static class ExactConverters
         else writer.WriteStringValue(text);
     }
 
-    /// <summary>The writer takes a raw value, but no raw name. So this fills the bytes of an encoded text of the same length.</summary>
+    /// <summary>
+    /// Returns an encoded text that contains the given ASCII characters without further escaping. The writer accepts a raw value but not a raw property name,
+    /// so this method overwrites the bytes of an encoded text of the same length.
+    /// </summary>
     public static JsonEncodedText Verbatim(string ascii)
     {
         var text = JsonEncodedText.Encode(new string('x', ascii.Length));
@@ -83,7 +89,10 @@ internal static class ExactConverters
         }
     }
 
-    /// <summary>A converter is not told the <see cref="JsonNumberHandling"/> of its property. So this writes numbers, which all take, and reads strings too.</summary>
+    /// <summary>
+    /// Converts decimals. A converter does not know the <see cref="JsonNumberHandling"/> of its property, so this one writes numbers, which every setting
+    /// accepts, and also reads strings.
+    /// </summary>
     private sealed class Decimals : JsonConverter<decimal>
     {
         public override decimal Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>

@@ -6,8 +6,8 @@ using System.Text.Json;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// A collection that is written or read apart from the value that holds it, so that the serializer never sees more than a batch. A placeholder stands for it
-/// in the batch, and never in a snapshot.
+/// A collection that is written or read separately from the value that contains it, so that the serializer never handles more than one batch. A placeholder
+/// represents it in the batch, but never appears in a snapshot.
 /// </summary>
 internal sealed class Hole(ICollectionConverter converter, object collection)
 {
@@ -22,21 +22,21 @@ internal sealed class Hole(ICollectionConverter converter, object collection)
     /// <summary>Where the placeholder is in its batch.</summary>
     public Range Place { get; init; }
 
-    /// <summary>How many objects and arrays of the batch are around it.</summary>
+    /// <summary>The number of objects and arrays that enclose the placeholder in its batch.</summary>
     public int Depth { get; init; }
 
-    /// <summary>Reading the batch has asked for it. A computed property is written, but never read.</summary>
+    /// <summary>Whether the collection was requested when the batch was read back. A computed property is written, but never read.</summary>
     public bool IsRead { get; private set; }
 
-    /// <summary>Such as <c>state.Orders</c>; null: not known.</summary>
+    /// <summary>The path of the collection, such as <c>state.Orders</c>, or null if it is not known.</summary>
     public string? Path { get; set; }
 
-    /// <summary>The innermost field of the application on that path.</summary>
+    /// <summary>The innermost field on <see cref="Path"/> that the application has declared.</summary>
     public StoredMember? Member { get; set; }
 
     public static byte[] Placeholder(int index) => Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"\"{Prefix}{index}\""));
 
-    /// <summary>The collection for which the token stands; null: it is no placeholder.</summary>
+    /// <summary>Returns the collection that the current token represents, or null if the token is not a placeholder.</summary>
     public static object? Resolve(ref Utf8JsonReader reader)
     {
         if (reader.TokenType != JsonTokenType.String || !reader.ValueSpan.StartsWith(PrefixBytes) || JsonScope.Current is not { } scope) return null;

@@ -11,7 +11,7 @@ using System.Text.Json.Serialization;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// Tells state machines about .NET hot reload. It is used only if <see cref="MetadataUpdater.IsSupported"/>, which is false in a trimmed or Native AOT
+/// Notifies state machines of .NET hot reloads. It is used only if <see cref="MetadataUpdater.IsSupported"/>, which is false in a trimmed or Native AOT
 /// application. Thread-safe.
 /// </summary>
 internal static class HotReload
@@ -30,7 +30,7 @@ internal static class HotReload
     public static bool HasChanged(Type type) => DescribeMembers(type) is var members && FirstMembers.GetOrAdd(type, members) != members;
 
     /// <summary>The hot reload agent calls this method by name, after it has cleared the caches of reflection and of System.Text.Json.</summary>
-    /// <param name="updatedTypes">Null: any type may have been updated.</param>
+    /// <param name="updatedTypes">The updated types, or null if any type may have been updated.</param>
     internal static void UpdateApplication(Type[]? updatedTypes)
     {
         foreach ((StoredTypes types, _) in Subscribers) types.OnHotReload(updatedTypes);

@@ -5,7 +5,7 @@ namespace DEngine.Core.StateMachine.Json;
 /// <summary>Writes and reads one type of immutable collection in batches. A batch is a JSON array, or an object for a dictionary, with some of the items.</summary>
 internal interface ICollectionConverter
 {
-    /// <summary>Of the items, or of a dictionary's values.</summary>
+    /// <summary>The type of the items, or of a dictionary's values.</summary>
     Type ValueType { get; }
 
     bool IsDictionary { get; }
@@ -14,22 +14,22 @@ internal interface ICollectionConverter
 
     IBatchReader BeginRead(JsonSerializerOptions options);
 
-    /// <summary>Builds an array or a list from the copies of its items, as reading does; null: one cannot be copied.</summary>
+    /// <summary>Builds an array or a list from copies of the collection's items, as deserialization does. Returns null if an item cannot be copied.</summary>
     object? Copy(object collection, TryCopy item, int depth);
 }
 
-/// <summary>Goes through one collection.</summary>
+/// <summary>Writes one collection, a batch at a time.</summary>
 internal interface IBatchWriter
 {
     bool IsDone { get; }
 
-    /// <summary>Writes the next batch. An empty collection has one.</summary>
+    /// <summary>Writes the next batch. An empty collection is written as one batch.</summary>
     void WriteNext(Utf8JsonWriter writer);
 
     /// <summary>Writes the items of the last batch again.</summary>
     void Rewrite(Utf8JsonWriter writer);
 
-    /// <summary>Reads the last batch back. Returns how it differs; null: in nothing.</summary>
+    /// <summary>Reads the last batch back, and returns how it differs from the original items, or null if it does not.</summary>
     string? FindDifference(ref Utf8JsonReader reader, Comparison comparison);
 }
 

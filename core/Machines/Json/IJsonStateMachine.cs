@@ -2,12 +2,14 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>What a host needs of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/> whose types it does not know.</summary>
+/// <summary>The members of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/> that a host needs when it does not know the type arguments.</summary>
 internal interface IJsonStateMachine
 {
-    /// <summary>The application overrides <c>OnVersionRaised</c>.</summary>
+    /// <summary>Whether the application overrides <c>OnVersionRaised</c>.</summary>
     bool HasOwnHook { get; }
 
-    /// <summary>The cluster's, as far as this node knows. Commands and snapshots that a program of that level could not read are refused.</summary>
+    /// <summary>
+    /// The cluster's feature level, as far as this node knows. Commands and snapshots that a release of that level could not read are rejected.
+    /// </summary>
     FeatureLevel Level { set; }
 }

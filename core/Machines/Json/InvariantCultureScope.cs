@@ -2,7 +2,10 @@ using System.Globalization;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>Gives the thread the invariant culture for a while, so that <c>$"{amount}"</c> and <c>ToUpper()</c> in <c>Apply</c> are the same on every node.</summary>
+/// <summary>
+/// Temporarily sets the thread's culture to the invariant culture, so that <c>$"{amount}"</c> and <c>ToUpper()</c> in <c>Apply</c> give the same result on
+/// every node.
+/// </summary>
 internal readonly struct InvariantCultureScope : IDisposable
 {
     private readonly CultureInfo? _outer;

@@ -4,8 +4,8 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// An immutable state as the pieces of one JSON document. Each begins with a byte: 1 if it is the last, else 0. The log is dropped behind a snapshot, so a
-/// state that would not come back the same never gets its last piece (U4).
+/// Captures an immutable state as the pieces of one JSON document. Each piece begins with a byte that is 1 for the last piece, and 0 otherwise. The log that a
+/// snapshot covers is discarded, so the last piece is never written for a state that would not be restored unchanged (U4).
 /// </summary>
 internal sealed class JsonCapture(IEnumerable<DocumentWriter.Part> document, int pieceBytes, FeatureLevel level) : IStateCapture
 {

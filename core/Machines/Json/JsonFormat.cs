@@ -7,19 +7,19 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>How one state machine writes and reads its state, its commands or its replies. Any thread.</summary>
+/// <summary>Defines how one state machine writes and reads its state, its commands or its replies. Thread-safe.</summary>
 internal sealed record JsonFormat<T>
 {
-    /// <summary>By <see cref="JsonStrictness"/>.</summary>
+    /// <summary>The reflection-based contracts, indexed by <see cref="JsonStrictness"/>.</summary>
     private static readonly Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)>[] ByReflection =
         Array.ConvertAll(Enum.GetValues<JsonStrictness>(),
             static strictness => new Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)>(() => Resolve(null, strictness, isNative: false)));
 
     private readonly ValueCopier _copier;
 
-    /// <param name="options">Null: by reflection.</param>
-    /// <param name="rules">For values that may differ between machines.</param>
-    /// <param name="strictness">What a document must have.</param>
+    /// <param name="options">The application's options, or null to use reflection.</param>
+    /// <param name="rules">The rules for values that may differ between machines.</param>
+    /// <param name="strictness">What a document must contain in order to be read.</param>
     public JsonFormat(JsonSerializerOptions? options, JsonRules rules, JsonStrictness strictness = JsonStrictness.Loose)
     {
         (First, Exact) = options is null && !rules.ActsNative ? ByReflection[(int)strictness].Value : Resolve(options, strictness, rules.ActsNative);
@@ -28,7 +28,7 @@ internal sealed record JsonFormat<T>
         rules.Types.Add(First);
     }
 
-    /// <summary>As programs of feature level 0.1 write it.</summary>
+    /// <summary>The contract that releases of feature level 0.1 use.</summary>
     public JsonTypeInfo<T> First { get; }
 
     public JsonTypeInfo<T> Exact { get; }
@@ -36,22 +36,26 @@ internal sealed record JsonFormat<T>
     public JsonRules Rules { get; init; }
 
     /// <summary>
-    /// Native AOT has hidden local times and default comparers from release 0.4, so a stored state may hold them. A native program saves those with a warning.
+    /// The rules for snapshots. Under Native AOT, release 0.4 could not detect local times and default comparers, so a stored state may contain them. A Native
+    /// AOT application therefore saves such values with a warning.
     /// </summary>
     private JsonRules SnapshotRules => Rules.IsNative ? Rules with { IsStrict = false } : Rules;
 
-    /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
+    /// <exception cref="NotSupportedException">The command would not deserialize to the same value on every node. The message names the member.</exception>
     public byte[] WriteCommand(T command, FeatureLevel level)
     {
         Rules.Types.ThrowIfChanged(First);
         return Write(command, "command", level, RulesOf(Rules.IsStrict, level));
     }
 
-    /// <summary>Nodes compare replies byte for byte, also those that they compute again from the log. So the entry alone decides how one is written.</summary>
-    /// <param name="reply">Of <c>Apply</c>.</param>
-    /// <param name="level">Of the cluster at the entry.</param>
-    /// <param name="isStrict">The entry was written under a declared version.</param>
-    /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
+    /// <summary>
+    /// Serializes a reply. Nodes compare replies byte for byte, including those that they recompute from the log, so only the log entry determines how a reply
+    /// is written.
+    /// </summary>
+    /// <param name="reply">The reply that <c>Apply</c> returned.</param>
+    /// <param name="level">The cluster's feature level at the entry.</param>
+    /// <param name="isStrict">Whether the entry was written under a declared version.</param>
+    /// <exception cref="NotSupportedException">The reply would not deserialize to the same value on every node. The message names the member.</exception>
     public byte[] WriteReply(T reply, FeatureLevel level, bool isStrict)
     {
         JsonRules rules = RulesOf(isStrict, level);
@@ -67,12 +71,12 @@ internal sealed record JsonFormat<T>
         }
     }
 
-    /// <summary>Like <see cref="WriteReply"/>, for what exists only from feature level 0.4 on.</summary>
-    /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
+    /// <summary>Serializes a value as <see cref="WriteReply"/> does, for the kinds of value that exist only from feature level 0.4.</summary>
+    /// <exception cref="NotSupportedException">The value would not deserialize to the same value on every node. The message names the member.</exception>
     public byte[] WriteStored(T value, string what, FeatureLevel level, bool isStrict) =>
         Write(value, what, FeatureLevel.Fourth, RulesOf(isStrict, level));
 
-    /// <summary>Throws what <see cref="WriteStored"/> would for a message that is not in the log yet.</summary>
+    /// <summary>Checks a message that is not in the log yet, and throws the exception that <see cref="WriteStored"/> would throw for it.</summary>
     public void CheckStored(T value, string what)
     {
         JsonRules rules = RulesOf(isStrict: true, FeatureLevel.Newest);
@@ -81,24 +85,29 @@ internal sealed record JsonFormat<T>
     }
 
     /// <param name="document">A message.</param>
-    /// <param name="what">Its name in errors.</param>
-    /// <param name="level">Of the entry that is being applied; null: no replicated state depends on the result.</param>
-    /// <exception cref="InvalidDataException">It does not fit the type.</exception>
+    /// <param name="what">The name to use for it in error messages.</param>
+    /// <param name="level">The feature level of the entry that is being applied, or null if no replicated state depends on the result.</param>
+    /// <exception cref="InvalidDataException">The document does not match the type.</exception>
     public T Read(ReadOnlySpan<byte> document, string what, FeatureLevel? level = null)
     {
         var scope = new JsonScope(RulesOf(Rules.IsStrict, level ?? FeatureLevel.Newest)) { IsMessage = true };
         using (scope.Enter()) return StateShape.Read(document, Exact, what);
     }
 
-    /// <summary>A message as an entry of this level would write it, however it is spelled. Nothing is checked.</summary>
-    /// <exception cref="InvalidDataException">It does not fit the type.</exception>
+    /// <summary>
+    /// Rewrites a message as it would be written for an entry of the given feature level, however its JSON was formatted. No round-trip check is performed.
+    /// </summary>
+    /// <exception cref="InvalidDataException">The document does not match the type.</exception>
     public byte[] Normalize(ReadOnlySpan<byte> document, FeatureLevel level)
     {
         T message = Read(document, "A message", level);
         using (new JsonScope(RulesOf(Rules.IsStrict, level)).Enter()) return JsonSerializer.SerializeToUtf8Bytes(message, Exact);
     }
 
-    /// <summary>Whether a program of a level can read a document that this one can. The node that wrote it may not have known the level yet.</summary>
+    /// <summary>
+    /// Returns whether a release of the given feature level can read a document that this release can read. The node that wrote the document may not have known
+    /// the cluster's level yet.
+    /// </summary>
     public bool IsReadableAt(FeatureLevel level, ReadOnlySpan<byte> document)
     {
         try
@@ -112,20 +121,25 @@ internal sealed record JsonFormat<T>
         }
     }
 
-    /// <exception cref="JsonException">It does not fit the type.</exception>
+    /// <exception cref="JsonException">The document does not match the type.</exception>
     public T? ReadReply(ReadOnlySpan<byte> document)
     {
         using (new JsonScope(Rules).Enter()) return JsonSerializer.Deserialize(document, Exact);
     }
 
-    /// <param name="state">Immutable.</param>
-    /// <param name="pieceBytes">Of each piece but the last.</param>
-    /// <param name="level">Of the cluster: every member must be able to read the snapshot.</param>
-    /// <param name="isChecked">False gives the same pieces without reading them back: for a digest, never for a snapshot.</param>
+    /// <param name="state">The state, which must be immutable.</param>
+    /// <param name="pieceBytes">The size of each piece except the last.</param>
+    /// <param name="level">The cluster's feature level. Every member must be able to read the snapshot.</param>
+    /// <param name="isChecked">
+    /// Whether the pieces are read back and verified. The pieces are the same either way. Pass false only for a digest, never for a snapshot.
+    /// </param>
     public JsonCapture Capture(T state, int pieceBytes, FeatureLevel level, bool isChecked = true) =>
         new(DocumentWriter.Write(state, Exact, SnapshotRules, isChecked), pieceBytes, level);
 
-    /// <summary>What of this machine may show in a state without a version: the culture in the order of string keys, and the zone in local times.</summary>
+    /// <summary>
+    /// Returns the settings of this machine that may affect a state without a declared version: the culture, which affects the order of string keys, and the
+    /// time zone, which affects local times.
+    /// </summary>
     public string Circumstances()
     {
         List<JsonTypeInfo> parts = JsonOptions.PartsOf(First);
@@ -136,8 +150,9 @@ internal sealed record JsonFormat<T>
     }
 
     /// <summary>
-    /// Not empty if a native program of release 0.4 may save the same history as other bytes. That release sorts some dictionaries anew when it restores them,
-    /// and leaves out a struct that only equals its default. The two programs must then not compare the hashes of their states.
+    /// Returns a non-empty string if a Native AOT application of release 0.4 may save different bytes for the same history. That release re-sorts some
+    /// dictionaries when it restores them, and omits a struct that merely equals its default value. The two releases must then not compare the hashes of their
+    /// states.
     /// </summary>
     public string NativeDifference() => Rules.IsNative && JsonOptions.PartsOf(First).Exists(part =>
         part is { Kind: JsonTypeInfoKind.Object, Type.IsValueType: true }
@@ -176,8 +191,10 @@ internal sealed record JsonFormat<T>
 
 internal static class JsonFormat
 {
-    /// <summary>The format of a state. Its string keys are ordinal under a declared version, or if all those of the initial state are.</summary>
-    /// <exception cref="NotSupportedException">The type or the value is unfit for a state.</exception>
+    /// <summary>
+    /// Returns the format of a state. Its string keys are ordinal if a version is declared, or if all string keys of the initial state are ordinal.
+    /// </summary>
+    /// <exception cref="NotSupportedException">The type or the value cannot be used as a state.</exception>
     public static JsonFormat<T> OfState<T>(T initial, JsonSerializerOptions? options, JsonRules rules)
     {
         var format = new JsonFormat<T>(options, rules, rules.IsStrict ? JsonStrictness.Whole : JsonStrictness.Loose);

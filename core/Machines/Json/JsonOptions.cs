@@ -12,21 +12,23 @@ internal enum JsonStrictness : byte
     /// <summary>Any member may be missing.</summary>
     Loose,
 
-    /// <summary>Every parameter that has no default value.</summary>
+    /// <summary>Every constructor parameter that has no default value must be present.</summary>
     Whole,
 
-    /// <summary>The same, with no member twice and no null where the type allows none. It is for what callers send.</summary>
+    /// <summary>
+    /// Like <see cref="Whole"/>, but also rejects duplicate members, and null for a non-nullable type. It is used for messages that callers send.
+    /// </summary>
     Message,
 }
 
-/// <summary>What the engine makes of an application's options.</summary>
+/// <summary>Derives the serializer options that the engine uses from an application's options.</summary>
 internal static class JsonOptions
 {
     private const string CheckedAtStart = ServiceJson.CheckedAtStart;
 
-    /// <summary>The application's options, made as strict as a kind of document needs.</summary>
-    /// <param name="given">Null: by reflection.</param>
-    /// <param name="strictness">What a document must have.</param>
+    /// <summary>Returns the application's options, made as strict as a kind of document requires.</summary>
+    /// <param name="given">The application's options, or null to use reflection.</param>
+    /// <param name="strictness">What a document must contain in order to be read.</param>
     public static JsonSerializerOptions For(JsonSerializerOptions? given, JsonStrictness strictness)
     {
         given ??= ServiceJson.ByReflection();
@@ -35,7 +37,9 @@ internal static class JsonOptions
         return strictness == JsonStrictness.Loose ? given : Whole(given);
     }
 
-    /// <summary>For callers in any language: all members are written, and in camel case unless the application has given options.</summary>
+    /// <summary>
+    /// Returns the options for callers in any language. All members are written, and their names are in camel case unless the application has provided options.
+    /// </summary>
     public static JsonSerializerOptions Plain(JsonSerializerOptions? given) =>
         ServiceJson.OfCaller(given ?? new(ServiceJson.ByReflection()) { PropertyNamingPolicy = JsonNamingPolicy.CamelCase }, isPlain: true);
 
@@ -47,8 +51,8 @@ internal static class JsonOptions
     }
 
     /// <summary>
-    /// The serializer also counts the bracket of a batch, and a plain value, as levels. With room for these two, the reader alone bounds the depth of a state,
-    /// and that bound does not depend on where batches end.
+    /// Returns the options with a depth limit that is two levels higher, because the serializer also counts the bracket of a batch, and a plain value, as
+    /// levels. Only the reader then limits the depth of a state, and that limit does not depend on where batches end.
     /// </summary>
     public static JsonSerializerOptions ForBatches(JsonSerializerOptions exact)
     {
@@ -59,16 +63,21 @@ internal static class JsonOptions
 
     public static JsonTypeInfo<T> InfoOf<T>(this JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
 
-    /// <summary>The same options, but nothing that was written is ignored, and every number can be written. Feature level 0.1 writes its replies so.</summary>
+    /// <summary>
+    /// Returns a copy of the options that rejects unknown members and can write every number. Replies at feature level 0.1 are written with these options.
+    /// </summary>
     public static JsonSerializerOptions Strict(JsonSerializerOptions given) => Derive(given, isExact: false, []);
 
-    /// <summary>Like <see cref="Strict"/>, but values that are equal and not the same stay apart, and collections can be streamed.</summary>
-    /// <param name="given">Its converters take precedence.</param>
-    /// <param name="root">What is to be written, under the strict options.</param>
+    /// <summary>
+    /// Returns options like those of <see cref="Strict"/>, which also distinguish values that are equal but not identical, and allow collections to be
+    /// streamed.
+    /// </summary>
+    /// <param name="given">The application's options, whose converters take precedence.</param>
+    /// <param name="root">The contract of the type to be written, under the strict options.</param>
     /// <param name="isNative">See <see cref="JsonRules.ActsNative"/>.</param>
     public static JsonSerializerOptions Exact(JsonSerializerOptions given, JsonTypeInfo root, bool isNative)
     {
-        // A converter of ours would lose references between values, and the number handling of a property.
+        // The engine's converters would lose references between values, and the number handling of a property.
         List<JsonTypeInfo> types = given.ReferenceHandler is null ? PartsOf(root) : [];
         HashSet<Type> handled = [.. types.SelectMany(type =>
             type.Properties.Where(property => (property.NumberHandling ?? type.NumberHandling) is not null).Select(property => Unwrap(property.PropertyType)))];
@@ -80,8 +89,8 @@ internal static class JsonOptions
     }
 
     /// <summary>
-    /// The same options, but a parameter without a default value must be in the document. A newer program would else read zero from an old snapshot, and come to
-    /// another value on a node that has the log.
+    /// Returns options that require the document to contain every parameter that has no default value. Otherwise a newer application would read zero from an
+    /// old snapshot, but compute a different value on a node that has the log.
     /// </summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = CheckedAtStart)]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]
@@ -97,7 +106,7 @@ internal static class JsonOptions
         }),
     };
 
-    /// <summary>A type and all that can be inside it.</summary>
+    /// <summary>Returns the contracts of a type and of all the types that it can contain.</summary>
     public static List<JsonTypeInfo> PartsOf(JsonTypeInfo root)
     {
         List<JsonTypeInfo> parts = [root];

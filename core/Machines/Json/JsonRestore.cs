@@ -1,6 +1,6 @@
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>Builds a state from the pieces of a <see cref="JsonCapture"/>. It has the state with the last one.</summary>
+/// <summary>Builds a state from the pieces of a <see cref="JsonCapture"/>. The state is available after the last piece.</summary>
 internal sealed class JsonRestore<TState>(TState initial, JsonFormat<TState> json) : IStateRestore
 {
     private DocumentReader<TState>? _document;

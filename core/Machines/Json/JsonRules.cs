@@ -4,26 +4,36 @@ using System.Runtime.CompilerServices;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>How one state machine treats values that may differ between machines.</summary>
-/// <param name="Warnings">Gets them unless <paramref name="IsStrict"/>.</param>
-/// <param name="IsStrict">They are refused.</param>
+/// <param name="Warnings">Receives a warning for such values, unless <paramref name="IsStrict"/> is true.</param>
+/// <param name="IsStrict">Whether such values are rejected.</param>
 internal sealed record JsonRules(JsonWarnings Warnings, bool IsStrict)
 {
-    /// <summary>A sorted collection of strings whose JSON names no order is ordinal; false: it has the default comparer.</summary>
+    /// <summary>
+    /// The comparer of a sorted collection of strings whose JSON names no order: true for the ordinal comparer, or false for the default one.
+    /// </summary>
     public bool IsOrdinal { get; init; }
 
-    /// <summary>Globalization is invariant, so the default comparer is ordinal. Every culture's own order has "a" before "B".</summary>
+    /// <summary>
+    /// Whether globalization is in invariant mode, which makes the default comparer ordinal. It is detected from the fact that every culture sorts "a" before
+    /// "B".
+    /// </summary>
     public bool IsInvariant { get; init; } = CultureInfo.InvariantCulture.CompareInfo.Compare("a", "B") > 0;
 
-    /// <summary>For tests on the runtime: reflection shows no fields, and has no code for a struct as a type argument, as under Native AOT.</summary>
+    /// <summary>
+    /// Whether to simulate Native AOT in tests on the regular runtime. Reflection then shows no fields, and has no code for a struct as a type argument.
+    /// </summary>
     public bool ActsNative { get; init; }
 
     public bool IsNative => ActsNative || !RuntimeFeature.IsDynamicCodeSupported;
 
-    /// <summary>The document belongs to an entry below level 0.5, so a native program reads and judges it as release 0.4 does.</summary>
+    /// <summary>
+    /// Whether the document belongs to an entry below feature level 0.5, so that a Native AOT application reads and validates it as release 0.4 does.
+    /// </summary>
     public bool IsReleased { get; init; }
 
     /// <summary>
-    /// The default comparer of a <see cref="BoxedDictionaryConverter"/>'s dictionary is no fault. A replica that has restored it may have the ordinal one.
+    /// Whether a dictionary that uses <see cref="BoxedDictionaryConverter"/> may have the default comparer. A replica that has restored it may have the ordinal
+    /// one instead.
     /// </summary>
     public bool AcceptsBoxedOrder { get; init; }
 
@@ -36,6 +46,6 @@ internal sealed record JsonRules(JsonWarnings Warnings, bool IsStrict)
     /// <summary>The types of the state machine's state and messages. All copies of these rules share the instance.</summary>
     public StoredTypes Types { get; } = new();
 
-    /// <summary>What is compared of a value that has been read back.</summary>
+    /// <summary>Determines which members are compared when a value has been read back.</summary>
     public StoredMembers Members { get; init; } = StoredMembers.OfRuntime;
 }

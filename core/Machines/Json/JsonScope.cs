@@ -2,7 +2,9 @@ using System.Text.Json;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>What the converters must know about the document that this thread writes or reads. System.Text.Json has no argument for that.</summary>
+/// <summary>
+/// The context that the converters need for the document that this thread is writing or reading. System.Text.Json has no argument through which to pass it.
+/// </summary>
 internal sealed class JsonScope(JsonRules rules)
 {
     [ThreadStatic]
@@ -15,16 +17,16 @@ internal sealed class JsonScope(JsonRules rules)
     /// <summary>The collections for which the document has placeholders.</summary>
     public List<Hole> Holes => field ??= [];
 
-    /// <summary>Large collections become holes in this writer; null: in none.</summary>
+    /// <summary>The writer in which large collections are replaced with holes, or null if there is none.</summary>
     public Utf8JsonWriter? HoleWriter { get; set; }
 
-    /// <summary>A collection of more items is large.</summary>
+    /// <summary>The maximum number of items in a collection that is written inline. A collection with more items counts as large.</summary>
     public int InlineItemsMax { get; init; }
 
-    /// <summary>A message is being read, so the order in which its sender has written keys means nothing.</summary>
+    /// <summary>Whether a message is being read. If so, the order in which its sender wrote the keys is not significant.</summary>
     public bool IsMessage { get; init; }
 
-    /// <summary>A lone surrogate or the name of an order was written. Feature level 0.1 has neither.</summary>
+    /// <summary>Whether a lone surrogate or a sort order marker was written. Feature level 0.1 supports neither.</summary>
     public bool NeedsSecondLevel { get; set; }
 
     public bool HasOrdinalKeys { get; set; }

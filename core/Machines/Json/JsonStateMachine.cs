@@ -49,7 +49,7 @@ namespace DEngine.Core.StateMachine;
 /// </example>
 public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedStateMachine, IJsonStateMachine, IDescribedStateMachine, IServiceHolder
 {
-    /// <summary>Begins the reply to a command that has failed. No JSON does.</summary>
+    /// <summary>The first byte of the reply to a command that has failed. No JSON document begins with it.</summary>
     private const byte Failed = (byte)'!';
 
     private readonly ServiceState<TState> _service;
@@ -94,7 +94,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     /// </summary>
     public TState State => _service.State;
 
-    /// <summary>0: none is declared.</summary>
+    /// <summary>The declared version, or 0 if none is declared.</summary>
     internal int DeclaredVersion { get; }
 
     int IVersionedStateMachine.Version => DeclaredVersion;
@@ -105,7 +105,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
 
     StoredTypes IDescribedStateMachine.Types => _service.Format.Rules.Types;
 
-    /// <summary>It covers timers and stored events. The state is compared by its snapshot.</summary>
+    /// <summary>Gets a digest that covers timers and stored events. The state itself is compared through its snapshot.</summary>
     [SuppressMessage("Design", "CA1033", Justification = "A derived class of an earlier release may have a member of this name.")]
     ulong IStateMachine.StateDigest => _service.Applied.Digest;
 
@@ -119,7 +119,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
 
     FeatureLevel IJsonStateMachine.Level { set => Level = value; }
 
-    /// <summary>Bytes of a piece of its snapshots.</summary>
+    /// <summary>The size of one snapshot piece, in bytes.</summary>
     internal int PieceBytes { get; init; } = 64 << 10;
 
     /// <summary>Encodes a command as it is stored in the log: its JSON, followed by the CRC-32C of the JSON. This method is thread-safe.</summary>
@@ -234,7 +234,10 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     /// <returns>True if the command does not grow the state. The default implementation returns false.</returns>
     protected virtual bool Shrinks(TCommand command) => false;
 
-    /// <summary>The checksum tells garbage, which is answered, from a command of another version, which must not be skipped.</summary>
+    /// <summary>
+    /// Returns whether a command's checksum is valid. The checksum distinguishes garbage, which gets an error reply, from a command of another version, which
+    /// must not be skipped.
+    /// </summary>
     private static bool IsWhole(ReadOnlySpan<byte> command) =>
         command.Length > sizeof(uint) && BinaryPrimitives.ReadUInt32LittleEndian(command[^sizeof(uint)..]) == Crc32C.Compute(command[..^sizeof(uint)]);
 

@@ -2,14 +2,14 @@ using System.Collections.Concurrent;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>Warnings about a state machine's types and values: one for each member and cause. Any thread.</summary>
+/// <summary>Collects warnings about a state machine's types and values, one for each member and cause. Thread-safe.</summary>
 internal sealed class JsonWarnings
 {
     private readonly ConcurrentDictionary<(object Member, string Cause), bool> _seen = new();
     private readonly ConcurrentQueue<string> _waiting = new();
     private volatile Action<string>? _listener;
 
-    /// <summary>Hands over the warnings so far, and each later one on the thread that finds it. That may be the loop.</summary>
+    /// <summary>Delivers the warnings so far to a listener. Each later warning is delivered on the thread that finds it, which may be the event loop.</summary>
     public void Listen(Action<string> listener)
     {
         _listener = listener;

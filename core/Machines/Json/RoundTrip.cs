@@ -5,19 +5,19 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// JSON drops much without an error: members that are not public, derived types, comparers. So whatever is written is read back, and compared with the
-/// original (U4), unless a <see cref="ValueCopier"/> vouches for it.
+/// Verifies that a value survives a JSON round trip. JSON silently drops non-public members, derived types and comparers, among other things. Everything that
+/// is written is therefore read back and compared with the original (U4), unless a <see cref="ValueCopier"/> has verified it.
 /// </summary>
 internal static class RoundTrip
 {
     public const int DepthMax = ServiceJson.DepthMax;
 
-    /// <param name="value">What is written.</param>
-    /// <param name="json">How it is written.</param>
-    /// <param name="what">Its name in messages.</param>
-    /// <param name="rules">Null: whatever is equal is the same.</param>
-    /// <param name="readAs">How it is read; null: as it is written.</param>
-    /// <exception cref="NotSupportedException">It cannot be written or read, or comes back changed. The message names the member.</exception>
+    /// <param name="value">The value to write.</param>
+    /// <param name="json">The contract to write it with.</param>
+    /// <param name="what">The name to use for the value in error messages.</param>
+    /// <param name="rules">The JSON rules, or null to treat all equal values as identical.</param>
+    /// <param name="readAs">The contract to read the value back with, or null to use the one that it is written with.</param>
+    /// <exception cref="NotSupportedException">The value cannot be written or read, or changes when it is read back. The message names the member.</exception>
     public static byte[] Write<T>(T value, JsonTypeInfo<T> json, string what, JsonRules? rules = null, JsonTypeInfo<T>? readAs = null)
     {
         byte[] document;
@@ -61,7 +61,7 @@ internal static class RoundTrip
             : $"{failure.Message} Look for a constructor that refuses the value, a computed property that throws (mark it [JsonIgnore]), "
                 + $"an enum value without a name, an ImmutableArray that was never set, or nesting more than {DepthMax} deep");
 
-    /// <summary>The abstract or polymorphic type that an error of the serializer is about.</summary>
+    /// <summary>Returns the name of the abstract or polymorphic type that a serializer error refers to, or null if there is none.</summary>
     private static string? FindBaseType(JsonTypeInfo json, string error) => JsonOptions.PartsOf(json)
         .Where(part => part.Kind == JsonTypeInfoKind.Object && (part.Type.IsAbstract || part.PolymorphismOptions is not null))
         .Where(part => error.Contains($"'{part.Type}'", StringComparison.Ordinal))

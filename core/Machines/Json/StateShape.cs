@@ -5,14 +5,14 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>Refuses, at the start, types of state that would silently lose data much later: at the first restore from a snapshot (U4).</summary>
+/// <summary>Rejects, at startup, state types that would silently lose data much later, at the first restore from a snapshot (U4).</summary>
 internal sealed class StateShape
 {
     private readonly JsonTypeInfo _state;
     private readonly StoredMembers _members;
     private readonly HashSet<Type> _seen = [];
 
-    /// <summary>The types that may have fields which this program cannot see.</summary>
+    /// <summary>The types that may have fields which reflection cannot see in this application.</summary>
     private readonly List<Type> _unseen = [];
 
     /// <summary>The properties that JSON writes and never reads, such as "Coupon.IsExpired".</summary>
@@ -20,7 +20,7 @@ internal sealed class StateShape
 
     private StateShape(JsonTypeInfo state, StoredMembers members) => (_state, _members) = (state, members);
 
-    /// <exception cref="InvalidDataException">It does not fit the type.</exception>
+    /// <exception cref="InvalidDataException">The document does not match the type.</exception>
     public static T Read<T>(ReadOnlySpan<byte> document, JsonTypeInfo<T> json, string what)
     {
         try
@@ -36,8 +36,8 @@ internal sealed class StateShape
     public static InvalidDataException Unreadable(string what, Type type, Exception unfit, string where = "") =>
         new($"{what} cannot be read as {TypeFacts.NameOf(type)}. Nothing is lost: run a version of the application that can read it. {unfit.Message}{where}", unfit);
 
-    /// <param name="state">Under the strict options.</param>
-    /// <param name="rules">Get a warning about what cannot be checked; null: all fields can be seen.</param>
+    /// <param name="state">The contract of the state, under the strict options.</param>
+    /// <param name="rules">The rules, which receive warnings about anything that cannot be checked, or null if all fields are visible.</param>
     /// <exception cref="NotSupportedException">A part of the state is mutable, or does not survive JSON.</exception>
     public static void Check(JsonTypeInfo state, JsonRules? rules = null)
     {

@@ -7,15 +7,15 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>A place in which a value keeps data.</summary>
-/// <param name="Name">As the application calls it.</param>
+/// <summary>A field or property in which a value stores data.</summary>
+/// <param name="Name">The member's name in the application's code.</param>
 /// <param name="Owner">The type that declares it.</param>
-/// <param name="ValueIn">Reads it.</param>
+/// <param name="ValueIn">Returns the member's value in an instance.</param>
 internal sealed record StoredMember(string Name, Type Owner, Func<object, object?> ValueIn);
 
 /// <summary>
-/// Finds the places in which a type keeps data. These are its fields. Native AOT shows a field only if the application asks for that, so there the properties
-/// that JSON restores stand in for the missing ones. Any thread.
+/// Finds the members in which a type stores data, which are normally its fields. Native AOT exposes a field only if the application requests that, so the
+/// properties that JSON restores substitute for the hidden fields there. Thread-safe.
 /// </summary>
 internal sealed class StoredMembers
 {
@@ -26,13 +26,13 @@ internal sealed class StoredMembers
     private StoredMembers(JsonSerializerOptions? contracts, bool hidesFields, bool comparesGetters = false) =>
         (_contracts, _hidesFields, _comparesGetters) = (contracts, hidesFields, comparesGetters);
 
-    /// <summary>Of a program on the runtime, which sees all fields.</summary>
+    /// <summary>The instance for an application on the regular runtime, where all fields are visible.</summary>
     public static StoredMembers OfRuntime { get; } = new(null, hidesFields: false);
 
-    /// <summary>The same without any stand-in, as releases before 0.5 compare.</summary>
+    /// <summary>These members without the properties that substitute for hidden fields. This is what releases before 0.5 compare.</summary>
     public StoredMembers FieldsOnly => field ??= _contracts is null ? this : new(null, _hidesFields);
 
-    /// <param name="contracts">Know the application's types.</param>
+    /// <param name="contracts">The options that provide the contracts of the application's types.</param>
     /// <param name="hidesFields">See <see cref="JsonRules.ActsNative"/>.</param>
     public static StoredMembers For(JsonSerializerOptions contracts, bool hidesFields = false) =>
         hidesFields || !RuntimeFeature.IsDynamicCodeSupported ? new(contracts, hidesFields) : OfRuntime;
@@ -43,27 +43,27 @@ internal sealed class StoredMembers
     /// </summary>
     public StoredMembers WithGetters() => _contracts is null ? this : new(_contracts, _hidesFields, comparesGetters: true);
 
-    /// <summary>JSON writes it and reads it back. Any other property that it writes is computed.</summary>
+    /// <summary>Returns whether JSON both writes a property and reads it back. Any other property that JSON writes is computed.</summary>
     public static bool IsRestored(JsonPropertyInfo property) =>
         property is { Get: not null, Set: not null } or { Get: not null, AssociatedParameter: not null };
 
     public static bool RefusesNull(JsonPropertyInfo property) => property.Options.RespectNullableAnnotations && !(property.IsGetNullable && property.IsSetNullable);
 
-    /// <summary>Its name in the code, which may differ from that in JSON.</summary>
+    /// <summary>Returns a property's name in the code, which may differ from its name in JSON.</summary>
     public static string NameOf(JsonPropertyInfo property) => (property.AttributeProvider as MemberInfo)?.Name ?? property.Name;
 
     public StoredMember[] Of(Type type) => _known.GetOrAdd(type, static (type, members) => members.Find(type), this);
 
-    /// <summary>The instance fields that this program can see.</summary>
+    /// <summary>Returns the instance fields that reflection can see in this application.</summary>
     public FieldInfo[] FieldsOf(Type type) => _hidesFields ? [] : TypeFacts.Of(type).Fields;
 
-    /// <summary>The properties with a setter or a parameter whose fields this program cannot see.</summary>
+    /// <summary>Returns the properties that have a setter or a constructor parameter, but whose fields reflection cannot see in this application.</summary>
     public IEnumerable<JsonPropertyInfo> WithoutField(JsonTypeInfo json) => _contracts is null ? [] : json.Properties.Where(property =>
         (IsRestored(property) || (property.Get is not null && property.AttributeProvider is PropertyInfo { CanWrite: true }))
         && !Array.Exists(FieldsOf(json.Type),
             field => TypeFacts.NameOf(field) == NameOf(property) || (field.DeclaringType == property.DeclaringType && !field.IsPublic)));
 
-    /// <summary>Whether the type may have fields that this program cannot see.</summary>
+    /// <summary>Returns whether the type may have fields that reflection cannot see in this application.</summary>
     public bool MayHideFields(JsonTypeInfo json) =>
         WithoutField(json).Any() || (_contracts is not null && json.Properties.Count > 0 && FieldsOf(json.Type).Length == 0);
 

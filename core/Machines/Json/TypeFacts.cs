@@ -6,7 +6,7 @@ using System.Runtime.CompilerServices;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>What reflection says about a type, asked once.</summary>
+/// <summary>Caches information about a type that is obtained through reflection.</summary>
 internal sealed class TypeFacts
 {
     private const string Unused = "A field that was trimmed away holds nothing, and the comparers of the collections of a state are kept.";
@@ -44,7 +44,7 @@ internal sealed class TypeFacts
     /// <summary>The instance fields of the type and its bases.</summary>
     public FieldInfo[] Fields { get; }
 
-    /// <summary>A value of .NET itself, such as a Guid or a Uri, and no pair or tuple.</summary>
+    /// <summary>Whether the type is one of .NET's own values, such as a Guid or a Uri, and is not a pair or a tuple.</summary>
     public bool IsPlain { get; }
 
     public PropertyInfo[] Comparers { get; } = [];
@@ -52,23 +52,23 @@ internal sealed class TypeFacts
     /// <summary>The comparer of a collection that is sorted by strings, or by tuples with strings.</summary>
     public PropertyInfo? TextOrder { get; }
 
-    /// <summary>A collection in the order of hash codes that differ between processes.</summary>
+    /// <summary>Whether the type is a collection that is ordered by hash codes which differ between processes.</summary>
     public bool HasRandomOrder { get; }
 
     public static TypeFacts Of(Type type) => Known.GetOrAdd(type, static type => new TypeFacts(type));
 
-    /// <summary>Null: the type has none, or this program cannot see it.</summary>
+    /// <summary>Returns the field with a name, or null if the type has no such field or reflection cannot see it.</summary>
     public FieldInfo? FieldNamed(string name) => Array.Find(Fields, field => field.Name == name);
 
-    /// <summary>JSON gives every value of it back, unless the application has a converter for it.</summary>
+    /// <summary>Returns whether every value of a type survives a JSON round trip, provided that the application has no converter for it.</summary>
     public static bool IsAlwaysSaved(Type type) => AlwaysSaved.Contains(type);
 
     public static bool IsHashTable(Type type) => Is(type, typeof(ImmutableDictionary<,>)) || Is(type, typeof(ImmutableHashSet<>));
 
-    /// <summary>Of a property's backing field, the property's.</summary>
+    /// <summary>Returns the name of a field or, for a property's backing field, the name of the property.</summary>
     public static string NameOf(FieldInfo field) => field.Name.Split('>')[0].TrimStart('<');
 
-    /// <summary>With its type arguments, such as <c>List&lt;Order&gt;</c>.</summary>
+    /// <summary>Returns the name of a type with its type arguments, such as <c>List&lt;Order&gt;</c>.</summary>
     public static string NameOf(Type type) =>
         type.Name.Split('`') is [var name, _] ? $"{name}<{string.Join(", ", type.GenericTypeArguments.Select(NameOf))}>" : type.Name;
 

@@ -6,7 +6,7 @@ namespace DEngine.Core.StateMachine.Json;
 
 #pragma warning disable RS0030 // These are values in a caller's message, and no clock is read.
 
-/// <summary>Refuses a <see cref="DateTimeOffset"/> that is written without a zone, because each node would read it in its own.</summary>
+/// <summary>Rejects a <see cref="DateTimeOffset"/> that is written without a time zone, because each node would read it in its own zone.</summary>
 internal sealed class ZonedDateConverter : JsonConverter<DateTimeOffset>
 {
     private static JsonConverter<DateTimeOffset> Usual => JsonMetadataServices.DateTimeOffsetConverter;

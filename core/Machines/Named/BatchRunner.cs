@@ -4,7 +4,7 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Named;
 
-/// <summary>Applies the commands of a <see cref="CommandBatch"/> to one state machine. Loop thread only.</summary>
+/// <summary>Applies the commands of a <see cref="CommandBatch"/> to one state machine. Use it only on the event loop.</summary>
 /// <param name="machine">The application's state machine.</param>
 internal sealed class BatchRunner(IStateMachine machine)
 {

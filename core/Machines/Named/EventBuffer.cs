@@ -1,6 +1,6 @@
 namespace DEngine.Core.StateMachine.Named;
 
-/// <summary>Holds the events of a run of commands back until the run is published.</summary>
+/// <summary>Buffers the events of a sequence of commands until the effects of those commands are published.</summary>
 internal sealed class EventBuffer(IStateMachineObserver observer)
 {
     private readonly List<StateMachineEvent> _events = [];
@@ -8,7 +8,7 @@ internal sealed class EventBuffer(IStateMachineObserver observer)
     /// <summary>The number of events that precede the current command. Those of a batch's earlier commands have the same index.</summary>
     private int _earlier;
 
-    /// <summary>What the last command has thrown; null: nothing.</summary>
+    /// <summary>The exception that the last command threw, or null if it threw none.</summary>
     public Exception? Failure { get; private set; }
 
     public void OnApplying() => (Failure, _earlier) = (null, _events.Count);
@@ -21,7 +21,7 @@ internal sealed class EventBuffer(IStateMachineObserver observer)
 
     public void Add(StateMachineEvent emitted) => _events.Add(emitted);
 
-    /// <summary>A command has no effect, so its events are taken back.</summary>
+    /// <summary>Discards the events of a command that has failed, because it has no effect, and notifies the observer of the failure.</summary>
     public void OnFailed(long index, Exception failure)
     {
         int first = _events.FindIndex(_earlier, emitted => emitted.Index == index);

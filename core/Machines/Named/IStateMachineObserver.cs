@@ -2,16 +2,16 @@ using System.ComponentModel;
 
 namespace DEngine.Core.StateMachine.Named;
 
-/// <summary>Told what happens in one named state machine. Called on the loop; must not block.</summary>
+/// <summary>Receives notifications from one named state machine. Its methods are called on the event loop, and must not block.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IStateMachineObserver
 {
-    /// <summary>A command has emitted this, and its effect is published (U3).</summary>
+    /// <summary>Called for an event that a command has emitted, after the command's effect has been published (U3).</summary>
     void OnEvent(StateMachineEvent emitted);
 
-    /// <summary>A snapshot has replaced the state: the events of the commands in it do not come.</summary>
+    /// <summary>Called when a snapshot has replaced the state. The events of the commands in the snapshot are not delivered.</summary>
     void OnRestored();
 
-    /// <summary>The command at an index has thrown, and changed nothing.</summary>
+    /// <summary>Called when the command at an index has thrown an exception, and has changed nothing.</summary>
     void OnFailed(long index, Exception failure);
 }

@@ -4,16 +4,16 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Named;
 
 /// <summary>
-/// What precedes the commands and the snapshot pieces of a named state machine: <c>[FF FF FF FF][u8 length][name]</c>. No command and no piece of the key-value
-/// store begins so.
+/// Converts between the name of a state machine and the prefix of its commands and snapshot pieces, which is <c>[FF FF FF FF][u8 length][name]</c>. No command
+/// or piece of the key-value store begins with such a prefix.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MachineName
 {
-    /// <summary>The bytes that stand for a name; a new array.</summary>
-    /// <exception cref="ArgumentException">It is not 1 to 64 ASCII letters, digits, '_', '-' and '.'.</exception>
+    /// <summary>Returns the prefix for a name, as a new array.</summary>
+    /// <exception cref="ArgumentException">The name does not consist of 1 to 64 ASCII letters, digits, '_', '-' and '.'.</exception>
     public static byte[] ToPrefix(string name) => NamePrefix.Of(name);
 
-    /// <summary>The name that a command or piece begins with; null: it is the key-value store's.</summary>
+    /// <summary>Returns the name that a command or piece begins with, or null if it belongs to the key-value store.</summary>
     public static string? Of(ReadOnlySpan<byte> bytes) => NamePrefix.IsIn(bytes) ? NamePrefix.NameIn(bytes) : null;
 }

@@ -11,25 +11,28 @@ using DEngine.Core.StateMachine.Services;
 namespace DEngine.Core.StateMachine.Named;
 
 /// <summary>
-/// The default values of the members that a program stores. A member that has its default is left out of the JSON, so the default is part of the stored data.
-/// A member is named by its path in the JSON, such as <c>state.Items[].Price</c>, so that its type may be renamed.
+/// The default values of the members that an application stores. A member that has its default value is omitted from the JSON, so the default is part of the
+/// stored data. A member is identified by its path in the JSON, such as <c>state.Items[].Price</c>, so that its type can be renamed.
 /// </summary>
 internal sealed class MemberDefaults
 {
-    /// <summary>A recursive type has endless paths. The shortest few are enough, because all paths lead to the same defaults.</summary>
+    /// <summary>
+    /// The maximum number of paths that are followed to one type. A recursive type has infinitely many, but the shortest few are enough, because all paths lead
+    /// to the same defaults.
+    /// </summary>
     private const int PathsOfTypeMax = 4;
 
-    /// <summary>By path; null: the member has no default.</summary>
+    /// <summary>The default of each member, by path. The value is null if the member has no default.</summary>
     private readonly SortedDictionary<string, string?> _members = new(StringComparer.Ordinal);
 
     /// <summary>The members of the state that have a default. A member precedes those inside it.</summary>
     private readonly List<(string Path, Type Owner, string Name)> _optionalInState = [];
 
-    /// <param name="state">How the state is stored.</param>
-    /// <param name="service">Has the commands, timers and events.</param>
+    /// <param name="state">The contract with which the state is stored.</param>
+    /// <param name="service">The service that defines the commands, timers and events.</param>
     public MemberDefaults(JsonTypeInfo state, ServiceCore service)
     {
-        // A converter of the application may name the values of an enum by the culture.
+        // One of the application's converters may name the values of an enum according to the culture.
         using var culture = new InvariantCultureScope(isWanted: true);
         Add("state", state, isState: true);
         if (service.Unnamed is { } command) Add("command", command.Format.Contract);
@@ -38,10 +41,13 @@ internal sealed class MemberDefaults
         Declared = MachineCode.NoDefaults.AddRange(_members.Where(member => member.Value is not null).Select(member => KeyValuePair.Create(member.Key, member.Value!)));
     }
 
-    /// <summary>The members that have a default, with its text.</summary>
+    /// <summary>The text of each default value, by the path of its member.</summary>
     public ImmutableSortedDictionary<string, string> Declared { get; }
 
-    /// <summary>A clause about the member with the shortest path to which this program gives another default than the cluster, or none; null: all agree.</summary>
+    /// <summary>
+    /// Returns a clause that describes a member whose default in this application is missing or differs from the cluster's, or null if all defaults agree. If
+    /// there are several such members, the one with the shortest path is described.
+    /// </summary>
     public string? DifferenceFrom(ImmutableSortedDictionary<string, string> cluster)
     {
         foreach ((string path, string stored) in cluster.OrderBy(member => member.Key.Length))
@@ -53,8 +59,10 @@ internal sealed class MemberDefaults
         return null;
     }
 
-    /// <summary>Returns the state's members that have a default in this program, and had none in an earlier one. Members inside those are left out.</summary>
-    /// <param name="hadDefault">Whether the earlier program declared a default for a path.</param>
+    /// <summary>
+    /// Returns the state's members that have a default in this release, and had none in an earlier one. Members that are nested inside them are omitted.
+    /// </summary>
+    /// <param name="hadDefault">Returns whether the earlier release declared a default for a path.</param>
     public HashSet<(Type Owner, string Name)> NewInState(Predicate<string> hadDefault)
     {
         HashSet<(Type Owner, string Name)> added = [];
@@ -72,7 +80,10 @@ internal sealed class MemberDefaults
             path.StartsWith(outer, StringComparison.Ordinal) && path.AsSpan(outer.Length) is ['.' or '[' or '(', ..];
     }
 
-    /// <summary>The text is the same in every culture, and by reflection as by a source-generated context.</summary>
+    /// <summary>
+    /// Returns the text of a property's default value, or null if it has none. The text is the same in every culture, and the same with reflection as with a
+    /// source-generated context.
+    /// </summary>
     [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The type is a struct, and no constructor is called.")]
     private static string? DefaultOf(JsonPropertyInfo property)
     {
@@ -90,7 +101,10 @@ internal sealed class MemberDefaults
         return string.Concat(text.Select(sign => char.IsControl(sign) || char.IsSurrogate(sign) ? $"\\u{(int)sign:x4}" : $"{sign}"));
     }
 
-    /// <summary>An enum that is stored by name may be numbered anew, and one that is stored by number may be renamed.</summary>
+    /// <summary>
+    /// Returns the text of an enum value as it is stored, so that an enum that is stored by name can be renumbered, and one that is stored by number can be
+    /// renamed.
+    /// </summary>
     private static string TextOf(object value, JsonPropertyInfo property) =>
         !Enum.IsDefined(value.GetType(), value) ? ((Enum)value).ToString("D")
         : property.CustomConverter is null && property.Options.TryGetTypeInfo(value.GetType(), out JsonTypeInfo? json) ? JsonSerializer.Serialize(value, json)

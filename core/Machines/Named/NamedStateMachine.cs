@@ -15,19 +15,19 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Named;
 
 /// <summary>
-/// An application's state machine in a <see cref="StateMachineSet"/>. Before its first command it leaves no trace in digests and snapshots, so nodes can get it
-/// one by one (U2).
+/// An application's state machine in a <see cref="StateMachineSet"/>. Before its first command, it leaves no trace in digests and snapshots, so it can be
+/// deployed to nodes one at a time (U2).
 /// </summary>
 /// <param name="name">See <see cref="MachineName.ToPrefix"/>.</param>
-/// <param name="machine">Empty.</param>
-/// <param name="observer">Null: events go nowhere.</param>
+/// <param name="machine">The state machine, in its initial state.</param>
+/// <param name="observer">The observer, or null to discard events.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NamedStateMachine(string name, IStateMachine machine, IStateMachineObserver? observer = null)
 {
-    /// <summary>Longest reply, in bytes. Every node keeps a session's replies in memory and in its snapshots.</summary>
+    /// <summary>The maximum size of a reply, in bytes. Every node keeps a session's replies in memory and in its snapshots.</summary>
     public const int ReplyBytesMax = 32 << 10;
 
-    /// <summary>An initial state up to this size is announced, and so stands in the log.</summary>
+    /// <summary>The maximum size of an initial state that is announced, and therefore stored in the log.</summary>
     private const int AnnouncedBytesMax = 16 << 10;
 
     private const int InitialBytesMax = 1 << 20;
@@ -45,12 +45,14 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     private readonly ICallObserver? _calls = observer as ICallObserver;
     private ArrayBufferWriter<byte> _reply = new();
 
-    /// <summary>The state before the first command; null: it has not been kept, for the reason below.</summary>
+    /// <summary>
+    /// The pieces of the state before the first command, or null if they have not been kept. If keeping them failed, the next field has the reason.
+    /// </summary>
     private List<byte[]>? _initial;
     private string? _whyInitialIsNotKept;
     private bool _isUsed;
 
-    /// <summary>A command or a restore has reached the instance, so its state may not be the initial one any more.</summary>
+    /// <summary>Whether a command or a restore has reached the instance, so that its state may no longer be the initial one.</summary>
     private bool _isTouched;
 
     internal string Name => name;
@@ -59,10 +61,10 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
 
     internal IStateMachine Machine => machine;
 
-    /// <summary>Null: it is the application's own <see cref="IStateMachine"/>.</summary>
+    /// <summary>The state machine's service, or null if it is a custom <see cref="IStateMachine"/>.</summary>
     internal ServiceCore? Service { get; } = ServiceCore.Adopt(machine);
 
-    /// <summary>Null unless it is an <see cref="IDurableStateMachine"/> that has been given directories.</summary>
+    /// <summary>The durable state, or null unless the state machine is an <see cref="IDurableStateMachine"/> that has been given directories.</summary>
     internal DurableState? Durable { get; private set; }
 
     /// <summary>The state machine as a replicated database, or null if it is another kind of state machine.</summary>
@@ -71,11 +73,12 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// <summary>A copy of <see cref="Replica.Schema"/> that is at most one heartbeat interval old. Any thread may read it.</summary>
     internal SchemaStatus? PublishedSchema { get; set; }
 
-    /// <summary>0: none is declared.</summary>
+    /// <summary>The declared version, or 0 if none is declared.</summary>
     internal int Version { get; } = (machine as IVersionedStateMachine)?.Version ?? 0;
 
     /// <summary>
-    /// See <see cref="CheckResult.Shape"/>. An own state machine without a version has none: one that was released may write equal states as different pieces.
+    /// See <see cref="CheckResult.Shape"/>. A custom state machine without a version has no shape, because one that has already been released may write equal
+    /// states as different pieces.
     /// </summary>
     internal uint Shape => (machine as IDescribedStateMachine)?.Shape ?? (uint)Version;
 
@@ -84,46 +87,53 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
 
     internal Vocabulary? Commands => (machine as IDescribedStateMachine)?.Commands;
 
-    /// <summary>Null: it is the application's own <see cref="IStateMachine"/>, or <see cref="Describe"/> has not been called yet.</summary>
+    /// <summary>
+    /// The defaults of the stored members, or null if this is a custom <see cref="IStateMachine"/> or <see cref="Describe"/> has not been called yet.
+    /// </summary>
     internal MemberDefaults? Defaults { get; private set; }
 
-    /// <summary>The bytes of its state when that was last saved, hashed or restored, timers and events included. Any thread may read it.</summary>
+    /// <summary>The size in bytes of the state, including timers and events, when it was last saved, hashed or restored. Any thread may read it.</summary>
     internal long Bytes { get; set; }
 
-    /// <summary>The state before the first command. An empty restore gives that of a JSON state machine, but nothing stands in for that of an own one (U5).</summary>
-    /// <exception cref="InvalidOperationException">It has not been kept.</exception>
+    /// <summary>
+    /// The pieces of the state before the first command. For a JSON state machine, an empty restore produces that state, but a custom state machine has no such
+    /// fallback (U5).
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The initial state has not been kept.</exception>
     internal IReadOnlyList<byte[]> InitialPieces => _initial ?? (machine is IDescribedStateMachine ? [] : throw new InvalidOperationException(
         $"The engine has no copy of the initial state, because {_whyInitialIsNotKept}. Restart this node: a new instance has that state."));
 
-    /// <summary>The engine has no copy of the initial state, but the instance itself still is in that state.</summary>
+    /// <summary>Whether the engine has no copy of the initial state, but the instance itself is still in that state.</summary>
     internal bool IsOnlyInitialState => _initial is null && machine is not IDescribedStateMachine && !_isTouched;
 
-    /// <summary>The published state holds the effect of a command.</summary>
+    /// <summary>Whether the published state contains the effect of a command.</summary>
     internal bool IsInSnapshots { get; private set; }
 
     internal ulong StateDigest => _isUsed ? machine.StateDigest : 0;
 
-    /// <summary>What the last command has thrown; null: nothing, or it was replayed after a halt.</summary>
+    /// <summary>The exception that the last command threw, or null if it threw none or was replayed after a halt.</summary>
     internal Exception? Failure => _events?.Failure;
 
-    /// <summary>The message of what the last command has thrown; null: nothing.</summary>
+    /// <summary>The message of the exception that the last command threw, or null if it threw none.</summary>
     private byte[]? FailureText => _events?.Failure?.Message is { } message ? Encoding.UTF8.GetBytes(message[..Math.Min(message.Length, FailureLengthMax)]) : null;
 
-    /// <summary>Takes the machine's own reply out of the one that a session gives; false: there is none, or it was too long.</summary>
+    /// <summary>
+    /// Extracts the state machine's own reply from the reply that a session returns. Returns false if there is no reply, or if it was too long.
+    /// </summary>
     public static bool TryReadReply(ReadOnlyMemory<byte> kept, out ReadOnlyMemory<byte> reply)
     {
         reply = kept.Span is [WithFailure, _, _, ..] ? kept[(3 + LengthOfFailure(kept.Span))..] : kept.IsEmpty ? default : kept[1..];
         return kept.Span is [Whole, ..] or [WithFailure, _, _, ..];
     }
 
-    /// <summary>The message of the exception that a command has thrown; null: it is not known.</summary>
-    /// <param name="reply">As <see cref="TryReadReply"/> gave it of a whole array: the message stands before it there.</param>
+    /// <summary>Returns the message of the exception that a command threw, or null if it is not known.</summary>
+    /// <param name="reply">The reply that <see cref="TryReadReply"/> extracted from a complete array. The message precedes the reply in that array.</param>
     internal static string? FailureBefore(ReadOnlyMemory<byte> reply) =>
         MemoryMarshal.TryGetArray(reply, out ArraySegment<byte> part) && part.Array is [WithFailure, _, _, ..] kept && part.Offset == 3 + LengthOfFailure(kept)
             ? Encoding.UTF8.GetString(kept, 3, part.Offset - 3)
             : null;
 
-    /// <summary>Why a committed command has no reply yet; null: it has been applied.</summary>
+    /// <summary>Returns the reason why a committed command has no reply yet, or null if it has been applied.</summary>
     internal static string? DeferralOf(ReadOnlySpan<byte> kept) => kept is [Deferred, ..] ? Encoding.UTF8.GetString(kept[1..]) : null;
 
     internal static void WriteDeferred(IBufferWriter<byte> kept, in MachineStep step, string outage)
@@ -148,7 +158,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         return this;
     }
 
-    /// <summary>What this program announces of it. Call it before the first command or restore.</summary>
+    /// <summary>Returns the description of the state machine that this node announces. Call it before the first command or restore.</summary>
     internal MachineCode Describe()
     {
         if (Version > 0 || machine is not IDescribedStateMachine) KeepInitial();
@@ -157,12 +167,14 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         return new MachineCode(Version, [.. (Commands?.Words ?? []).Select(Vocabulary.HashOf).Distinct().Order()], initial);
     }
 
-    /// <summary>Returns the shape of its state without the optional members that one of the given programs does not declare, or null if it has none.</summary>
+    /// <summary>
+    /// Returns the shape of the state without the optional members that at least one of the given releases does not declare, or null if there is no such shape.
+    /// </summary>
     internal EarlierShape? ShapeBefore(List<MachineCode> programs) => machine is IDescribedStateMachine described && Defaults is { } defaults
         ? described.ShapeWithout(defaults.NewInState(path => programs.TrueForAll(program => program.Defaults.ContainsKey(path))))
         : null;
 
-    /// <summary>Notes the state before anything changes it, for a replica that has to begin again before its first snapshot.</summary>
+    /// <summary>Copies the initial state before anything changes it, for a replica that has to start over before its first snapshot.</summary>
     [SuppressMessage("Design", "CA1031", Justification = "A state that cannot be saved halts the state machine at its first snapshot.")]
     private void KeepInitial()
     {
@@ -199,14 +211,14 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         return Durable?.Directories.Track(capture) ?? capture;
     }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Begins a restore. Thread-safe.</summary>
     internal IStateRestore BeginRestore()
     {
         using IDisposable? call = _calls?.Enter(nameof(IStateMachine.BeginRestore));
         return Durable?.BeginRestore() ?? machine.BeginRestore() ?? throw new InvalidOperationException("BeginRestore has returned null.");
     }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Passes a piece to a restore. It can be called on any thread.</summary>
     internal void Read(IStateRestore restore, ReadOnlySpan<byte> piece)
     {
         using (_calls?.Enter("The restore's Read")) restore.Read(piece);
@@ -217,10 +229,10 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         using (_calls?.Enter(nameof(IDisposable.Dispose))) (machine as IDisposable)?.Dispose();
     }
 
-    /// <summary>Whether a failure to save would come again. An own state machine may give a snapshot up for a passing reason.</summary>
+    /// <summary>Returns whether a failure to save the state would recur. A custom state machine may abandon a snapshot for a transient reason.</summary>
     internal bool IsLasting(Exception failure) => failure is not OutOfMemoryException && (failure is not CaptureFailedException || machine is IDescribedStateMachine);
 
-    /// <summary>A command that the code cannot even judge is refused.</summary>
+    /// <summary>Returns whether the state machine can apply a command. If the application's check throws, the command is rejected.</summary>
     [SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
     internal bool CanApply(ReadOnlySpan<byte> command, out int version)
     {
@@ -237,7 +249,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         }
     }
 
-    /// <summary>Why the body of a <see cref="ServiceCommand"/> can never be applied; null: it can.</summary>
+    /// <summary>Returns the reason why the body of a <see cref="ServiceCommand"/> can never be applied, or null if it can.</summary>
     internal Refusal? RefusalOfService(ReadOnlyMemory<byte> body) => ServiceCommand.TryRead(body) switch
     {
         ServiceCommand.Call call => RefusalOfName(call) ?? Service!.RefusalOfJson(call),
@@ -248,7 +260,10 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         _ => Refusal.Unreadable with { Machine = Name },
     };
 
-    /// <summary>To a remote caller, a service that exposes nothing does not exist.</summary>
+    /// <summary>
+    /// Returns a rejection if a call names an unknown service or message, and otherwise null. A service that exposes nothing appears to a remote caller not to
+    /// exist.
+    /// </summary>
     internal Refusal? RefusalOfName(ServiceCommand.Call call) => Service switch
     {
         null => Refusal.UnknownService(Name),
@@ -256,7 +271,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         _ => null,
     };
 
-    /// <summary>Whether the application declares that a command makes the state no larger.</summary>
+    /// <summary>Returns whether the application declares that a command does not grow the state.</summary>
     [SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
     internal bool Shrinks(ClassifiedCommand command)
     {
@@ -278,7 +293,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     internal ulong ComputeDigest() => _isUsed ? machine.ComputeDigest() : 0;
 
     /// <param name="step">A command, a batch, or an entry for a service.</param>
-    /// <param name="isReplay">No events are wanted.</param>
+    /// <param name="isReplay">Whether the step is being replayed, in which case no events are emitted.</param>
     /// <returns>The state machine's reply, valid until <see cref="WriteReply"/>.</returns>
     internal ReadOnlySpan<byte> Apply(in MachineStep step, bool isReplay)
     {
@@ -297,7 +312,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// <inheritdoc cref="BatchRunner.TakeFailedPosition"/>
     internal int? TakeFailedBatchPosition() => _batches.TakeFailedPosition();
 
-    /// <summary>Runs the application's hook.</summary>
+    /// <summary>Calls the application's hook for a version upgrade.</summary>
     internal void OnVersionRaised(in MachineStep step, bool isReplay)
     {
         MoveIntoDirectory(step.Index - 1);
@@ -306,14 +321,17 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         (machine as IVersionedStateMachine)?.OnVersionRaised(step.PreviousVersion, ContextOf(step, isReplay));
     }
 
-    /// <summary>Like <see cref="WriteReply"/>, for an entry for a service.</summary>
+    /// <summary>Writes the last reply as <see cref="WriteReply"/> does, but for a service's entry.</summary>
     internal void WriteServiceReply(IBufferWriter<byte>? kept)
     {
         kept?.Write(_reply.WrittenSpan);
         if (FailureText is { } text) kept?.Write([.. ": "u8, .. text]);
     }
 
-    /// <summary>Writes the last reply as a session keeps it. The message of a failure is not compared between nodes, so it stands beside the reply.</summary>
+    /// <summary>
+    /// Writes the last reply in the form in which a session keeps it. The message of a failure is not compared between nodes, so it is stored separately from
+    /// the reply.
+    /// </summary>
     internal void WriteReply(IBufferWriter<byte>? kept, bool withFailure)
     {
         if (_reply.WrittenCount > ReplyBytesMax)
@@ -337,15 +355,15 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
 
     internal void FlushEvents() => _events?.Flush();
 
-    /// <summary>Begins with the initial state that the log names, if that is not this program's.</summary>
+    /// <summary>Starts from the initial state that is recorded in the log, if that differs from this application's initial state.</summary>
     internal void Begin(List<byte[]> pieces, long appliedIndex)
     {
         bool isOwnInitial = pieces.Count == _initial?.Count && pieces.Zip(_initial).All(pair => pair.First.AsSpan().SequenceEqual(pair.Second));
         if (!isOwnInitial) Restore(Build(pieces), appliedIndex);
     }
 
-    /// <param name="restore">Null: the state is the initial one.</param>
-    /// <param name="appliedIndex">Where the snapshot ends.</param>
+    /// <param name="restore">The state to restore, or null for the initial state.</param>
+    /// <param name="appliedIndex">The last index of the snapshot.</param>
     internal void Restore(IStateRestore? restore, long appliedIndex)
     {
         using IDisposable? call = _calls?.Enter(nameof(IStateMachine.Restore), appliedIndex);
@@ -365,7 +383,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         return durable.Open(reference, isAdopted);
     }
 
-    /// <returns>What the code has thrown; null: the state is in place.</returns>
+    /// <returns>The exception that the application's code threw, or null if the state has been restored.</returns>
     [SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
     internal Exception? TryRestore(IStateRestore? restore, long appliedIndex)
     {
@@ -380,7 +398,9 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         }
     }
 
-    /// <summary>The state has been replaced, so the events of the commands in it do not come.</summary>
+    /// <summary>
+    /// Discards the buffered events, and notifies the observer that the state has been replaced. The events of the commands in the new state are not delivered.
+    /// </summary>
     internal void OnReplaced()
     {
         _events?.Drop();

@@ -3,16 +3,18 @@ using DEngine.Core.StateMachine.Durable;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
-/// <summary>The pieces of a <see cref="Named.StateMachineSet"/> in a snapshot, from feature level 0.2 on: see docs/internals/snapshot-format.md.</summary>
+/// <summary>
+/// The format of the pieces of a <see cref="Named.StateMachineSet"/> in a snapshot, from feature level 0.2. See docs/internals/snapshot-format.md.
+/// </summary>
 internal static class SetPieces
 {
-    /// <summary>Precedes the <see cref="MachineRegistry"/>, and so all named state machines.</summary>
+    /// <summary>The prefix of the piece with the <see cref="MachineRegistry"/>, which precedes all named state machines.</summary>
     public static ReadOnlySpan<byte> Registry => [0xFF, 0xFF, 0xFF, 0xFF, 0, 128];
 
-    /// <summary>Precedes steps that the state machine before has still to take.</summary>
+    /// <summary>The prefix of a piece with steps that the preceding state machine has yet to execute.</summary>
     public static ReadOnlySpan<byte> Steps => [0xFF, 0xFF, 0xFF, 0xFF, 0, 129];
 
-    /// <summary>A state machine's first piece.</summary>
+    /// <summary>Returns the first piece of a state machine's part.</summary>
     public static byte[] WriteHeader(byte[] prefix, ImageHeader header, bool hasSteps) => Fields.Write(prefix, writer =>
     {
         header.Write(writer);

@@ -8,10 +8,12 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Named;
 
-/// <content>Snapshots: the store's pieces as they are, from feature level 0.2 on the registry, then the part of each machine in use.</content>
+/// <content>
+/// Snapshots. A snapshot contains the store's pieces unchanged, then the registry (from feature level 0.2), and then a part for each state machine in use.
+/// </content>
 public sealed partial class StateMachineSet
 {
-    /// <summary>Its node or tool sets this before the first capture.</summary>
+    /// <summary>Where images are stored. The node or tool that owns the set assigns it before the first capture.</summary>
     internal ImageSpace Images { get; set; }
 
     /// <inheritdoc/>
@@ -55,9 +57,12 @@ public sealed partial class StateMachineSet
         }
     }
 
-    /// <summary>For a tool without a loop: halts the state machines that cannot be saved, and has all halted ones read their last good states.</summary>
-    /// <param name="storage">Has the snapshot that the set was restored from.</param>
-    /// <param name="snapshot">That snapshot.</param>
+    /// <summary>
+    /// Prepares a capture in a tool that has no event loop. It halts the state machines that cannot be saved, and makes all halted ones read their last good
+    /// states.
+    /// </summary>
+    /// <param name="storage">The storage with the snapshot that the set was restored from.</param>
+    /// <param name="snapshot">The snapshot that the set was restored from.</param>
     /// <param name="discardsUnusable">
     /// Whether a durable state machine skips the commands that halt it, and is saved with its initial state if its state still cannot be read.
     /// </param>
@@ -98,7 +103,9 @@ public sealed partial class StateMachineSet
         public void Dispose() => parts.ForEach(part => part.Dispose());
     }
 
-    /// <summary>A machine's part below feature level 0.2: its name alone, then its pieces behind its name.</summary>
+    /// <summary>
+    /// Captures a state machine's part below feature level 0.2: one piece with only its name, and then its pieces, each prefixed with its name.
+    /// </summary>
     private sealed class FirstLevelCapture(byte[] prefix, IStateCapture state) : IStateCapture
     {
         private readonly ArrayBufferWriter<byte> _piece = new();
@@ -116,7 +123,7 @@ public sealed partial class StateMachineSet
         public void Dispose() => state.Dispose();
     }
 
-    /// <summary>Runs beside the loop, so it looks only at what the set was made with.</summary>
+    /// <summary>Restores a set. It runs concurrently with the event loop, so it reads only what the set was constructed with.</summary>
     private sealed class SetRestore(StateMachineSet set) : IStateRestore
     {
         private PartRestore? _current;

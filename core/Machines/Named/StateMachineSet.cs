@@ -20,13 +20,15 @@ internal interface IMachineSetHolder : IStoreHolder
 
     IStore? IStoreHolder.Store => ((IStoreHolder)Set).Store;
 
-    /// <summary>What the holder adds to the time of the next entry before the set sees it; null: nothing is due for now. Only the simulator uses it.</summary>
+    /// <summary>
+    /// The time that the holder adds to the next entry's time before the set sees it, or null if nothing should become due for now. Only the simulator uses it.
+    /// </summary>
     TimeSpan? SkippedTime => TimeSpan.Zero;
 }
 
 /// <summary>
-/// The key-value store and any number of named state machines over one log. A command goes to the machine that it names, and is never left out (U1): from
-/// feature level 0.2 on a machine that cannot apply it halts alone, and before that level the node stops.
+/// Combines the key-value store and any number of named state machines over one log. A command goes to the state machine that it names, and is never silently
+/// skipped (U1). From feature level 0.2, a state machine that cannot apply a command halts without affecting the others. Below that level, the node stops.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, IStoreHolder, IDisposable
@@ -38,8 +40,8 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     private Replica[] _replicas;
     private FeatureLevel _level;
 
-    /// <param name="store">Gets the commands without a name; null: it is left out.</param>
-    /// <param name="machines">With different names, in any order. The set disposes of them, and of the store.</param>
+    /// <param name="store">The store, which receives the commands that have no name, or null if there is no store.</param>
+    /// <param name="machines">The named state machines, in any order. Their names must be distinct. The set disposes of them and of the store.</param>
     public StateMachineSet(IStateMachine? store, params IEnumerable<NamedStateMachine> machines)
     {
         _store = store;
@@ -49,7 +51,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     }
 
     /// <inheritdoc/>
-    /// <remarks>From feature level 0.2 on it is the store's alone, for each named state machine has a comparison of its own.</remarks>
+    /// <remarks>From feature level 0.2, this is only the store's digest, because each named state machine is compared separately.</remarks>
     public ulong StateDigest
     {
         get
@@ -65,32 +67,32 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
 
     IStore? IStoreHolder.Store => IStoreHolder.StoreIn(_store);
 
-    /// <summary>The log has reached feature level 0.2, so a state machine's faults stay its own.</summary>
+    /// <summary>Whether the log has reached feature level 0.2, so that a fault affects only its own state machine.</summary>
     internal bool IsIsolating { get; private set; }
 
-    /// <summary>Of the newest entry applied.</summary>
+    /// <summary>The feature level of the newest applied entry.</summary>
     internal FeatureLevel Level => _level;
 
-    /// <summary>The node that it runs on; none: a tool works on it.</summary>
+    /// <summary>The node that the set runs on, or no node if a tool is using the set.</summary>
     internal NodeId Node { get; set; }
 
     internal MachineRegistry Registry { get; private set; } = new();
 
-    /// <summary>What this program has, by name.</summary>
+    /// <summary>The descriptions of this application's state machines, by name.</summary>
     internal SortedDictionary<string, MachineCode> Program { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Of this program's state machines and of all others that the log names, in order of name.</summary>
+    /// <summary>The replicas of this application's state machines and of all others that the log names, sorted by name.</summary>
     internal ReadOnlySpan<Replica> Replicas => _replicas;
 
     internal long PublishedIndex { get; private set; }
 
-    /// <summary>The simulator has added so much to the times of the entries that are applied.</summary>
+    /// <summary>The time that the simulator has added to the times of the entries that are applied.</summary>
     internal TimeSpan TimeAhead { get; set; }
 
-    /// <summary>Something has happened that the node may have to act on.</summary>
+    /// <summary>Whether something has happened that the node may have to act on.</summary>
     internal bool HasNews { get; set; }
 
-    /// <summary>Counts the changes of what members have announced and of the cluster's versions.</summary>
+    /// <summary>A counter that is incremented whenever the members' announcements or the cluster's versions may have changed.</summary>
     internal int Changes { get; private set; }
 
     /// <summary>The payload of the entry that is being applied, so that a journal can keep a command without a copy.</summary>
@@ -99,7 +101,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     /// <inheritdoc/>
     public bool CanApply(ReadOnlySpan<byte> command) => RefusalOf(ClassifiedCommand.Of(command)) is null;
 
-    /// <summary>Why this program could never apply a command; null: it can.</summary>
+    /// <summary>Returns the reason why this application could never apply a command, or null if it can.</summary>
     internal Refusal? RefusalOf(ClassifiedCommand command)
     {
         if (command.Kind == CommandKind.Store) return _store is null ? new(CommandStatus.Malformed, RefusalCause.NoStore) : null;
@@ -119,10 +121,10 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     }
 
     /// <inheritdoc/>
-    /// <exception cref="InvalidDataException">Below feature level 0.2: the command is for a state machine that is not here.</exception>
+    /// <exception cref="InvalidDataException">The feature level is below 0.2, and the command is for a state machine that this set does not have.</exception>
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
-        // Below this level the store refuses such an entry, as it does in the releases that have no services.
+        // Below this feature level, the store rejects such an entry, as it does in the releases that have no services.
         StepKind kind = context.Level >= FeatureLevel.Fourth && ServiceCommand.TryFind(command, out command) ? StepKind.Service : StepKind.Command;
         if (_store is not null && !NamePrefix.IsIn(command))
         {
@@ -180,7 +182,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         Changes++;
     }
 
-    /// <summary>The replica that a command or a piece names; null: there is none.</summary>
+    /// <summary>Returns the replica that a command or a piece names, or null if there is none.</summary>
     internal Replica? Find(ReadOnlySpan<byte> bytes)
     {
         foreach (Replica replica in _replicas)

@@ -12,10 +12,10 @@ internal interface IDescribedStateMachine
 {
     Vocabulary Commands { get; }
 
-    /// <summary>Call it when all messages have been added.</summary>
+    /// <summary>Returns the default values of the stored members. Call it after all messages have been added.</summary>
     MemberDefaults FindDefaults();
 
-    /// <summary>Equal for two programs only if they write equal states as equal snapshots; never 0.</summary>
+    /// <summary>A hash that is equal for two releases only if they write equal states as equal snapshots. It is never 0.</summary>
     uint Shape { get; }
 
     StoredTypes Types { get; }
@@ -25,8 +25,8 @@ internal interface IDescribedStateMachine
 }
 
 /// <summary>
-/// The words that the JSON of a type may use: "add.Count" for a property, "command=add" for a derived type or a value of an enum. Members announce theirs, so a
-/// leader sees that another member could not read a command.
+/// The words that the JSON of a type may use, such as "add.Count" for a property, and "command=add" for a derived type or an enum value. Members announce their
+/// words, so that the leader can detect a command that another member could not read.
 /// </summary>
 internal sealed class Vocabulary
 {
@@ -46,7 +46,7 @@ internal sealed class Vocabulary
         Add(type.Type, Root, type.Options);
     }
 
-    /// <summary>Of a service, whose commands have their names beside their JSON.</summary>
+    /// <summary>Creates the vocabulary of a service, whose commands carry their names separately from their JSON.</summary>
     public Vocabulary(IEnumerable<(string Name, JsonTypeInfo Type)> commands)
     {
         foreach ((string name, JsonTypeInfo type) in commands)
@@ -60,10 +60,12 @@ internal sealed class Vocabulary
 
     public static uint HashOf(string word) => XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(word));
 
-    /// <summary>The word for the name of a service's command.</summary>
+    /// <summary>Returns the word for the name of a service's command.</summary>
     public static string WordOf(ServiceCommand.Call call) => $"{Root}={call.Message}";
 
-    /// <summary>A hash of the words in their order, of the types of the values, and of whatever else decides how they are written.</summary>
+    /// <summary>
+    /// Returns a hash of the words in order, of the types of the values, and of any other circumstances that determine how values are written.
+    /// </summary>
     public uint ShapeWith(string circumstances)
     {
         StateHash hash = _types;
@@ -71,14 +73,17 @@ internal sealed class Vocabulary
         return (uint)hash.Value() | 1;
     }
 
-    /// <summary>The first of some words that a command uses; null: it uses none, or is no JSON.</summary>
+    /// <summary>Returns the first word in a command that matches a predicate, or null if there is none or the command is not JSON.</summary>
     public string? FindIn(ReadOnlySpan<byte> command, Predicate<string> isSought) => FindIn(command, Root, isSought);
 
-    /// <summary>The same for a service's command.</summary>
+    /// <summary>Returns the first word in a service's command that matches a predicate, or null if there is none.</summary>
     public string? FindIn(ServiceCommand.Call call, Predicate<string> isSought) =>
         WordOf(call) is var word && isSought(word) ? word : FindIn(call.Json.Span, call.Message, isSought);
 
-    /// <summary>The same for a message whose name is the owner of its words.</summary>
+    /// <summary>
+    /// Returns the first word in a message that matches a predicate, or null if there is none or the message is not JSON. The message's name is the owner of
+    /// its words.
+    /// </summary>
     public string? FindIn(ReadOnlySpan<byte> command, string owner, Predicate<string> isSought)
     {
         try
@@ -93,7 +98,10 @@ internal sealed class Vocabulary
         }
     }
 
-    /// <summary>The last two steps of the path: enough to tell like properties of two commands apart, and finite for a recursive type.</summary>
+    /// <summary>
+    /// Returns the last two segments of a property's path. They are enough to distinguish similar properties of two commands, and keep the vocabulary of a
+    /// recursive type finite.
+    /// </summary>
     private static string OwnerBelow(string owner, string property) => $"{owner[(owner.LastIndexOf('.') + 1)..]}.{property}";
 
     private static string WordOf(string owner, JsonElement value) => $"{owner}={value.GetRawText().Trim('"')}";
@@ -107,7 +115,7 @@ internal sealed class Vocabulary
         bool isFirst = true;
         foreach (JsonProperty property in value.EnumerateObject())
         {
-            // What is no property is the key of a dictionary, or the name of the derived type, which comes first.
+            // A name that is not a property is either a dictionary key, or the discriminator of a derived type, which comes first.
             string word = $"{owner}.{property.Name}";
             bool isProperty = _words.Contains(word);
             if ((isProperty ? word : $"{owner}={property.Name}") is var used && isSought(used)) return used;

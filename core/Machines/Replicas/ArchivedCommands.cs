@@ -3,8 +3,9 @@ using DEngine.Core.StateMachine.Control;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// Judges whether the steps from an archive have given the state that the old cluster had (B5). Code of a step's own version is trusted as at a restart. Later
-/// code may have dropped that version's branch, and no step holds an adopted state, so those count only once a later state has the hash that the cluster agreed on.
+/// Determines whether the steps from an archive have reproduced the state that the old cluster had (B5). Code with the same version as a step is trusted, as it
+/// is after a restart. Newer code may have dropped that version's behavior, and no step contains an adopted state, so in those cases the result is trusted only
+/// once a later state has the hash that the cluster agreed on.
 /// </summary>
 internal sealed class ArchivedCommands
 {
@@ -13,7 +14,9 @@ internal sealed class ArchivedCommands
     private (long Index, string Reason) _doubt;
     private long _confirmedIndex;
 
-    /// <param name="steps">That a replica is about to take. Those up to the last <see cref="MachineStep.EndsArchive"/> are from an archive.</param>
+    /// <param name="steps">
+    /// The steps that a replica is about to execute. The steps up to the last <see cref="MachineStep.EndsArchive"/> come from an archive.
+    /// </param>
     public ArchivedCommands(IEnumerable<MachineStep> steps)
     {
         int version = 0;
@@ -24,15 +27,15 @@ internal sealed class ArchivedCommands
         }
     }
 
-    /// <summary>Why the state may not be the old cluster's, after all steps; null: it is.</summary>
+    /// <summary>The reason why the state may differ from the old cluster's, or null if it does not. Read it after all steps have been executed.</summary>
     public MachineFault? Fault => _doubt.Index <= _confirmedIndex ? null
         : FaultAt(_doubt.Index, $"{_doubt.Reason}, and {(_confirmedIndex == 0 ? "no comparison of the old cluster confirms the result"
             : $"the old cluster's comparisons confirm the result only up to entry {_confirmedIndex}")}");
 
     public bool Has(long index) => index <= _lastIndex;
 
-    /// <param name="index">Of the entry.</param>
-    /// <param name="reason">A clause that names it.</param>
+    /// <param name="index">The index of the entry.</param>
+    /// <param name="reason">A clause that gives the reason, and names the entry.</param>
     public MachineFault FaultAt(long index, string reason) =>
         new(HaltKind.Differs, index, $"{MachineFault.OfRestore}{reason}. The restored point needs version {_newestVersion} of its code");
 
@@ -45,7 +48,10 @@ internal sealed class ArchivedCommands
             Doubt(step.Index, $"entry {step.Index} needs the behaviour of version {step.OldestVersion}, which this program of version {codeVersion} may have dropped");
     }
 
-    /// <summary>States of different shapes are often written alike, because a member that has its default is not stored.</summary>
+    /// <summary>
+    /// Records the result of comparing the state with the hash that the old cluster agreed on. States with different shapes are often written identically,
+    /// because a member that has its default value is not stored.
+    /// </summary>
     public void OnCompared(long checkIndex, bool isEqual)
     {
         if (isEqual) _confirmedIndex = Math.Max(_confirmedIndex, checkIndex);

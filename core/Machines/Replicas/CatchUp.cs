@@ -4,8 +4,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// One attempt to bring a rebuilt state up to date by executing the journal. It reads the operators' decisions ahead, because a skip or an adoption changes
-/// the meaning of earlier steps. A new decision therefore ends the attempt. Loop thread only.
+/// One attempt to bring a rebuilt state up to date by executing the journal. It looks ahead for operators' decisions, because a skip or an adoption changes the
+/// meaning of earlier steps. A new decision therefore ends the attempt. Use it only on the event loop.
 /// </summary>
 internal sealed class CatchUp
 {
@@ -27,7 +27,7 @@ internal sealed class CatchUp
         {
             if (step.Kind == StepKind.Skip && step.Subject > imageIndex) _skipped.Add(step.Subject);
 
-            // An adoption in an archive names a node of the old cluster, whose id a restored node may have too.
+            // An adoption in an archive names a node of the old cluster, and a restored node may have the same ID.
             if (step.Kind == StepKind.Adopt && step.Subject == node.Value && !Archive.Has(step.Index)) Adoption = step;
         }
 

@@ -14,18 +14,21 @@ internal sealed class HaltedPartCapture : IStateCapture, IReadsAhead
 
     private HaltedPartCapture(string name, IEnumerable<byte[]?> pieces) => (_name, _pieces) = (name, pieces.GetEnumerator());
 
-    /// <param name="replica">Gives its name.</param>
+    /// <param name="replica">The replica, which provides the name and the prefix.</param>
     /// <param name="image">The last good state.</param>
-    /// <param name="steps">Those after the image.</param>
+    /// <param name="steps">The steps after the image.</param>
     /// <param name="purpose">What the part is for.</param>
     public static HaltedPartCapture OfImage(Replica replica, MachineImage image, MachineStep[] steps, CapturePurpose purpose) =>
         new(replica.Name, Write(replica.Prefix, () => Checked(image.Header, replica.Name, purpose), image.ReadInSteps(), steps));
 
-    /// <summary>For a replica that has not read its last good state yet: the part is copied from the snapshot before, so no save waits for that.</summary>
-    /// <param name="replica">Gives its name.</param>
-    /// <param name="files">Of the node.</param>
-    /// <param name="snapshotIndex">Where that snapshot ends.</param>
-    /// <param name="steps">Those after that snapshot.</param>
+    /// <summary>
+    /// Creates the part for a replica that has not read its last good state yet. The part is copied from the previous snapshot, so a save never has to wait for
+    /// that read.
+    /// </summary>
+    /// <param name="replica">The replica, which provides the name and the prefix.</param>
+    /// <param name="files">The node's image files.</param>
+    /// <param name="snapshotIndex">The last index of the previous snapshot.</param>
+    /// <param name="steps">The steps after the previous snapshot.</param>
     /// <param name="purpose">What the part is for.</param>
     public static HaltedPartCapture OfSnapshot(Replica replica, IImageFiles? files, long snapshotIndex, MachineStep[] steps, CapturePurpose purpose)
     {
@@ -33,7 +36,9 @@ internal sealed class HaltedPartCapture : IStateCapture, IReadsAhead
         return new(replica.Name, Write(replica.Prefix, () => Checked(part.Header!.Value, replica.Name, purpose), part.ReadInSteps(), part.Steps.Concat(steps)));
     }
 
-    /// <summary>Says why a durable state machine that is not running cannot be part of a backup or of a snapshot for a peer.</summary>
+    /// <summary>
+    /// Returns a message that explains why a durable state machine that is not running cannot be part of a backup or of a snapshot for a peer.
+    /// </summary>
     public static string DescribeUncopyable(string name) =>
         $"The state machine \"{name}\" cannot be copied, because it keeps its state in its own files and is not running on this node. "
         + "Use another node, or try again when it has recovered.";
@@ -67,13 +72,17 @@ internal sealed class HaltedPartCapture : IStateCapture, IReadsAhead
     public void Dispose() => _pieces.Dispose();
 
     /// <summary>
-    /// Only this node's checkpoint may reference a directory (U15). A peer that took such a snapshot would give up its own files, which may be the last copy.
+    /// Returns the header, or throws if it references a directory and the capture is not a checkpoint. Only this node's checkpoint may reference a directory
+    /// (U15). A peer that installed such a snapshot would discard its own files, which may be the last copy.
     /// </summary>
     private static ImageHeader Checked(ImageHeader header, string name, CapturePurpose purpose) => header.Files is null || purpose is CapturePurpose.Checkpoint
         ? header
         : throw new CaptureFailedException(DescribeUncopyable(name));
 
-    /// <summary>Header and steps are asked for as late as possible, because they may come from a snapshot that is being read.</summary>
+    /// <summary>
+    /// Returns the pieces of the part. The header and the steps are evaluated as late as possible, because they may come from a snapshot that is still being
+    /// read.
+    /// </summary>
     private static IEnumerable<byte[]?> Write(byte[] prefix, Func<ImageHeader> header, IEnumerable<byte[]?> pieces, IEnumerable<MachineStep> laterSteps)
     {
         bool hasBegun = false;

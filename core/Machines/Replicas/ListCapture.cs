@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
-/// <summary>Pieces that are made as they are asked for.</summary>
+/// <summary>A capture that takes its pieces from a sequence, which it enumerates lazily.</summary>
 internal sealed class ListCapture(IEnumerable<byte[]> pieces) : IStateCapture
 {
     private readonly IEnumerator<byte[]> _pieces = pieces.GetEnumerator();

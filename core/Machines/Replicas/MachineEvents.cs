@@ -4,28 +4,28 @@ using DEngine.Core.StateMachine.Control;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
-/// <summary>A state machine serves nothing on this node any more.</summary>
-/// <param name="Name">Of the state machine.</param>
+/// <summary>Reports that a state machine has stopped serving requests on this node.</summary>
+/// <param name="Name">The name of the state machine.</param>
 /// <param name="Reason">What has happened, and what to do.</param>
-/// <param name="Failure">What its code has thrown; null: nothing.</param>
+/// <param name="Failure">The exception that the state machine's code threw, or null if there was none.</param>
 internal sealed record MachineHalted(string Name, string Reason, Exception? Failure) : NodeEvent;
 
-/// <summary>A state machine that had halted serves again, as of an entry.</summary>
+/// <summary>Reports that a halted state machine is serving requests again, as of an entry.</summary>
 internal sealed record MachineResumed(string Name, long Index) : NodeEvent;
 
 /// <summary>A replica's state at an entry differs from the hash that another release recorded, which may or may not mean that their data differs.</summary>
 internal sealed record MachineUnchecked(string Name, long Index) : NodeEvent;
 
-/// <summary>Something about a state machine that an operator should look at. Nothing has halted for it.</summary>
+/// <summary>A warning about a state machine that an operator should investigate. Nothing has halted because of it.</summary>
 internal sealed record MachineWarning(string Text) : NodeEvent
 {
     public static MachineWarning OfLongPiece(string name, int bytes) => new(
         $"The state machine \"{name}\" has written {bytes >> 20} MiB in one call of WriteNext. "
         + $"It will halt if a single call writes {SnapshotFormat.ChunkBytesMax >> 20} MiB or more. Write about 64 KiB in each call.");
 
-    /// <param name="name">Of the state machine.</param>
+    /// <param name="name">The name of the state machine.</param>
     /// <param name="work">What this node could not do with its state, such as "receive".</param>
-    /// <param name="failure">Why.</param>
+    /// <param name="failure">The exception that caused the failure.</param>
     public static MachineWarning OfFailedRepair(string name, string work, Exception failure) =>
         new($"This node could not {work} the state of the state machine \"{name}\" ({MachineFault.Quote(failure)}). The halted replica will retry.");
 
@@ -34,9 +34,11 @@ internal sealed record MachineWarning(string Text) : NodeEvent
         + "The node keeps trying. Check the directory's permissions, and whether another process has its files open.");
 }
 
-/// <summary>Told, on the loop, when a state machine stops serving reads and when it serves them again.</summary>
+/// <summary>Is notified, on the event loop, when a state machine stops serving reads and when it serves them again.</summary>
 internal interface IOutageObserver
 {
-    /// <param name="reason">Null: it serves again. A reason is told before the state can be wrong or go back.</param>
+    /// <param name="reason">
+    /// The reason for the outage, or null if reads are served again. An outage is reported before the state can become wrong or go back to an earlier one.
+    /// </param>
     void OnOutage(string? reason);
 }

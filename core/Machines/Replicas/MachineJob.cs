@@ -5,20 +5,20 @@ using DEngine.Core.StateMachine.Named;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
-/// <summary>Work on a state, which the snapshots' thread does for a replica, piece by piece. The loop looks at the job again when it is done.</summary>
+/// <summary>Work on a state that the snapshot thread does for a replica, piece by piece. The event loop reads the result when the job is done.</summary>
 internal abstract class MachineJob : IDisposable
 {
-    /// <summary>Why it has failed; null: it has not.</summary>
+    /// <summary>The exception that made the job fail, or null if it has not failed.</summary>
     public Exception? Failure { get; private set; }
 
-    /// <summary>The image that the job adds pieces to; null: there is none.</summary>
+    /// <summary>The image that the job adds pieces to, or null if there is none.</summary>
     public virtual CopiedImage? Written => null;
 
-    /// <summary>Whatever that code throws concerns its state machine alone.</summary>
+    /// <summary>Whether the job is running application code. Any exception from that code affects only its own state machine.</summary>
     protected bool IsInApplicationCode { get; set; }
 
-    /// <returns>False: it is done, or has failed.</returns>
-    /// <exception cref="IOException">A write to the node's own device failed, which ends the node.</exception>
+    /// <returns>False if the job is done or has failed.</returns>
+    /// <exception cref="IOException">A write to the node's own device failed, which stops the node.</exception>
     public bool Step()
     {
         try
@@ -32,13 +32,13 @@ internal abstract class MachineJob : IDisposable
         }
     }
 
-    /// <summary>Takes all its steps at once.</summary>
+    /// <summary>Runs all remaining steps of the job.</summary>
     public void Finish()
     {
         for (bool goesOn = true; goesOn;) goesOn = Step();
     }
 
-    /// <summary>Lets go of what the replica has not taken.</summary>
+    /// <summary>Releases whatever the replica has not taken from the job.</summary>
     public void Dispose() => Release();
 
     protected virtual void Release()
@@ -77,7 +77,7 @@ internal abstract class MachineJob : IDisposable
         }
     }
 
-    /// <summary>Builds a state from an image, aside from the one in use.</summary>
+    /// <summary>Builds a state from an image, separately from the state that is in use.</summary>
     internal sealed class Build(NamedStateMachine code, MachineImage image) : MachineJob
     {
         private readonly bool _needsNoRestore = image.Header.Files is not null || (image.Header.IsInitial && code.IsOnlyInitialState);
@@ -121,7 +121,7 @@ internal abstract class MachineJob : IDisposable
     /// <summary>Finds a state machine's image and steps in a snapshot. A small image is copied into memory, and a large one stays where it is.</summary>
     internal sealed class Recall(ImageSpace space, byte[] prefix, long snapshotIndex) : MachineJob
     {
-        /// <summary>What a read is taken to cost that has found no piece.</summary>
+        /// <summary>The number of bytes that are charged for a read that has found no piece.</summary>
         private const int ChunkBytes = 64 << 10;
 
         private readonly SavedPart _part = new(space.Files, prefix, snapshotIndex);
@@ -129,10 +129,10 @@ internal abstract class MachineJob : IDisposable
 
         public long SnapshotIndex => snapshotIndex;
 
-        /// <summary>Null before the first piece.</summary>
+        /// <summary>The image, or null until its header has been read.</summary>
         public MachineImage? Image { get; private set; }
 
-        /// <summary>From the image to the snapshot's end.</summary>
+        /// <summary>The steps from the image to the end of the snapshot.</summary>
         public List<MachineStep> Steps => _part.Steps;
 
         protected override void Release() => _pieces?.Dispose();
@@ -173,7 +173,7 @@ internal abstract class MachineJob : IDisposable
 
         public int Number => number;
 
-        /// <summary>Null until the job is done.</summary>
+        /// <summary>The piece that was read, or null until the job is done.</summary>
         public byte[]? Piece { get; private set; }
 
         protected override bool StepOnce()

@@ -2,7 +2,9 @@ using System.Buffers;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
-/// <summary>A running replica's part of a snapshot. Whatever its code throws gives this snapshot up, and is kept for the loop.</summary>
+/// <summary>
+/// A running replica's part of a snapshot. Any exception from the application's code abandons the snapshot, and is recorded for the event loop.
+/// </summary>
 internal sealed class PartCapture(string name, byte[] prefix, ImageHeader header, IStateCapture state) : IStateCapture
 {
     private readonly ArrayBufferWriter<byte> _piece = new();
@@ -14,7 +16,7 @@ internal sealed class PartCapture(string name, byte[] prefix, ImageHeader header
 
     public Exception? Failure { get; private set; }
 
-    /// <summary>Of the state's pieces so far.</summary>
+    /// <summary>The total size of the state's pieces so far.</summary>
     public long Bytes { get; private set; }
 
     public int LongestPieceBytes { get; private set; }

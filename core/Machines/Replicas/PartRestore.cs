@@ -2,11 +2,14 @@ using DEngine.Core.StateMachine.Named;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
-/// <summary>One state machine's part of a snapshot that is being read. What its code cannot take stays in the file, from which the replica recalls it.</summary>
-/// <param name="code">Null: this program lacks it.</param>
-/// <param name="header">From the part's first piece.</param>
-/// <param name="hasSteps">The writer's replica was halted.</param>
-/// <param name="isIsolated">A failure of the code is kept, not thrown.</param>
+/// <summary>
+/// Restores one state machine's part of a snapshot that is being read. Anything that the state machine's code cannot restore stays in the snapshot file, from
+/// which the replica reads it later.
+/// </summary>
+/// <param name="code">The state machine's code, or null if this application does not have it.</param>
+/// <param name="header">The header from the part's first piece.</param>
+/// <param name="hasSteps">Whether the part contains steps, because the replica that wrote it was halted.</param>
+/// <param name="isIsolated">Whether a failure of the code is recorded instead of thrown.</param>
 internal sealed class PartRestore(NamedStateMachine? code, ImageHeader header, bool hasSteps, bool isIsolated) : IDisposable
 {
     public ImageHeader Header => header;
@@ -17,7 +20,7 @@ internal sealed class PartRestore(NamedStateMachine? code, ImageHeader header, b
 
     public Exception? Failure { get; private set; }
 
-    /// <summary>Of the pieces so far.</summary>
+    /// <summary>The total size of the pieces so far.</summary>
     public long Bytes { get; private set; }
 
     public void Begin()

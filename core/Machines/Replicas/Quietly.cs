@@ -1,6 +1,8 @@
 namespace DEngine.Core.StateMachine.Replicas;
 
-/// <summary>The application's captures and restores are disposed of after a failure too, and may fail again then.</summary>
+/// <summary>
+/// Disposes of the application's captures and restores, and ignores exceptions. They are also disposed of after a failure, and may then fail again.
+/// </summary>
 internal static class Quietly
 {
     [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
@@ -12,7 +14,7 @@ internal static class Quietly
         }
         catch (Exception)
         {
-            // Nothing depends on it any more.
+            // Nothing depends on the object any more.
         }
     }
 }

@@ -5,7 +5,7 @@ internal enum RecentKind : byte
     Command,
     Timer,
 
-    /// <summary>The version was raised, which runs the application's hook.</summary>
+    /// <summary>A version upgrade, which runs the application's hook.</summary>
     Version,
     CallResult,
 }
@@ -14,30 +14,30 @@ internal enum RecentOutcome : byte
 {
     Applied,
 
-    /// <summary>It has thrown, and changed nothing.</summary>
+    /// <summary>The command threw an exception, and changed nothing.</summary>
     Failed,
 
-    /// <summary>The replica has halted on it.</summary>
+    /// <summary>The replica halted on the command.</summary>
     Halted,
 
-    /// <summary>An operator has left it out.</summary>
+    /// <summary>An operator has skipped the command.</summary>
     Skipped,
 }
 
 /// <summary>The first bytes of something that may be long.</summary>
-/// <param name="Start">A copy.</param>
-/// <param name="Length">Of the whole.</param>
+/// <param name="Start">A copy of the first bytes.</param>
+/// <param name="Length">The length of the complete data.</param>
 internal readonly record struct Excerpt(byte[] Start, int Length);
 
 /// <summary>A copy of what <see cref="RecentCommands"/> has kept of one command.</summary>
-/// <param name="Index">Of its entry.</param>
-/// <param name="DateMs">Of its entry; 0: it has no date.</param>
+/// <param name="Index">The index of the command's entry.</param>
+/// <param name="DateMs">The date of the command's entry, or 0 if it has none.</param>
 /// <param name="Caller">See <see cref="ApplyContext.Caller"/>.</param>
-/// <param name="Kind">What has caused it.</param>
-/// <param name="Outcome">What came of it.</param>
+/// <param name="Kind">What caused the command.</param>
+/// <param name="Outcome">The outcome of the command.</param>
 /// <param name="Message">The name of a service's command, or the size of a batch; otherwise empty.</param>
-/// <param name="Key">Of the timer, or the caller's idempotency key; empty: none.</param>
-/// <param name="Command">JSON, unless the state machine is the application's own <see cref="IStateMachine"/>.</param>
+/// <param name="Key">The timer's key, or the caller's idempotency key. It is empty if there is none.</param>
+/// <param name="Command">The command, which is JSON unless the state machine is a custom <see cref="IStateMachine"/>.</param>
 /// <param name="Answer">The reply, or the text of the failure.</param>
 internal sealed record RecentCommand(
     long Index, long DateMs, string? Caller, RecentKind Kind, RecentOutcome Outcome, string Message, Excerpt Key, Excerpt Command, Excerpt Answer);

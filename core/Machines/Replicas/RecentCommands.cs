@@ -10,8 +10,8 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// The last commands that one replica has executed, for an operator. They are not replicated or saved. The start of each is copied into a slot that is used
-/// again, so once the ring has gone round a command allocates nothing, and no frame of the log is kept alive. Loop thread only.
+/// Records the most recent commands that one replica has executed, for operators. They are not replicated or saved. The start of each command is copied into a
+/// reusable slot, so no log frame is kept alive, and nothing is allocated once the ring has wrapped around. Use it only on the event loop.
 /// </summary>
 internal sealed class RecentCommands
 {
@@ -25,22 +25,22 @@ internal sealed class RecentCommands
     private int _next;
     private int _count;
 
-    /// <summary>The slot of the step under way; null: that step is not kept.</summary>
+    /// <summary>The slot of the step in progress, or null if that step is not recorded.</summary>
     private Slot? _current;
     private bool _isBatch;
 
-    /// <summary>Reads the reply of the step under way, or null if that step is not a database's command.</summary>
+    /// <summary>The database that decodes the reply of the step in progress, or null if that step is not a database's command.</summary>
     private IDatabaseStateMachine? _database;
 
-    /// <summary>Oldest first.</summary>
+    /// <summary>Returns copies of the recorded commands, oldest first.</summary>
     public RecentCommand[] ToArray() => [.. Enumerable.Range(0, _count).Select(place => FromEnd(_count - place).Copy())];
 
     /// <summary>
-    /// Notes a step before it is executed. It counts as the cause of a halt until its outcome is told. The engine's own steps are left out, because the progress
-    /// of event handlers would crowd out the commands.
+    /// Records a step before it is executed. The step counts as the cause of a halt until its outcome is reported. The engine's own steps are not recorded,
+    /// because the progress of event handlers would crowd out the commands.
     /// </summary>
-    /// <param name="step">Of any kind.</param>
-    /// <param name="service">Null: the state machine is the application's own, or this program lacks it.</param>
+    /// <param name="step">The step, which may be of any kind.</param>
+    /// <param name="service">The state machine's service, or null if it is a custom state machine or this application does not have it.</param>
     /// <param name="database">The state machine if it is a database, and otherwise null.</param>
     public void OnExecuting(in MachineStep step, ServiceCore? service, IDatabaseStateMachine? database = null)
     {
@@ -99,10 +99,10 @@ internal sealed class RecentCommands
         _current?.Answer.Set(shown);
     }
 
-    /// <summary>Tells the outcome of a command of a service or a JSON state machine, whose replies say whether it has failed.</summary>
-    /// <param name="kind">Of the step.</param>
+    /// <summary>Records the outcome of a command of a service or a JSON state machine, whose reply shows whether the command has failed.</summary>
+    /// <param name="kind">The kind of the step.</param>
     /// <param name="answer">A <see cref="ServiceReply"/>, or the reply of a JSON state machine.</param>
-    /// <param name="failure">What the command has thrown; null: nothing, or it is not known.</param>
+    /// <param name="failure">The exception that the command threw, or null if there was none or it is not known.</param>
     public void OnAnswered(StepKind kind, ReadOnlySpan<byte> answer, Exception? failure)
     {
         if (kind == StepKind.Command)
@@ -127,7 +127,9 @@ internal sealed class RecentCommands
         slot.Answer.Append(message);
     }
 
-    /// <summary>Takes one field of a <see cref="ServiceCommand.Call"/>. <see cref="ServiceCommand.TryRead"/> would allocate.</summary>
+    /// <summary>
+    /// Reads one field of a <see cref="ServiceCommand.Call"/>, and advances past it. Unlike <see cref="ServiceCommand.TryRead"/>, it does not allocate.
+    /// </summary>
     private static ReadOnlySpan<byte> TakeField(scoped ref ReadOnlySpan<byte> rest)
     {
         long length = 0;
@@ -143,7 +145,7 @@ internal sealed class RecentCommands
         return field;
     }
 
-    /// <summary>A batch takes one slot, which has its size and its first command.</summary>
+    /// <summary>Records a batch in one slot, which holds the batch's size and its first command.</summary>
     private void BeginBatch(in MachineStep step)
     {
         Slot slot = Begin(step, RecentKind.Command);
@@ -157,7 +159,7 @@ internal sealed class RecentCommands
 
     private Slot Begin(in MachineStep step, RecentKind kind)
     {
-        // A replica that recovers from a halt takes its steps again, and the new outcome replaces the old.
+        // A replica that recovers from a halt executes its steps again, and the new outcomes replace the old ones.
         while (_count > 0 && FromEnd(1).Index >= step.Index) (_next, _count) = ((_next + CountMax - 1) % CountMax, _count - 1);
         Slot slot = _current = _slots[_next] ??= new Slot();
         (_next, _count) = ((_next + 1) % CountMax, Math.Min(_count + 1, CountMax));
@@ -196,7 +198,7 @@ internal sealed class RecentCommands
             new(Index, _dateMs, _caller, _kind, Outcome, Encoding.UTF8.GetString(Message.Copy().Start), Key.Copy(), Command.Copy(), Answer.Copy());
     }
 
-    /// <summary>Keeps the first bytes of what it is given, and the length of the whole.</summary>
+    /// <summary>Stores the first bytes of the data that it is given, and the total length.</summary>
     private sealed class Field(int bytesMax)
     {
         private readonly byte[] _start = new byte[bytesMax];

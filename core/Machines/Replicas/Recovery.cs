@@ -8,8 +8,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// Brings a replica back into service. It is created when the replica halts or is restored from a snapshot, and dropped when the replica runs again. Loop
-/// thread only.
+/// Brings a replica back into service. It is created when the replica halts or is restored from a snapshot, and dropped when the replica runs again. Use it
+/// only on the event loop.
 /// <para>
 /// A halted replica builds a state from an image, its own or a peer's. It then catches up by executing the steps since that image. A durable state machine
 /// whose files are ahead of the node finally replays: it matches each step with a receipt until the node has reached the files (U15). A failure in any stage
@@ -40,7 +40,7 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
     /// <summary>The I/O error that halted the replica if it may be transient, and otherwise null.</summary>
     public IOException? TransientFailure { get; set; }
 
-    /// <summary>Whether this program gives a member of the state another default than the cluster does, so that it must not run.</summary>
+    /// <summary>Whether this application gives a stored member a default that differs from the cluster's. If so, the replica must not run.</summary>
     public bool HasChangedDefault { get; set; }
 
     public bool CanRun => replica.Code is { HotReloadProblem: null } code && code.Version >= replica.Record.Code.Version && !HasChangedDefault;

@@ -10,10 +10,10 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// This node's copy of one state machine. A fault in the application's code halts the replica, and nothing else (U5). Loop thread only.
+/// This node's copy of one state machine. A fault in the application's code halts the replica, and nothing else (U5). Use it only on the event loop.
 /// <para>
-/// The replica either runs or has a <see cref="Recovery"/>, which rebuilds it from its <see cref="ReplicaHistory"/> or from a peer's state. The work that
-/// needs the application's code is in <see cref="StepExecutor"/>, <see cref="ReplicaChecks"/> and <see cref="ReplicaCaptures"/>.
+/// The replica either runs or has a <see cref="Recovery"/>, which rebuilds it from its <see cref="ReplicaHistory"/> or from a peer's state. The work that needs
+/// the application's code is in <see cref="StepExecutor"/>, <see cref="ReplicaChecks"/> and <see cref="ReplicaCaptures"/>.
 /// </para>
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "MachineKeeper disposes of a job when it has finished.")]
@@ -21,7 +21,7 @@ internal sealed class Replica
 {
     private readonly StateMachineSet _set;
 
-    // These three are null if this program lacks the state machine's code.
+    // These three are null if this application does not have the state machine's code.
     private readonly StepExecutor? _executor;
     private readonly ReplicaChecks? _checks;
     private readonly ReplicaCaptures? _captures;
@@ -30,7 +30,7 @@ internal sealed class Replica
     private bool _hasReportedOutage;
 
     /// <param name="name">The name of the state machine.</param>
-    /// <param name="code">The state machine's code, or null if this program lacks it.</param>
+    /// <param name="code">The state machine's code, or null if this application does not have it.</param>
     /// <param name="set">The set that the replica belongs to.</param>
     public Replica(string name, NamedStateMachine? code, StateMachineSet set)
     {
@@ -47,7 +47,7 @@ internal sealed class Replica
 
     public byte[] Prefix { get; }
 
-    /// <summary>The state machine's code, or null if this program lacks it.</summary>
+    /// <summary>The state machine's code, or null if this application does not have it.</summary>
     public NamedStateMachine? Code { get; }
 
     public MachineRecord Record { get; set; }
@@ -89,14 +89,15 @@ internal sealed class Replica
     /// <summary>Whether the node should write a snapshot, so that no restart executes the old steps again.</summary>
     public bool WantsSnapshot { get; set; }
 
-    /// <summary>The log has defaults that no snapshot has. A snapshot shows them to a later program before it replays any command.</summary>
+    /// <summary>Whether the log contains defaults that no snapshot has. A snapshot lets a later release see them before it replays any command.</summary>
     public bool HasUnsavedDefaults { get; set; }
 
-    /// <summary><see cref="MachineUnchecked"/> has been reported since the node began its last snapshot.</summary>
+    /// <summary>Whether <see cref="MachineUnchecked"/> has been reported since the node began its last snapshot.</summary>
     public bool IsUnchecked { get; set; }
 
     /// <summary>
-    /// No raise, skip or adoption is known to have taken effect after this entry. A snapshot does not say whether one lies within it, so its end counts as one.
+    /// The index after which no version upgrade, skip or adoption is known to have taken effect. A snapshot does not record whether it covers such a step, so
+    /// its last index counts as one.
     /// </summary>
     public long RedefinedIndex { get; set; }
 
@@ -181,7 +182,9 @@ internal sealed class Replica
         return steps;
     }
 
-    /// <summary>For a tool that writes a point of an archive as a backup: marks where the steps end that the restored nodes have to confirm.</summary>
+    /// <summary>
+    /// Marks the end of the steps that the restored nodes have to confirm. It is used by a tool that writes a point of an archive as a backup.
+    /// </summary>
     public void EndArchive()
     {
         StepJournal journal = History.Journal;
@@ -208,7 +211,7 @@ internal sealed class Replica
         }
     }
 
-    /// <summary>Halts if the files of a durable state machine have failed, or contain a step that the log can no longer bring.</summary>
+    /// <summary>Halts if the files of a durable state machine have failed, or contain a step that can no longer appear in the log.</summary>
     /// <param name="applied">The newest entry that the node has applied.</param>
     public void CheckFiles(LogPosition applied)
     {
@@ -226,7 +229,7 @@ internal sealed class Replica
         }
     }
 
-    /// <summary>Tells the host whether reads may be served, if that has changed.</summary>
+    /// <summary>Notifies the host whether reads may be served, if that has changed.</summary>
     public void TellOutage()
     {
         string? outage = Outage;
@@ -247,7 +250,7 @@ internal sealed class Replica
     public bool Uses(MachineImage image) =>
         image == History.Image || _recovery?.Uses(image) == true || image == Offer || image == (Job as MachineJob.Build)?.Image;
 
-    /// <summary>Returns the next job for the snapshot thread, or null if there is none or one is under way.</summary>
+    /// <summary>Returns the next job for the snapshot thread, or null if there is none or a job is in progress.</summary>
     /// <param name="snapshot">The node's newest snapshot, or none if there is none or it must not be read now.</param>
     public MachineJob? BeginJob(SnapshotId snapshot)
     {
@@ -328,14 +331,14 @@ internal sealed class Replica
     /// <summary>Starts again from the last good state, because an operator has changed what the journal means, or to retry after an I/O error.</summary>
     public void Rebuild() => _recovery?.Rebuild();
 
-    /// <summary>For a tool that has no other copy of the state: rebuilds from the files as they are, as if an operator had adopted them.</summary>
+    /// <summary>Rebuilds from the files as they are, as if an operator had adopted them. It is used by a tool that has no other copy of the state.</summary>
     public void AdoptFiles() => _recovery?.AdoptFiles();
 
-    /// <summary>For a salvage: rebuilds without the command at the given entry, as if an operator had skipped it.</summary>
+    /// <summary>Rebuilds without the command at the given entry, as if an operator had skipped it. It is used during a salvage.</summary>
     /// <returns>False if the salvage has skipped that entry already.</returns>
     public bool TrySkipForSalvage(long index) => _recovery?.TrySkipForSalvage(index) ?? false;
 
-    /// <summary>For a salvage: makes the backup contain the initial state in place of a state that cannot be read.</summary>
+    /// <summary>Makes the backup contain the initial state in place of a state that cannot be read. It is used during a salvage.</summary>
     public void DiscardState() => History = new ReplicaHistory(_set.PublishedIndex) { Image = MachineImage.Initial(_set.PublishedIndex) };
 
     /// <summary>Ends the recovery, now that the state is that of the given entry.</summary>
@@ -356,17 +359,19 @@ internal sealed class Replica
         if (_recovery is not { IsHalted: true } && Code?.HotReloadProblem is { } problem) Halt(HaltKind.Outdated, index, problem);
     }
 
-    /// <summary>Halts if this program gives a member another default than the cluster. Call it when the cluster's defaults may have grown.</summary>
+    /// <summary>
+    /// Halts if this application gives a stored member a default that differs from the cluster's. Call it when the cluster may have recorded more defaults.
+    /// </summary>
     public bool HaltsForChangedDefault(long index)
     {
-        // Code that is too old halts for that reason.
+        // Code that is too old halts as outdated instead.
         string? difference = Code?.Version >= Record.Code.Version ? Code.Defaults?.DifferenceFrom(Record.Code.Defaults) : null;
         if (difference is not null) Halt(HaltKind.ChangedDefault, index, difference);
         _recovery?.HasChangedDefault = difference is not null;
         return difference is not null;
     }
 
-    /// <summary>Halts if this program cannot run the version that an entry needs.</summary>
+    /// <summary>Halts if this application cannot run the version that an entry needs.</summary>
     public bool HaltsAsOutdated(int version, long index)
     {
         if (Code is null) Halt(HaltKind.Outdated, index, $"this program does not have it, and entry {index} needs it");

@@ -8,7 +8,8 @@ using DEngine.Core.StateMachine.Named;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// Captures a running replica's state for a snapshot, for a peer or to measure it, and halts the replica if the state cannot be saved. Loop thread only.
+/// Captures a running replica's state for a snapshot, for a peer or to measure it, and halts the replica if the state cannot be saved. Use it only on the event
+/// loop.
 /// </summary>
 internal sealed class ReplicaCaptures(Replica replica, NamedStateMachine code, StateMachineSet set)
 {

@@ -6,7 +6,7 @@ namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
 /// Compares a replica's replies and state with what a majority has agreed on, and halts the replica if they differ (U6). It also does so while the log is
-/// replayed. Loop thread only.
+/// replayed. Use it only on the event loop.
 /// </summary>
 internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, StateMachineSet set)
 {
@@ -98,7 +98,7 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
         }
         else if (code.Version > 0 && code.IsLasting(job.Failure))
         {
-            // A program without a version keeps running until a snapshot is due, because a later command may repair its state.
+            // A state machine without a version keeps running until its next snapshot, because a later command may repair its state.
             replica.HaltUnsaved(check.Index, job.Failure);
         }
     }
@@ -115,7 +115,10 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
     private static MachineFault DiffersAt(long index, ArchivedCommands? archive, string cause) =>
         archive?.Has(index) == true ? archive.FaultAt(index, cause) : new MachineFault(HaltKind.Differs, index, cause);
 
-    /// <summary>A majority's hash comes from the members' programs as announced at this point of the log, so those tell which members are new.</summary>
+    /// <summary>
+    /// Returns the shape that the state had in earlier releases, or null. A majority's hash comes from the code that the nodes have announced at this point of
+    /// the log, so those announcements determine which stored members are new.
+    /// </summary>
     private EarlierShape? FindEarlierShape()
     {
         if (_earlier.Changes == set.Changes) return _earlier.Shape;
@@ -158,14 +161,16 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
         /// <summary>The captured state, until its hashing begins.</summary>
         public IStateCapture? Capture { get; set; }
 
-        /// <summary>Tells whether the state can be compared with that of an earlier release. It is null if it certainly cannot.</summary>
+        /// <summary>Determines whether the state can be compared with that of an earlier release. It is null if the state certainly cannot.</summary>
         public EarlierShape.Search? Search { get; set; }
 
         public ulong? AgreedState { get; set; }
 
         public uint AgreedShape { get; set; }
 
-        /// <summary>The agreement comes from a restored archive, so <see cref="ArchivedCommands"/> evaluates a state of another shape.</summary>
+        /// <summary>
+        /// Whether the agreement comes from a restored archive, in which case <see cref="ArchivedCommands"/> evaluates a state of another shape.
+        /// </summary>
         public bool IsArchived { get; set; }
 
         public void DropCapture()

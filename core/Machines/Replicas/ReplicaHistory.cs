@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
-/// <summary>What a replica is rebuilt from after a halt: its last good state, and every step since (U8). Loop thread only.</summary>
+/// <summary>Holds what a replica is rebuilt from after a halt: its last good state, and every step since (U8). Use it only on the event loop.</summary>
 /// <param name="baseIndex">The last index of the snapshot that the history starts from, or 0 if there is none.</param>
 internal sealed class ReplicaHistory(long baseIndex)
 {

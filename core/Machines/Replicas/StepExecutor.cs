@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
-/// <summary>Executes a replica's steps with the application's code, and halts the replica if that code fails. Loop thread only.</summary>
+/// <summary>Executes a replica's steps with the application's code, and halts the replica if that code fails. Use it only on the event loop.</summary>
 internal sealed class StepExecutor(Replica replica, NamedStateMachine code, ReplicaChecks checks, StateMachineSet set)
 {
     /// <param name="step">A step whose version the code supports.</param>

@@ -6,10 +6,11 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// What one command has drawn, scheduled, called and emitted through its <see cref="ApplyContext"/>. The state machine takes <see cref="Data"/> over only if the command
-/// returns, so a command that throws schedules and emits nothing. One instance serves command after command, on the loop.
+/// Tracks the random numbers, timers, calls and events that one command produces through its <see cref="ApplyContext"/>. The state machine adopts
+/// <see cref="Data"/> only if the command returns normally, so a command that throws schedules and emits nothing. One instance is reused for every command, on
+/// the event loop.
 /// </summary>
-/// <param name="service">Null: the state machine is the application's own <see cref="IStateMachine"/>, which has no timers and no stored events.</param>
+/// <param name="service">The service, or null for a custom <see cref="IStateMachine"/>, which has no timers and no stored events.</param>
 internal sealed class CommandScope(ServiceCore? service)
 {
     /// <summary>The value of <see cref="Timeout.InfiniteTimeSpan"/>.</summary>
@@ -26,8 +27,11 @@ internal sealed class CommandScope(ServiceCore? service)
         return this;
     }
 
-    /// <summary>The stream depends on the entry and on the cluster's history, so neither another cluster nor a restored one repeats it.</summary>
-    /// <remarks>A replay draws again, so no release may change this.</remarks>
+    /// <summary>
+    /// Returns the command's random number generator. Its stream depends on the entry and on the cluster's lineage, so neither another cluster nor a restored
+    /// one repeats it.
+    /// </summary>
+    /// <remarks>A replay generates the numbers again, so no release may change how they are derived.</remarks>
     public ref DeterministicRandom RandomOf(in ApplyContext context)
     {
         if (_isSeeded) return ref _random;
@@ -40,16 +44,17 @@ internal sealed class CommandScope(ServiceCore? service)
 
     public void Schedule(in ApplyContext context, string key, TimeSpan delay, object command)
     {
-        // A timer runs 1 ms after its time, so there a difference of two times often has this value by chance.
+        // Only a command with a sender is checked. A timer runs 1 ms after its due time, so in a timer's command, a difference of two times often has this
+        // value by chance.
         if (delay == Infinite && context.Level >= FeatureLevel.Fifth && context.HasSender)
             throw new ArgumentOutOfRangeException(nameof(delay), "A timer cannot wait for Timeout.InfiniteTimeSpan. Call CancelTimer, or pass TimeSpan.MaxValue.");
         Set(context, key, ServiceTime.After(context.Time, delay), command, isDated: false);
     }
 
-    /// <param name="context">Of the command.</param>
-    /// <param name="key">Of the timer.</param>
-    /// <param name="dateMs">In milliseconds since 1970.</param>
-    /// <param name="command">Of the timer.</param>
+    /// <param name="context">The context of the current command.</param>
+    /// <param name="key">The key of the timer.</param>
+    /// <param name="dateMs">The date at which the timer is due, in milliseconds since 1970.</param>
+    /// <param name="command">The command that the timer runs.</param>
     public void ScheduleAt(in ApplyContext context, string key, long dateMs, object command) =>
         Set(context, key, TimeSpan.FromMilliseconds(Math.Max(dateMs, context.DateMs)), command, isDated: true);
 
@@ -101,7 +106,10 @@ internal sealed class CommandScope(ServiceCore? service)
         };
     }
 
-    /// <summary>A timer that nothing would fire is refused. A context that a test has made by hand has no level, and may set one.</summary>
+    /// <summary>
+    /// Returns the service, or throws if the engine would never fire its timers. A context that a test has constructed by hand has no feature level, and may
+    /// still set a timer.
+    /// </summary>
     private ServiceCore ServiceFor(in ApplyContext context) => service is not null && (service.IsAdopted || context.Level == FeatureLevel.None) ? service
         : throw new NotSupportedException(
             "Timers, calls and stored events need a ReplicatedService or a JsonStateMachine that is itself registered under a name, and not wrapped in another state machine.");

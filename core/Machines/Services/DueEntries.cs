@@ -2,13 +2,16 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Services;
 
-/// <summary>The entries that time alone makes due in a service: those that fire timers, and those that give calls up. The leader proposes them, and so does a test.</summary>
-/// <param name="Service">As of its last entry.</param>
+/// <summary>
+/// Finds the entries that become due in a service merely because time passes: those that fire timers, and those that give up calls. The leader proposes them,
+/// and so do tests.
+/// </summary>
+/// <param name="Service">The service, as of its last entry.</param>
 /// <param name="Now">The time of the next entry.</param>
-/// <param name="WithTimers">False: timers wait.</param>
+/// <param name="WithTimers">Whether timers are included. If false, they are postponed.</param>
 internal readonly record struct DueEntries(ServiceCore Service, ServiceTime Now, bool WithTimers = true)
 {
-    /// <summary>How long until the next one; zero or less: one is due. Null: there is none.</summary>
+    /// <summary>The time until the next entry is due, or null if there is none. It is zero or negative if an entry is due now.</summary>
     public TimeSpan? Left
     {
         get
@@ -29,7 +32,7 @@ internal readonly record struct DueEntries(ServiceCore Service, ServiceTime Now,
 
     private IEnumerable<CallType> CallTypes => Service.Messages.All.OfType<CallType>();
 
-    /// <summary>Those that are due, the most overdue first.</summary>
+    /// <summary>Returns the entries that are due, the most overdue first.</summary>
     public IEnumerable<ServiceCommand> Take(int countMax)
     {
         (DueEntries all, ServiceData data) = (this, Service.Applied);

@@ -7,29 +7,34 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// How one type of message is written. The <i>stored</i> form is for the log: it is exact, and leaves out optional members that have their default, so that two
-/// releases write the same bytes. The <i>plain</i> form is for callers in any language: it has all members, in camel case. Any thread.
+/// Defines how one type of message is written. The <i>stored</i> form is for the log. It is exact, and omits optional members that have their default value, so
+/// that two releases write the same bytes. The <i>plain</i> form is for callers in any language, and has all members, in camel case. Thread-safe.
 /// </summary>
 internal abstract class MessageFormat
 {
     public abstract Type Type { get; }
 
-    /// <summary>Of the stored form.</summary>
+    /// <summary>The JSON contract of the stored form.</summary>
     public abstract JsonTypeInfo Contract { get; }
 
     /// <summary>Writes the stored form.</summary>
-    /// <param name="message">Of <see cref="Type"/>.</param>
-    /// <param name="what">Its name in errors.</param>
-    /// <param name="isStrict">Values that may differ between machines are refused.</param>
-    /// <param name="level">Of the entry that is being applied; null: the message is not in the log yet.</param>
-    /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
+    /// <param name="message">An instance of <see cref="Type"/>.</param>
+    /// <param name="what">The name to use for the message in errors.</param>
+    /// <param name="isStrict">Whether values that may differ between machines are rejected.</param>
+    /// <param name="level">The feature level of the entry that is being applied, or null if the message is not in the log yet.</param>
+    /// <exception cref="NotSupportedException">
+    /// The value would not deserialize to the same value on every node. The exception's message names the member.
+    /// </exception>
     public abstract byte[] Write(object? message, string what, bool isStrict = true, FeatureLevel? level = null);
 
     /// <inheritdoc cref="JsonFormat{T}.CheckStored"/>
     public abstract void Check(object? message, string what);
 
-    /// <summary>Like <see cref="Write"/>, for what the engine keeps beside the state: an event, a timer's command, a request or an answer.</summary>
-    /// <exception cref="NotSupportedException">It is too long, or would not come back the same on every node.</exception>
+    /// <summary>
+    /// Like <see cref="Write"/>, but for the data that the engine stores in addition to the state: an event, a timer's command, or a call's request or
+    /// response.
+    /// </summary>
+    /// <exception cref="NotSupportedException">The message is too long, or would not deserialize to the same value on every node.</exception>
     public byte[] WriteKept(object? message, string what, bool isStrict, FeatureLevel? level = null) =>
         Write(message, what, isStrict, level) is var json && json.Length <= StoredEvent.JsonBytesMax ? json
         : throw new NotSupportedException($"The {what} has {json.Length} bytes as JSON; at most {StoredEvent.JsonBytesMax} are allowed.");
@@ -46,13 +51,13 @@ internal abstract class MessageFormat
 
     public abstract byte[] WritePlain(object? message);
 
-    /// <summary>Reads either form, with names in any case. Unknown and missing members are refused.</summary>
+    /// <summary>Reads either form, ignoring the case of names. Unknown and missing members are rejected.</summary>
     /// <exception cref="InvalidDataException">The JSON does not fit the type. The inner exception says why.</exception>
     public abstract object? ReadPlain(ReadOnlySpan<byte> json);
 }
 
 /// <param name="stored">The stored form.</param>
-/// <param name="given">The application's options; null: by reflection.</param>
+/// <param name="given">The application's options, or null to use reflection.</param>
 internal sealed class MessageFormat<T>(JsonFormat<T> stored, JsonSerializerOptions? given) : MessageFormat
 {
     public JsonFormat<T> Stored => stored;

@@ -4,15 +4,15 @@ using System.Reflection.Metadata;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// The types of message that a state machine has. A message from outside is found here by its name, and never by the name of a .NET type. Only the
-/// constructor of a service adds to it, so any thread may read.
+/// The message types of a state machine. An incoming message is looked up here by its message name, and never by the name of a .NET type. Only the constructor
+/// of a service adds to the table, so any thread may read it.
 /// </summary>
 internal sealed class MessageTable
 {
     private readonly Dictionary<string, MessageType> _byName = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<Type, MessageType> _byType = [];
 
-    /// <summary>In the order in which they were added.</summary>
+    /// <summary>All message types, in the order in which they were added.</summary>
     public ImmutableArray<MessageType> All { get; private set; } = [];
 
     /// <inheritdoc cref="CheckIsNew"/>
@@ -24,7 +24,7 @@ internal sealed class MessageTable
         return added;
     }
 
-    /// <exception cref="InvalidOperationException">The name or the type is there already.</exception>
+    /// <exception cref="InvalidOperationException">The name or the type has already been added.</exception>
     public void CheckIsNew(MessageType type)
     {
         if ((Find(type.Name) ?? Find(type.Format.Type)) is not { } taken) return;
@@ -32,14 +32,16 @@ internal sealed class MessageTable
             : $"{taken.Format.Type} and {type.Format.Type} both have the name \"{type.Name}\". Put [MessageName(\"Other\")] on the newer one.");
     }
 
-    /// <summary>The case of the name does not matter. Null: there is none.</summary>
+    /// <summary>Returns the message type with a name, ignoring case, or null if there is none.</summary>
     public MessageType? Find(string name) => _byName.GetValueOrDefault(name);
 
     public bool IsAnyExposed => All.Any(static type => type.IsExposed);
 
     public MessageType? Find(Type type) => _byType.GetValueOrDefault(type);
 
-    /// <summary>What a caller is told about a name that it may not use. To a remote caller, a message that is not exposed does not exist.</summary>
+    /// <summary>
+    /// Returns the error message for a name that a caller may not use. A message that is not exposed appears to a remote caller not to exist.
+    /// </summary>
     public string DescribeUnknown(string name, bool isRemote)
     {
         IEnumerable<string> known = All.Where(type => type.Role is MessageRole.Command or MessageRole.Query && (type.IsExposed || !isRemote)).Select(type => type.Name);

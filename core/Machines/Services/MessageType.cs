@@ -14,10 +14,10 @@ internal enum MessageRole : byte
 }
 
 /// <summary>One type of message that a state machine knows.</summary>
-/// <param name="name">In the log and on the wire.</param>
-/// <param name="role">What it is for.</param>
-/// <param name="format">Of the message.</param>
-/// <param name="answer">Of its reply or result; null: it has none.</param>
+/// <param name="name">The name that is used in the log and on the wire.</param>
+/// <param name="role">What the message is used for.</param>
+/// <param name="format">The format of the message.</param>
+/// <param name="answer">The format of the message's reply or result, or null if it has none.</param>
 internal class MessageType(string name, MessageRole role, MessageFormat format, MessageFormat? answer = null)
 {
     public string Name => name;
@@ -28,16 +28,16 @@ internal class MessageType(string name, MessageRole role, MessageFormat format, 
 
     public MessageFormat? Answer => answer;
 
-    /// <summary>Callers on the network may use it.</summary>
+    /// <summary>Whether remote callers may use the message.</summary>
     public bool IsExposed { get; set; }
 
-    /// <summary>It makes the state no larger, so it is accepted when memory is short.</summary>
+    /// <summary>Whether the command never grows the state, so that it is accepted even when memory is low.</summary>
     public bool IsShrinking { get; set; }
 }
 
-/// <summary>What came of a command.</summary>
-/// <param name="Reply">As JSON; empty if it has failed, or has no reply.</param>
-/// <param name="Failure">What it has thrown; null: it has been applied.</param>
+/// <summary>The outcome of a command.</summary>
+/// <param name="Reply">The reply as JSON. It is empty if the command has failed or has no reply.</param>
+/// <param name="Failure">The exception that the command threw, or null if it was applied.</param>
 internal readonly record struct CommandOutcome(byte[] Reply, Exception? Failure);
 
 /// <summary>Decodes a command and runs its handler, on the loop.</summary>
@@ -50,10 +50,10 @@ internal sealed class CommandType(string name, MessageFormat format, MessageForm
     public CommandRunner Run => run;
 }
 
-/// <param name="name">On the wire.</param>
-/// <param name="format">Of the query.</param>
-/// <param name="result">Of its result.</param>
-/// <param name="run">Answers a query from the published state, on any thread. It throws what the application's code throws.</param>
+/// <param name="name">The name that is used on the wire.</param>
+/// <param name="format">The format of the query.</param>
+/// <param name="result">The format of the query's result.</param>
+/// <param name="run">Runs a query against the published state, on any thread. Exceptions from the application's code propagate to the caller.</param>
 internal sealed class QueryType(string name, MessageFormat format, MessageFormat result, Func<object, QueryContext, object?> run)
     : MessageType(name, MessageRole.Query, format, result)
 {

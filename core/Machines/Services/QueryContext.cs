@@ -20,7 +20,10 @@ public readonly record struct QueryContext
     /// <summary>Gets the UTC date and time that a command would see at <see cref="Time"/>.</summary>
     public DateTimeOffset UtcNow { get; init; }
 
-    /// <summary>A node may apply a command after the context of a query was made, and before the query reads the state.</summary>
+    /// <summary>
+    /// Returns this context, advanced to a time if it is earlier. A node may apply a command after a query's context has been created, but before the query
+    /// reads the state.
+    /// </summary>
     internal QueryContext NotBefore(TimeSpan time) => time <= Time ? this
         : this with { Time = time, UtcNow = time - Time < DateTimeOffset.MaxValue - UtcNow ? UtcNow + (time - Time) : DateTimeOffset.MaxValue };
 }

@@ -67,7 +67,7 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
     /// </summary>
     public TState State => _service.State;
 
-    /// <summary>Of its snapshots; the same on every node. The simulator makes it small.</summary>
+    /// <summary>The size of one snapshot piece, which must be the same on every node. The simulator reduces it.</summary>
     internal int PieceBytes { get; init; } = 64 << 10;
 
     int IVersionedStateMachine.Version => _version;
@@ -84,7 +84,7 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
         _service.Messages.All.OfType<CommandType>().Select(static type => (type.Name, type.Format.Contract))
             .Concat(_service.Messages.All.OfType<CallType>().Select(static type => (CallType.AnswerNameOf(type.Name), type.Answer!.Contract))));
 
-    /// <summary>Bytes that are proposed without a name of a message are refused.</summary>
+    /// <summary>Rejects raw bytes, because a service's command must be proposed with a message name.</summary>
     bool IStateMachine.CanApply(ReadOnlySpan<byte> command) => false;
 
     void IStateMachine.Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => _service.Apply(context, command.ToArray(), reply);

@@ -16,32 +16,39 @@ internal interface IServiceHolder
 }
 
 /// <summary>
-/// What <see cref="ReplicatedService{TState}"/> and <see cref="JsonStateMachine{TState, TCommand, TReply}"/> share, as far as it does not depend on the type of
-/// the state: their messages, and what each <see cref="ServiceCommand"/> does. The loop's thread, unless a member says otherwise.
+/// The logic that <see cref="ReplicatedService{TState}"/> and <see cref="JsonStateMachine{TState, TCommand, TReply}"/> share and that does not depend on the
+/// type of the state: their messages, and the effect of each <see cref="ServiceCommand"/>. Use it only on the event loop, unless a member says otherwise.
 /// </summary>
-/// <param name="json">The application's options; null: by reflection.</param>
+/// <param name="json">The application's options, or null to use reflection.</param>
 internal abstract class ServiceCore(JsonSerializerOptions? json)
 {
-    /// <summary>Types of event that were emitted without being added. What is here depends on the process, so it only saves work, and decides nothing.</summary>
+    /// <summary>
+    /// The event types that were emitted without being registered. The contents depend on the process, so this is only a cache, and must not affect any result.
+    /// </summary>
     private readonly Dictionary<Type, MessageType> _unlistedEvents = [];
 
-    /// <summary>The engine knows of it, and so fires its timers and serves its events.</summary>
+    /// <summary>Whether the engine knows about this service, and therefore fires its timers and serves its events.</summary>
     public bool IsAdopted { get; private set; }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>The registered message types. Any thread may read them.</summary>
     public MessageTable Messages { get; } = new();
 
-    /// <summary>The application's options; null: by reflection.</summary>
+    /// <summary>The application's options, or null to use reflection.</summary>
     public JsonSerializerOptions? Json => json;
 
-    /// <summary>Is called when <see cref="Published"/> has other events than before. It must not block. The host sets it before the node starts.</summary>
+    /// <summary>
+    /// A callback that is invoked when the events in <see cref="Published"/> have changed. It must not block. The host sets it before the node starts.
+    /// </summary>
     public Action? OnEventsPublished { get; set; }
 
-    /// <summary>The same for its pending calls, and for <see cref="IsCongested"/>.</summary>
+    /// <summary>
+    /// A callback like <see cref="OnEventsPublished"/>, which is invoked when the published pending calls or <see cref="IsCongested"/> have changed.
+    /// </summary>
     public Action? OnCallsPublished { get; set; }
 
     /// <summary>
-    /// The leader begins no attempt, because a result may emit and call again, and so is a producer like a timer (U14). Attempts under way go on. Any thread reads it.
+    /// Whether the leader must not start new call attempts. A call's result may emit events and make further calls, so it produces work just as a timer does
+    /// (U14). Attempts in progress continue. Any thread may read this property.
     /// </summary>
     public bool IsCongested
     {
@@ -54,57 +61,72 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         }
     }
 
-    /// <summary>The bound of <see cref="ServiceData.FailedTimers"/>. It is part of feature level 0.5, because all replicas must drop alike. The simulator makes it small.</summary>
+    /// <summary>
+    /// The size limit of <see cref="ServiceData.FailedTimers"/>. It is part of feature level 0.5, because all replicas must drop the same timers. The simulator
+    /// reduces it.
+    /// </summary>
     public long FailedTimerBytesMax { get; set; } = 16 << 20;
 
-    /// <summary>The handlers and the bound of events that this program wants in the log. The host sets it before the node starts.</summary>
+    /// <summary>
+    /// The event handlers and the size limit for events that this application wants to record in the log. The host sets it before the node starts.
+    /// </summary>
     public ServiceCommand.Configure Setup { get; set; } = new(EventLog.DefaultBytesMax, []);
 
-    /// <summary>The same on every node. The simulator makes them small.</summary>
+    /// <summary>The limits for idempotency keys, which must be the same on every node. The simulator reduces them.</summary>
     public IdempotencyBounds KeyBounds { get; set; } = IdempotencyBounds.Usual;
 
-    /// <summary>While this node leads, it fires no timer and gives no call up. The host sets it before the node starts.</summary>
+    /// <summary>Whether this node, while it is the leader, neither fires timers nor gives up calls. The host sets it before the node starts.</summary>
     public bool IsHeld { get; set; }
 
-    /// <summary>The first index of the newest term in which this node leads, or has led. Earlier calls are inherited. Any thread reads it.</summary>
+    /// <summary>
+    /// The first index of the newest term in which this node is or was the leader. Calls that were made before that index are inherited. Any thread may read
+    /// it.
+    /// </summary>
     public long TermStartIndex { get; set; }
 
     /// <summary>
-    /// The largest <see cref="ServiceTime.DateOffsetMs"/> of the term that began at <see cref="TermStartIndex"/>, or <see cref="long.MinValue"/> if it has no
-    /// date. It does not follow a date that steps back, so a call that has timed out stays timed out. Any thread reads it.
+    /// The largest <see cref="ServiceTime.DateOffsetMs"/> of the term that began at <see cref="TermStartIndex"/>, or <see cref="long.MinValue"/> if the term
+    /// has no date. It does not decrease when the date is set back, so a call that has timed out stays timed out. Any thread may read it.
     /// </summary>
     public long TermDateOffsetMs { get; set; } = long.MinValue;
 
-    /// <summary>The elapsed time by which this node last judged deadlines. Any thread reads it.</summary>
+    /// <summary>The elapsed time against which this node last checked deadlines. Any thread may read it.</summary>
     public TimeSpan JudgedTime { get; set; }
 
-    /// <summary>As of the last entry applied.</summary>
+    /// <summary>The service's data as of the last applied entry.</summary>
     public abstract ServiceData Applied { get; protected set; }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>The service's published data. Any thread may read it.</summary>
     public abstract ServiceData Published { get; }
 
-    /// <summary>How often the state has been replaced. Afterwards the same number may belong to another event. Any thread.</summary>
+    /// <summary>
+    /// The number of times that the state has been replaced. After a replacement, an event number may refer to a different event. Any thread may read it.
+    /// </summary>
     public abstract int Restores { get; }
 
-    /// <summary>The timer or the result that the last <see cref="ServiceCommand"/> has run; null: none.</summary>
+    /// <summary>The timer or call result that the last <see cref="ServiceCommand"/> ran, or null if it ran none.</summary>
     public KeptCommand? Ran { get; private set; }
 
-    /// <summary>The one type of command of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>; null in a service.</summary>
+    /// <summary>The only command type of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>, or null for a service.</summary>
     public CommandType? Unnamed { get; set; }
 
-    /// <summary>What may differ between nodes, and is not refused.</summary>
+    /// <summary>Warnings about values that may differ between nodes, but are not rejected.</summary>
     public JsonWarnings Warnings => Rules.Warnings;
 
-    /// <summary>What may keep the state from being saved, and is not refused.</summary>
+    /// <summary>Warnings about values that may prevent the state from being saved, but are not rejected.</summary>
     public JsonWarnings HaltWarnings { get; } = new();
 
     protected abstract JsonRules Rules { get; }
 
-    /// <summary>The state as of the last entry applied, as the parts of one JSON document. Any thread may enumerate them; each is valid until the next.</summary>
+    /// <summary>
+    /// Returns the state as of the last applied entry, as the parts of one JSON document. Any thread may enumerate them. Each part is valid until the next one
+    /// is requested.
+    /// </summary>
     public abstract IEnumerable<ReadOnlyMemory<byte>> CaptureJson();
 
-    /// <summary>The core of a state machine that the caller is going to run; null: it has none.</summary>
+    /// <summary>
+    /// Returns the core of a state machine that the caller is going to run, and marks it as adopted. Returns null if the state machine has no core.
+    /// </summary>
     public static ServiceCore? Adopt(IStateMachine machine)
     {
         ServiceCore? service = (machine as IServiceHolder)?.Service;
@@ -114,15 +136,18 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
 
     public MessageFormat<T> FormatOf<T>(JsonStrictness strictness) => new(new JsonFormat<T>(json, Rules, strictness), json);
 
-    /// <summary>Why a caller may not name this command; null: it may. It runs no code of the application. Any thread.</summary>
+    /// <summary>Returns the reason why a caller may not use this command name, or null if it may. It runs no application code. Thread-safe.</summary>
     public Refusal? RefusalOfName(ServiceCommand.Call call)
     {
-        // The exact name is required here, because the leader judges the words of a command by it.
+        // The name must match exactly here, because the leader uses it to check the words of the command.
         bool isKnown = Messages.Find(call.Message) is CommandType { Role: MessageRole.Command } type && type.Name == call.Message && (type.IsExposed || !call.IsRemote);
         return isKnown ? null : new(CommandStatus.Malformed, RefusalCause.UnknownMessage) { Subject = Messages.DescribeUnknown(call.Message, call.IsRemote) };
     }
 
-    /// <summary>Why the JSON of a command, whose name is known, can never be applied; null: it can. It does not depend on the state. Any thread.</summary>
+    /// <summary>
+    /// Returns the reason why the JSON of a command with a known name can never be applied, or null if it can. The result does not depend on the state.
+    /// Thread-safe.
+    /// </summary>
     [SuppressMessage("Design", "CA1031", Justification = "The constructors of the application's messages may throw anything.")]
     public Refusal? RefusalOfJson(ServiceCommand.Call call)
     {
@@ -132,7 +157,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
             // This finds values that nodes would read differently, such as a local time.
             type.Format.Check(type.Format.Read(call.Json.Span) ?? throw new JsonException("It is null."), "command");
 
-            // Below level 0.5 a native program sorts some keys by the culture, and two of them may then be equal.
+            // Below feature level 0.5, a Native AOT application sorts some keys by the culture, and two of them may then compare as equal.
             if (Rules.IsNative) _ = type.Format.Normalize(call.Json.Span, FeatureLevel.Fourth);
             return null;
         }
@@ -142,11 +167,11 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         }
     }
 
-    /// <summary>Whether a command has been applied under its idempotency key, so that a repeat only gets the reply.</summary>
+    /// <summary>Returns whether a command has already been applied under this idempotency key, so that a retry only gets the stored reply.</summary>
     public bool Remembers(ServiceCommand.Call call, string? caller, FeatureLevel level) =>
         call.IdempotencyKey.Length > 0 && KeySpellings.Find(Applied.Keys, caller, call.IdempotencyKey, level) is not null;
 
-    /// <summary>What a caller is told about a message that cannot be read.</summary>
+    /// <summary>Returns the error text for a message that cannot be read.</summary>
     public static string DescribeUnfit(MessageType type, Exception unfit) =>
         $"The JSON is not a valid {type.Name}: {(unfit is InvalidDataException { InnerException: { } inner } ? inner : unfit).Message}";
 
@@ -188,19 +213,24 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         ServiceReply.Write(reply, ServiceStatus.Ok, []);
     }
 
-    /// <summary>An operator has left this entry out. Its timer or call is used up all the same, or the next entry would halt the state machine again (U10).</summary>
+    /// <summary>
+    /// Handles an entry that an operator has skipped. Its timer or call is still consumed, because the next entry would otherwise halt the state machine again
+    /// (U10).
+    /// </summary>
     public void Skip(in ApplyContext context, ReadOnlyMemory<byte> body)
     {
         if (Take(ServiceCommand.TryRead(body), context) is { } skipped) OnSkipped(skipped, context);
     }
 
-    /// <summary>A call's result may be the only record of a payment, so a skipped one is kept like one that has thrown (U13).</summary>
+    /// <summary>Keeps a skipped call result as if its command had thrown, because it may be the only record of a payment (U13).</summary>
     public void OnSkipped(KeptCommand skipped, in ApplyContext context)
     {
         if (!skipped.IsTimer) Applied = Applied.With(new FailedCommand(context.Index, context.DateMs, "Skipped", skipped), FailedTimerBytesMax);
     }
 
-    /// <summary>Why this program could not run a timer or a result, and would halt on it; null: it can. Any thread.</summary>
+    /// <summary>
+    /// Returns the reason why this application could not run a timer or a call result, and would halt on it, or null if it can run it. Thread-safe.
+    /// </summary>
     [SuppressMessage("Design", "CA1031", Justification = "The constructors of the application's messages may throw anything.")]
     public string? ObstacleTo(KeptCommand kept)
     {
@@ -224,7 +254,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         : Messages.Find(command.GetType()) as CommandType
             ?? throw new ArgumentException($"The service has no handler for {command.GetType().Name}. Add one with AddTimer in its constructor.", nameof(command));
 
-    /// <summary>An event needs no registration unless it is exposed, or is passed as a type that it derives from.</summary>
+    /// <summary>Returns the message type of an event. An event needs no registration unless it is exposed, or is passed as one of its base types.</summary>
     public MessageType EventTypeOf<TEvent>(TEvent emitted)
         where TEvent : IEvent
     {
@@ -257,12 +287,15 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     private CallType CallNamed(string name) => Messages.Find(name) as CallType
         ?? throw new InvalidDataException($"The log has a call \"{name}\", which this program has not added. Nothing is lost: run a version that has it.");
 
-    /// <summary>A command that has thrown is not remembered: it has changed nothing, so a repeat may run it again.</summary>
+    /// <summary>
+    /// Applies a command at most once for its idempotency key. A command that has thrown is not remembered, because it has changed nothing, so a retry may run
+    /// it again.
+    /// </summary>
     private void ApplyOnce(in ApplyContext context, ServiceCommand.Call call, IBufferWriter<byte> reply)
     {
         CommandType type = CommandNamed(call.Message);
 
-        // A handler sends all its commands for one event with one key. Others can guess that key, and must not be able to take it.
+        // An event handler sends all its commands for one event with the same key. Other callers can guess that key, and must not be able to claim it.
         string? owner = call.IsOfHandler ? $"\0{type.Name}" : context.Caller;
         string key = RememberedKeys.KeyOf(owner, call.IdempotencyKey);
         var fingerprint = new MessageFingerprint(type, call.Json, context.Level);
@@ -286,7 +319,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         return kept;
     }
 
-    /// <summary>No caller would learn that the command has thrown, so it is kept then (U13).</summary>
+    /// <summary>Runs a timer or a call result. If its command throws, the command is kept, because no caller would learn of the failure (U13).</summary>
     private CommandOutcome Run(KeptCommand kept, in ApplyContext context)
     {
         Ran = kept;

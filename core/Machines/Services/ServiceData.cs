@@ -2,40 +2,54 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Services;
 
-/// <summary>What the engine keeps beside the application's state. It is replicated, saved, compared and halted together with that state. Immutable.</summary>
-/// <param name="Timers">That have not fired yet.</param>
-/// <param name="Events">And the positions of their handlers.</param>
+/// <summary>
+/// The data that the engine keeps in addition to the application's state. It is replicated, saved, compared and halted together with that state. Immutable.
+/// </summary>
+/// <param name="Timers">The timers that have not fired yet.</param>
+/// <param name="Events">The stored events, and the positions of their handlers.</param>
 /// <param name="Keys">The replies, by idempotency key.</param>
-/// <param name="Digest">A chain over all timers that were set or cancelled, all events and all calls, so that replicas are compared by these after each command.</param>
+/// <param name="Digest">
+/// A hash chain over all timers that were set or cancelled, all events and all calls, so that these are compared between replicas after each command.
+/// </param>
 internal sealed record ServiceData(TimerSet Timers, EventLog Events, RememberedKeys Keys, ulong Digest)
 {
-    /// <summary>Of a state machine that has used none of this. It adds nothing to a snapshot, which earlier releases can therefore read.</summary>
+    /// <summary>
+    /// The data of a state machine that has used none of these features. It adds nothing to a snapshot, so earlier releases can read that snapshot.
+    /// </summary>
     public static ServiceData Blank { get; } = new(TimerSet.Empty, EventLog.Empty, RememberedKeys.Empty, 0);
 
     public bool IsBlank => ReferenceEquals(this, Blank);
 
     public PendingCalls PendingCalls { get; init; } = PendingCalls.Empty;
 
-    /// <summary>Beyond a bound the oldest are dropped, so that a service whose timers often throw goes on working.</summary>
+    /// <summary>
+    /// The timers whose commands have thrown. Beyond a size limit, the oldest are dropped, so that a service whose timers often throw keeps working.
+    /// </summary>
     public FailedCommands FailedTimers { get; init; } = FailedCommands.Empty;
 
-    /// <summary>How many failed timers have been dropped for that bound.</summary>
+    /// <summary>The number of failed timers that have been dropped because of the size limit.</summary>
     public long DroppedTimers { get; init; }
 
-    /// <summary>None is ever dropped by itself: it may be the only record of a payment. Each takes the place of its pending call.</summary>
+    /// <summary>
+    /// The call results whose commands have thrown or were skipped. Each replaces its pending call. They are never dropped automatically, because one may be
+    /// the only record of a payment.
+    /// </summary>
     public FailedCommands FailedResults { get; init; } = FailedCommands.Empty;
 
-    /// <summary>Timers and results, the oldest first.</summary>
+    /// <summary>The failed timers and call results, oldest first.</summary>
     public IEnumerable<FailedCommand> Failed => FailedTimers.All.Concat(FailedResults.All).OrderBy(static failed => failed.Index);
 
-    /// <summary>What grows while a handler is away.</summary>
+    /// <summary>The size of the data that accumulates while a handler is unavailable.</summary>
     public long BacklogBytes => (Events.Blocker is null ? 0 : Events.Bytes) + PendingCalls.Bytes + FailedResults.Bytes;
 
     public bool HasCall(string key) => PendingCalls.Find(key) is not null || FailedResults.Has(key);
 
     public FailedCommand? FindFailed(long index) => FailedTimers.Find(index) ?? FailedResults.Find(index);
 
-    /// <summary>What an entry runs or drops; null: the entry is of another kind, or comes too early or too late, and does nothing.</summary>
+    /// <summary>
+    /// Returns the timer or call result that an entry runs or drops. Returns null if the entry is of another kind, or comes too early or too late to have any
+    /// effect.
+    /// </summary>
     public KeptCommand? KeptFor(ServiceCommand? entry, ServiceTime now) => entry switch
     {
         ServiceCommand.Fire when Timers.NextAt(now) is { } timer && timer.IsDueAt(now) => new(timer.Key, timer.Message, timer.Json),
@@ -50,11 +64,11 @@ internal sealed record ServiceData(TimerSet Timers, EventLog Events, RememberedK
     public ServiceData Without(KeptCommand kept) =>
         kept.IsTimer ? WithoutTimer(kept.Key) : this with { PendingCalls = PendingCalls.Without(kept.Key), FailedResults = FailedResults.Without(kept.Key) };
 
-    /// <param name="failed">Its key is neither pending nor failed.</param>
-    /// <param name="timerBytesMax">The bound of <see cref="FailedTimers"/>.</param>
+    /// <param name="failed">The command to add. Its key must be neither pending nor failed.</param>
+    /// <param name="timerBytesMax">The size limit of <see cref="FailedTimers"/>.</param>
     public ServiceData With(FailedCommand failed, long timerBytesMax)
     {
-        // The body is a part of a frame of many entries, which must not stay alive.
+        // The body is copied because it is part of a frame of many entries, which must not be kept alive.
         if (!failed.Command.IsTimer) return this with { FailedResults = FailedResults.With(failed with { Command = failed.Command with { Body = failed.Command.Body.ToArray() } }) };
         (FailedCommands timers, long dropped) = (FailedTimers.With(failed), DroppedTimers);
         for (; timers.Bytes > timerBytesMax; dropped++) timers = timers.Without(timers.All.First().Command.Key);

@@ -5,7 +5,10 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Services;
 
-/// <summary>The first byte of a piece of a JSON state machine's snapshot. 0 and 1 are those of its state. See docs/internals/snapshot-format.md.</summary>
+/// <summary>
+/// The first byte of a piece of a JSON state machine's snapshot. The values 0 and 1 mark the pieces of the application's state. See
+/// docs/internals/snapshot-format.md.
+/// </summary>
 internal enum ServicePiece : byte
 {
     Header = 2,
@@ -132,7 +135,7 @@ internal sealed class ServiceCapture(IStateCapture state, ServiceData data, int 
     }
 }
 
-/// <summary>Builds a JSON state and its <see cref="ServiceData"/> from the pieces of a <see cref="ServiceCapture"/>, all of it off the loop.</summary>
+/// <summary>Builds a JSON state and its <see cref="ServiceData"/> from the pieces of a <see cref="ServiceCapture"/>, entirely outside the event loop.</summary>
 internal sealed class ServiceRestore<TState>(JsonRestore<TState> state) : IStateRestore
 {
     public TState State => state.State;
@@ -153,7 +156,7 @@ internal sealed class ServiceRestore<TState>(JsonRestore<TState> state) : IState
 /// <summary>Reads the pieces of a <see cref="ServiceData"/>, which needs none of the application's code.</summary>
 internal static class ServiceDataReader
 {
-    /// <returns>Null: the piece is one of the application's state.</returns>
+    /// <returns>The data with the piece added, or null if the piece belongs to the application's state.</returns>
     /// <exception cref="InvalidDataException">The piece cannot be read.</exception>
     public static ServiceData? TryAdd(ServiceData data, ReadOnlySpan<byte> piece)
     {

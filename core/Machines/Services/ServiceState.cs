@@ -5,7 +5,9 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.StateMachine.Services;
 
-/// <summary>The application's immutable state and its <see cref="ServiceData"/>: how commands change both at once, and how both are published and saved.</summary>
+/// <summary>
+/// Holds the application's immutable state and its <see cref="ServiceData"/>. Commands change both atomically, and both are published and saved together.
+/// </summary>
 internal sealed class ServiceState<TState> : ServiceCore
 {
     private readonly TState _initial;
@@ -15,8 +17,8 @@ internal sealed class ServiceState<TState> : ServiceCore
     private volatile Version _published;
 
     /// <param name="initial">The state before the first command.</param>
-    /// <param name="json">The application's options; null: by reflection.</param>
-    /// <param name="rules">For values that may differ between machines.</param>
+    /// <param name="json">The application's options, or null to use reflection.</param>
+    /// <param name="rules">The rules for values that may differ between machines.</param>
     /// <exception cref="NotSupportedException">A part of the state can be changed in place, or would be missing from a snapshot.</exception>
     public ServiceState(TState initial, JsonSerializerOptions? json, JsonRules rules)
         : base(json)
@@ -29,11 +31,11 @@ internal sealed class ServiceState<TState> : ServiceCore
 
     public JsonFormat<TState> Format { get; }
 
-    /// <summary>The newest published state. Any thread.</summary>
+    /// <summary>The newest published state. Thread-safe.</summary>
     public TState State => _published.State;
 
     /// <inheritdoc cref="IDescribedStateMachine.Shape"/>
-    /// <remarks>All versions have one shape, so a change that forgets the old way is found.</remarks>
+    /// <remarks>The shape does not depend on the version number, so a new version that fails to preserve the old behavior is detected.</remarks>
     public uint Shape => field != 0 ? field : field = new Vocabulary(Format.First).ShapeWith(Circumstances);
 
     public override ServiceData Applied { get => _applied.Data; protected set => _applied = _applied with { Data = value }; }
@@ -50,9 +52,9 @@ internal sealed class ServiceState<TState> : ServiceCore
     public EarlierShape? ShapeWithout(IReadOnlySet<(Type Owner, string Name)> added) => EarlierShape.Find(Format.First, added, Circumstances);
 
     /// <summary>Runs a command. If it throws, or makes a state that cannot be saved, nothing changes.</summary>
-    /// <param name="context">Of its entry.</param>
-    /// <param name="command">Decoded.</param>
-    /// <param name="handler">Gives the next state, and the reply as JSON.</param>
+    /// <param name="context">The context of the command's entry.</param>
+    /// <param name="command">The decoded command.</param>
+    /// <param name="handler">Returns the next state, and the reply as JSON.</param>
     public CommandOutcome Run<TCommand>(in ApplyContext context, TCommand command, Func<TState, TCommand, ApplyContext, (TState State, byte[] Reply)> handler)
     {
         try
@@ -66,14 +68,14 @@ internal sealed class ServiceState<TState> : ServiceCore
         }
     }
 
-    /// <summary>Runs a query on the published state. Any thread.</summary>
+    /// <summary>Runs a query on the published state. Thread-safe.</summary>
     public TResult Query<TQuery, TResult>(TQuery query, in QueryContext context, Func<TState, TQuery, QueryContext, TResult> handler)
     {
         Version published = _published;
         return handler(published.State, query, context.NotBefore(published.Time));
     }
 
-    /// <summary>Runs the application's hook. No caller could be told of a failure, so what the hook throws halts the state machine.</summary>
+    /// <summary>Runs the application's hook. There is no caller to report a failure to, so an exception from the hook halts the state machine.</summary>
     public void OnVersionRaised(int previousVersion, in ApplyContext context, Func<TState, int, ApplyContext, TState> hook) =>
         _ = Change(context, previousVersion, (state, previous, context) => (hook(state, previous, context), []));
 
@@ -85,8 +87,8 @@ internal sealed class ServiceState<TState> : ServiceCore
         if (!ReferenceEquals(before.PendingCalls, _applied.Data.PendingCalls)) OnCallsPublished?.Invoke();
     }
 
-    /// <param name="pieceBytes">Of each piece but the last.</param>
-    /// <param name="level">Of the cluster: every member must be able to read the snapshot.</param>
+    /// <param name="pieceBytes">The size of each piece except the last.</param>
+    /// <param name="level">The cluster's feature level. Every member must be able to read the snapshot.</param>
     public IStateCapture Capture(int pieceBytes, FeatureLevel level)
     {
         Version published = _published;
@@ -120,10 +122,10 @@ internal sealed class ServiceState<TState> : ServiceCore
         return reply;
     }
 
-    /// <summary>One reference, so that a reader never sees half of a state that is a struct, or a state without its events.</summary>
+    /// <summary>Holds the state and its data behind one reference, so that a reader never sees a torn struct, or a state without its events.</summary>
     private sealed record Version(TState State, ServiceData Data, int Restores)
     {
-        /// <summary>Of the last command since the state was restored.</summary>
+        /// <summary>The time of the last command since the state was restored.</summary>
         public TimeSpan Time { get; init; }
     }
 }

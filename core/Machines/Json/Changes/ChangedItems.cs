@@ -3,29 +3,29 @@ using System.Collections.Immutable;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>An item of a collection that the last state may have lacked.</summary>
+/// <summary>An item of a collection that may not have been in the previous state.</summary>
 /// <param name="Key">Null unless the collection is a dictionary.</param>
 /// <param name="Value">The item.</param>
-/// <param name="Before">The item that it seems to replace; null: none.</param>
+/// <param name="Before">The item that it appears to replace, or null if there is none.</param>
 internal readonly record struct ChangedItem(object? Key, object? Value, object? Before = null);
 
 /// <summary>
-/// Finds the items that one version of an immutable collection has and another lacks. It may name more. With the versions swapped, it passes over the same
-/// items, and makes the same pairs.
+/// Finds the items that one version of an immutable collection has and another lacks. The result may also include unchanged items. If the versions are swapped,
+/// the same items are skipped, and the same pairs are formed.
 /// </summary>
-/// <param name="type">Of the collection.</param>
+/// <param name="type">The type of the collection.</param>
 internal sealed class ChangedItems(Type type)
 {
     private readonly SharedTree? _tree = SharedTree.Of(type);
     private readonly SharedQueue? _queue = TypeFacts.Is(type, typeof(ImmutableQueue<>)) ? SharedQueue.Of(type) : null;
 
-    /// <param name="before">Null: there is no earlier version.</param>
-    /// <param name="now">Of the same type.</param>
+    /// <param name="before">The earlier version, or null if there is none.</param>
+    /// <param name="now">The current version, which has the same type.</param>
     public IEnumerable<ChangedItem> Between(object? before, object now)
     {
         if (before is null) return All(now);
 
-        // An array has been copied by the command itself.
+        // Enumerating all of an array is acceptable, because the command itself has already copied it.
         (List<ChangedItem> removed, List<ChangedItem> added) = _tree?.Differences(before, now) ?? _queue?.Differences(before, now)
             ?? ([.. All(before)], [.. All(now)]);
         return now is IDictionary ? PairByKey(removed, added) : PairByPlace(removed, added);
@@ -60,7 +60,7 @@ internal sealed class ChangedItems(Type type)
         return added.Select((item, place) => place < removed.Count ? item with { Before = removed[place].Value } : item);
     }
 
-    /// <summary>Each of the others takes away one item that is the same object. Nulls are left out.</summary>
+    /// <summary>Returns the items that remain after each of the others has removed one item that is the same object. Null items are omitted.</summary>
     private static List<ChangedItem> Without(List<ChangedItem> items, List<ChangedItem> others)
     {
         var shared = new ObjectBag();

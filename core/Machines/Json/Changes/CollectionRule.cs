@@ -6,25 +6,25 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>For an immutable collection: its comparers must come back, and its new keys and items must pass their own rules.</summary>
-/// <param name="json">How it is saved.</param>
-/// <param name="rules">Of the state.</param>
-/// <param name="keys">Null: it has no keys, or every key can be saved.</param>
-/// <param name="items">Null: every item can be saved.</param>
-/// <param name="hasSmallItems">They hold no collection.</param>
+/// <summary>Checks an immutable collection. Its comparers must survive a restore, and its new keys and items must pass their own rules.</summary>
+/// <param name="json">The contract with which the collection is saved.</param>
+/// <param name="rules">The JSON rules of the state.</param>
+/// <param name="keys">The rule for the keys, or null if there are no keys or every key can be saved.</param>
+/// <param name="items">The rule for the items, or null if every item can be saved.</param>
+/// <param name="hasSmallItems">Whether the items contain no collection.</param>
 internal sealed class CollectionRule(JsonTypeInfo json, JsonRules rules, ValueRule? keys, ValueRule? items, bool hasSmallItems) : ValueRule
 {
-    /// <summary>Up to this many small items, it costs less to look at all than to find the new ones.</summary>
+    /// <summary>With up to this many small items, checking all of them is cheaper than finding the new ones.</summary>
     private const int FewItems = 8;
 
     private readonly ValueCopier? _copier = hasSmallItems ? new(json) : null;
     private readonly ChangedItems _changes = new(json.Type);
     private readonly bool _isSorted = TypeFacts.Of(json.Type).Comparers.Length > 0;
 
-    /// <summary>A default <c>ImmutableArray</c>; null for any other collection.</summary>
+    /// <summary>The default value of an <c>ImmutableArray</c>, or null for any other collection.</summary>
     private readonly object? _neverSet = DefaultOf(json.Type);
 
-    /// <summary>Has the comparers that a restore gives.</summary>
+    /// <summary>An empty collection with the comparers that a restore produces.</summary>
     private object? _restored;
 
     protected override Faults CheckChanged(object value, object? before, int depth)

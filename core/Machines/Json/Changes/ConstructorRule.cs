@@ -4,11 +4,12 @@ using System.Text.Json.Serialization.Metadata;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// A restore passes a record's members to its constructor, which <c>with</c> does not call. So the constructor must accept them, and keep them.
+/// Checks that a record's constructor accepts the record's members and keeps them unchanged. A restore passes them to the constructor, which a <c>with</c>
+/// expression does not call.
 /// </summary>
-/// <param name="constructor">The one that JSON calls.</param>
-/// <param name="parameters">The members that it takes, in its order.</param>
-/// <param name="rules">Of the state.</param>
+/// <param name="constructor">The constructor that the serializer calls.</param>
+/// <param name="parameters">The members that the constructor takes, in parameter order.</param>
+/// <param name="rules">The JSON rules of the state.</param>
 internal sealed class ConstructorRule(ConstructorInfo constructor, JsonPropertyInfo[] parameters, JsonRules rules) : ValueRule
 {
     protected override Faults CheckChanged(object value, object? before, int depth)

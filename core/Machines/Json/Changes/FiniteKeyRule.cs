@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>For a dictionary's key of type double, float or Half. JSON has names for NaN and the infinities only as values.</summary>
+/// <summary>Checks that a dictionary key of type double, float or Half is finite. JSON can represent NaN and the infinities only as values.</summary>
 internal sealed class FiniteKeyRule : ValueRule
 {
     protected override Faults CheckChanged(object value, object? before, int depth) =>

@@ -1,16 +1,19 @@
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// Pairs the members of two versions of a record, so that a value which has moved to another member is compared with itself. The pairs are the same with
-/// the versions swapped, as <see cref="ValueRule.Check"/> demands. So the pairs change the cost of a check, and never its verdict.
+/// Pairs the members of two versions of a record, so that a value which has moved to another member is compared with itself. Swapping the versions gives the
+/// same pairs, as <see cref="ValueRule.Check"/> requires. The pairs therefore affect only the cost of a check, and never its result.
 /// </summary>
 internal static class MemberPairs
 {
-    /// <summary>In the order of preference: unchanged, moved, changed in place, and whatever is left.</summary>
+    /// <summary>The rounds of pairing, in order of preference: unchanged, moved, changed in place, and whatever is left.</summary>
     private static readonly (bool IsInPlace, bool IsSame)[] Rounds = [(true, true), (false, true), (true, false), (false, false)];
 
-    /// <summary>For each member of the new version, the old value to compare it with. Each old value is used once, and only under its own rule.</summary>
-    /// <param name="rules">Of the members.</param>
+    /// <summary>
+    /// Returns, for each member of the new version, the old value to compare it with. Each old value is used at most once, and only for a member with the same
+    /// rule.
+    /// </summary>
+    /// <param name="rules">The rule of each member.</param>
     /// <param name="before">The members of the old version.</param>
     /// <param name="now">The members of the new version.</param>
     public static object?[] Find(ValueRule?[] rules, object?[] before, object?[] now)

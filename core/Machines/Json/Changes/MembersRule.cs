@@ -2,15 +2,15 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>For a record that may be large: each member is checked by itself.</summary>
-/// <param name="members">Those that JSON restores. A null rule: every value of the member's type can be saved.</param>
-/// <param name="constructor">Null: JSON passes nothing to one.</param>
+/// <summary>Checks each member of a record separately. It is used for records that may be large.</summary>
+/// <param name="members">The members that JSON restores. A member's rule is null if every value of its type can be saved.</param>
+/// <param name="constructor">The rule for the constructor, or null if no constructor arguments are checked.</param>
 internal sealed class MembersRule((JsonPropertyInfo Property, ValueRule? Rule)[] members, ConstructorRule? constructor) : ValueRule
 {
     private readonly string[] _steps = Array.ConvertAll(members, static member => $".{StoredMembers.NameOf(member.Property)}");
     private readonly ValueRule?[] _rules = Array.ConvertAll(members, static member => member.Rule);
 
-    /// <summary>Two members have the same rule, so a command can move a value from one to the other.</summary>
+    /// <summary>Whether two members have the same rule, so that a command can move a value from one to the other.</summary>
     private readonly bool _allowsMoves = members.Select(static member => member.Rule).OfType<ValueRule>().CountBy(static rule => rule)
         .Any(static uses => uses.Value > 1);
 

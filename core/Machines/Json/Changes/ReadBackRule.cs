@@ -3,7 +3,10 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>For a value that holds no collection, and so is small: it is written, read back and compared, as a snapshot would do it.</summary>
+/// <summary>
+/// Checks a value by writing it, reading it back and comparing the two, as a snapshot would. It is used for values that contain no collection, and are
+/// therefore small.
+/// </summary>
 internal sealed class ReadBackRule(JsonTypeInfo json, JsonRules rules) : ValueRule
 {
     private readonly ValueCopier _copier = new(json);

@@ -1,9 +1,9 @@
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>For a record, class or struct: JSON must know its exact type, and that type has a rule of its own.</summary>
+/// <summary>Checks a record, class or struct. The serializer must know the value's exact type, and the rule for that type is then applied.</summary>
 internal sealed class RecordRule(Type declared) : ValueRule
 {
-    /// <summary>By the exact type. It is filled after the rule is made, because a type may hold itself.</summary>
+    /// <summary>The rules, by exact type. The dictionary is filled after this rule is created, because a type may be recursive.</summary>
     public Dictionary<Type, ValueRule> Kinds { get; } = [];
 
     protected override Faults CheckChanged(object value, object? before, int depth) => Kinds.TryGetValue(value.GetType(), out ValueRule? kind)

@@ -5,12 +5,12 @@ using System.Reflection;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// Like <see cref="SharedTree"/>, for an <c>ImmutableQueue</c>. That is two stacks: items are pushed on the back one, and popped from the front one. When the
-/// front one is empty, the back one is turned over into it.
+/// Compares two versions of an <c>ImmutableQueue</c>, as <see cref="SharedTree"/> does for trees. A queue consists of two stacks: items are pushed onto the
+/// back stack, and popped from the front stack. When the front stack is empty, the back stack is reversed into it.
 /// </summary>
 internal sealed class SharedQueue(FieldInfo back, FieldInfo front, FieldInfo head, FieldInfo tail)
 {
-    /// <summary>Null: the queue is not built as this knows it.</summary>
+    /// <summary>Returns an instance for a queue type, or null if the type does not have the expected private fields.</summary>
     [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(ImmutableQueue<>))]
     [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(ImmutableStack<>))]
     public static SharedQueue? Of(Type queue) =>
@@ -19,7 +19,7 @@ internal sealed class SharedQueue(FieldInfo back, FieldInfo front, FieldInfo hea
             ? new SharedQueue(back, front, head, tail)
             : null;
 
-    /// <summary>The items outside the shared cells, each list in the order of its queue.</summary>
+    /// <summary>Returns the items outside the shared cells. Each list is in the order of its queue.</summary>
     public (List<ChangedItem> Before, List<ChangedItem> Now) Differences(object before, object now)
     {
         (object? sharedFront, object? sharedBack) =
@@ -30,7 +30,9 @@ internal sealed class SharedQueue(FieldInfo back, FieldInfo front, FieldInfo hea
             [.. ItemsAbove(sharedFront, front.GetValue(queue)), .. ItemsAbove(sharedBack, back.GetValue(queue)).Reverse()];
     }
 
-    /// <summary>Goes down both stacks in step, so it takes as long as the longer unshared part.</summary>
+    /// <summary>
+    /// Returns the first cell that two stacks share, or null. It walks both stacks in step, so its cost is proportional to the longer unshared part.
+    /// </summary>
     private object? FirstShared(object? one, object? other)
     {
         var seen = new HashSet<object>(ReferenceEqualityComparer.Instance);
@@ -48,6 +50,6 @@ internal sealed class SharedQueue(FieldInfo back, FieldInfo front, FieldInfo hea
         for (; stack != shared && Below(stack) is { } rest; stack = rest) yield return new(null, head.GetValue(stack));
     }
 
-    /// <summary>The empty stack has no tail.</summary>
+    /// <summary>Returns the tail of a stack, or null for the empty stack.</summary>
     private object? Below(object? stack) => stack is null ? null : tail.GetValue(stack);
 }

@@ -5,15 +5,16 @@ using System.Reflection;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// Compares two versions of an immutable list, sorted set or sorted dictionary, and passes over the subtrees that they share. .NET has no public way to do
-/// that, so this reads the private fields of its AVL trees. Should those change, the caller goes through all items: that is slower, and finds the same.
+/// Compares two versions of an immutable list, sorted set or sorted dictionary, and skips the subtrees that they share. .NET has no public API for that, so
+/// this class reads the private fields of its AVL trees. If those fields change, the caller enumerates all items instead, which is slower but gives the same
+/// result.
 /// </summary>
 internal sealed class SharedTree(FieldInfo root, FieldInfo left, FieldInfo right, FieldInfo height, FieldInfo key, FieldInfo? value)
 {
     private const DynamicallyAccessedMemberTypes Fields = DynamicallyAccessedMemberTypes.NonPublicFields;
     private const string Library = "System.Collections.Immutable";
 
-    /// <summary>Null: the collection is no tree that this knows.</summary>
+    /// <summary>Returns an instance for a collection type, or null if the type is not a tree with the expected private fields.</summary>
     [DynamicDependency(Fields, typeof(ImmutableList<>))]
     [DynamicDependency(Fields, typeof(ImmutableSortedSet<>))]
     [DynamicDependency(Fields, typeof(ImmutableSortedDictionary<,>))]
@@ -32,7 +33,7 @@ internal sealed class SharedTree(FieldInfo root, FieldInfo left, FieldInfo right
             : null;
     }
 
-    /// <summary>The items outside the shared subtrees, each list in the order of its collection.</summary>
+    /// <summary>Returns the items outside the shared subtrees. Each list is in the order of its collection.</summary>
     public (List<ChangedItem> Before, List<ChangedItem> Now) Differences(object before, object now)
     {
         (object oldTop, object freshTop) = Descend(root.GetValue(before)!, root.GetValue(now)!);
@@ -42,7 +43,7 @@ internal sealed class SharedTree(FieldInfo root, FieldInfo left, FieldInfo right
         AddSubtree(fresh, freshTop);
         var shared = new ObjectBag();
 
-        // A shared subtree has one height in both trees, so it is met in the same round.
+        // A shared subtree has the same height in both trees, so both reach it in the same round.
         for (int level = Math.Max(old is [var one] ? one.Height : 0, fresh is [var other] ? other.Height : 0); level > 0 && fresh.Count > 0; level--)
         {
             shared.Clear();
@@ -51,7 +52,7 @@ internal sealed class SharedTree(FieldInfo root, FieldInfo left, FieldInfo right
                 if (part.Height == level) shared.Add(part.Node);
             }
 
-            // Afterwards the bag has the subtrees that only the old tree has.
+            // After the first call, the bag contains the subtrees that only the old tree has.
             Open(ref fresh, ref spare, level, node => !shared.Take(node));
             Open(ref old, ref spare, level, shared.Take);
         }
@@ -60,7 +61,7 @@ internal sealed class SharedTree(FieldInfo root, FieldInfo left, FieldInfo right
     }
 
     /// <summary>
-    /// Follows the path that a change has copied, for as long as the two trees differ on one side only. This is the quick way for most commands.
+    /// Follows the path that a change has copied, for as long as the two trees differ on only one side. This is the fast path for most commands.
     /// </summary>
     private (object Old, object Fresh) Descend(object old, object fresh)
     {
@@ -108,7 +109,7 @@ internal sealed class SharedTree(FieldInfo root, FieldInfo left, FieldInfo right
 
     private ChangedItem ItemOf(Part part) => value is null ? new(null, key.GetValue(part.Node)) : new(key.GetValue(part.Node), value.GetValue(part.Node));
 
-    /// <param name="Node">Of a tree.</param>
-    /// <param name="Height">Of the subtree that it stands for; 0: it stands for its own item alone.</param>
+    /// <param name="Node">A node of a tree.</param>
+    /// <param name="Height">The height of the subtree that this part represents, or 0 if it represents only the node's own item.</param>
     private readonly record struct Part(object Node, int Height);
 }

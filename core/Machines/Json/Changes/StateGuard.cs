@@ -3,19 +3,20 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// Refuses a change after which more values of a state cannot be saved than before (U4). The answer depends on the two states alone, so a replica that has restored
-/// a snapshot decides like one that has not. What the states share in memory counts in both, and is passed over. Loop thread only.
+/// Rejects a change that increases the number of values in a state that cannot be saved (U4). The result depends only on the two states, so a replica that has
+/// restored a snapshot decides the same way as one that has not. Parts that the two states share in memory count equally in both, and are skipped. Use it only
+/// on the event loop.
 /// </summary>
 internal sealed class StateGuard<TState>
 {
     private readonly JsonRules _rules;
     private readonly ValueRule? _rule;
 
-    /// <param name="format">Of a state machine with a version.</param>
-    /// <param name="warnings">Gets one about all that cannot be checked.</param>
+    /// <param name="format">The state format of a state machine that declares a version.</param>
+    /// <param name="warnings">Receives one warning that lists everything that cannot be checked.</param>
     public StateGuard(JsonFormat<TState> format, JsonWarnings warnings)
     {
-        // Whether the default comparer of strings can be saved depends on the process, and a restore may replace it. So it is never refused here.
+        // Whether the default string comparer can be saved depends on the process, and a restore may replace it, so it is never rejected here.
         _rules = format.Rules with { IsInvariant = true };
         var rules = new ValueRules(format.First.Options, format.Exact.Options, _rules);
         _rule = rules.OfState(typeof(TState));
@@ -24,7 +25,7 @@ internal sealed class StateGuard<TState>
                 + $"{string.Join("; ", rules.Unchecked.Distinct())}.");
     }
 
-    /// <exception cref="NotSupportedException">The change is refused. The message names the member.</exception>
+    /// <exception cref="NotSupportedException">The change is rejected. The message names the member.</exception>
     public void Check(in ApplyContext context, TState before, TState next)
     {
         if (_rule is null || context.Level < FeatureLevel.Fifth || context.Version == 0) return;

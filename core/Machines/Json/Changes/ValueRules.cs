@@ -8,12 +8,12 @@ using System.Text.Json.Serialization.Metadata;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// Makes the rules for the types of one state, and lists what no rule can check at the cost of a change. It asks JSON's contracts alone, so the rules are the
-/// same under Native AOT.
+/// Creates the rules for the types of one state, and lists the parts that no rule can check at a cost proportional to the change. It uses only the JSON
+/// contracts, so the rules are the same under Native AOT.
 /// </summary>
-/// <param name="usual">Show what a type consists of.</param>
-/// <param name="exact">Save the state.</param>
-/// <param name="rules">Of the state.</param>
+/// <param name="usual">The options whose contracts show what a type consists of.</param>
+/// <param name="exact">The options with which the state is saved.</param>
+/// <param name="rules">The JSON rules of the state.</param>
 internal sealed class ValueRules(JsonSerializerOptions usual, JsonSerializerOptions exact, JsonRules rules)
 {
     private const string Converted = "has a custom JsonConverter, which must round-trip every value";
@@ -23,10 +23,10 @@ internal sealed class ValueRules(JsonSerializerOptions usual, JsonSerializerOpti
 
     private readonly Dictionary<Type, ValueRule?> _known = [];
 
-    /// <summary>Clauses such as "Order.Total is computed ...".</summary>
+    /// <summary>Descriptions of the parts that are not checked, as clauses such as "Order.Total is computed ...".</summary>
     public List<string> Unchecked { get; } = [];
 
-    /// <summary>Null: nothing is checked.</summary>
+    /// <summary>Returns the rule for a state type, or null if nothing is checked.</summary>
     public ValueRule? OfState(Type type)
     {
         if (usual.DictionaryKeyPolicy is not null) Unchecked.Add("the DictionaryKeyPolicy in its JSON options must not change any key");
@@ -35,22 +35,26 @@ internal sealed class ValueRules(JsonSerializerOptions usual, JsonSerializerOpti
         return null;
     }
 
-    /// <summary>The serializer's converter for a nullable struct may wrap one of the application.</summary>
+    /// <summary>
+    /// Returns whether a property may use one of the application's converters. The serializer's converter for a nullable struct may wrap such a converter.
+    /// </summary>
     private static bool HasOwnConverter(JsonPropertyInfo property) =>
         property.CustomConverter is { } converter && !(JsonOptions.Unwrap(property.PropertyType).IsEnum && JsonOptions.IsOfSerializer(converter));
 
-    /// <summary>The types that come back as themselves where this one is declared.</summary>
+    /// <summary>Returns the runtime types that are preserved by a round trip when the given type is the declared one.</summary>
     private static IEnumerable<Type> KindsOf(JsonTypeInfo json) =>
         (json.PolymorphismOptions?.DerivedTypes ?? []).Where(static derived => derived.TypeDiscriminator is not null)
             .Select(static derived => derived.DerivedType)
             .Prepend(json.Type).Where(static type => !type.IsAbstract).Distinct();
 
-    /// <summary>No code of the application compares two of them. A tuple compares its strings by the culture.</summary>
+    /// <summary>Returns whether keys of a type are compared without application code or the culture. A tuple compares its strings by the culture.</summary>
     private static bool HasFixedOrder(Type key) => key.IsAssignableTo(typeof(ITuple))
         ? Array.TrueForAll(key.GenericTypeArguments, static part => part != typeof(string) && HasFixedOrder(part))
         : Nullable.GetUnderlyingType(key) is { } inner ? HasFixedOrder(inner) : key.IsEnum || TypeFacts.Of(key).IsPlain;
 
-    /// <summary>What its converter writes is not known, or is held in fields that Native AOT hides.</summary>
+    /// <summary>
+    /// Returns whether a type cannot be inspected, because what its converter writes is unknown, or is stored in fields that Native AOT hides.
+    /// </summary>
     private bool IsOpaque(Type type)
     {
         if (!JsonOptions.IsOfSerializer(usual.GetTypeInfo(type).Converter)) return true;
@@ -121,7 +125,7 @@ internal sealed class ValueRules(JsonSerializerOptions usual, JsonSerializerOpti
     }
 
     /// <summary>
-    /// Whether a value holds no collection, nothing opaque, and no value of a type around it. Then it can be written whole after each change.
+    /// Returns whether a type contains no collection, nothing opaque, and no value of an enclosing type. Such a value can be written in full after each change.
     /// </summary>
     private bool HasSmallMembers(Type kind, Type[] around) => usual.GetTypeInfo(kind).Properties.All(property =>
         property.Get is null || (property.CustomConverter is null ? IsSmall(property.PropertyType, around) : !HasOwnConverter(property)));

@@ -4,16 +4,18 @@ using System.Text.Json.Serialization.Metadata;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>The part of a <see cref="ValueCopier"/> that builds a record from the copies of its members, with the calls that the serializer would make.</summary>
-/// <param name="json">Of the record.</param>
-/// <param name="parts">Its properties, in the order in which they are written.</param>
-/// <param name="constructor">Null: JSON passes nothing to one.</param>
-/// <param name="parameters">How many the constructor has.</param>
+/// <param name="json">The contract of the record.</param>
+/// <param name="parts">The record's properties, in the order in which they are written.</param>
+/// <param name="constructor">The constructor, or null if the serializer passes no constructor arguments.</param>
+/// <param name="parameters">The number of the constructor's parameters.</param>
 internal sealed class RecordCopier(JsonTypeInfo json, RecordCopier.Part[] parts, ConstructorInvoker? constructor, int parameters)
 {
-    /// <summary>Stands for a member that is left out of the document.</summary>
+    /// <summary>A sentinel for a member that is omitted from the document.</summary>
     private static readonly object Unwritten = new();
 
-    /// <summary>Null: JSON does more with the type than to get and set its members, or one of those cannot be copied.</summary>
+    /// <summary>
+    /// Returns a copier for a type, or null if the serializer does more with the type than get and set its members, or if a member cannot be copied.
+    /// </summary>
     public static RecordCopier? Of(JsonTypeInfo json, Func<Type, TryCopy?> copierOf)
     {
         if (HasOwnWays(json)) return null;

@@ -8,30 +8,30 @@ namespace DEngine.Core.StateMachine.Json;
 
 #pragma warning disable RS0030 // The types of the clock are only looked at here, as values of the application.
 
-/// <summary>Builds what writing a value as JSON and reading it would give.</summary>
-/// <param name="value">Of the type that this was made for.</param>
-/// <param name="depth">How many objects and arrays of the document are around it.</param>
-/// <param name="copy">Shares no object with the value.</param>
-/// <returns>False: only JSON can tell.</returns>
+/// <summary>Builds the value that writing a value as JSON and reading it back would produce.</summary>
+/// <param name="value">A value of the type that this delegate was created for.</param>
+/// <param name="depth">The number of objects and arrays that enclose the value in the document.</param>
+/// <param name="copy">The copy, which shares no object with the value.</param>
+/// <returns>False if the result can be determined only by a real JSON round trip.</returns>
 internal delegate bool TryCopy(object? value, int depth, out object? copy);
 
 /// <summary>
-/// Spares the most common values the way through JSON: numbers, texts and times, and records, arrays and lists of those. It never refuses a value. What
-/// it cannot vouch for is written and read back, so a replica decides the same with it and without it (U4). Any thread.
+/// Avoids the JSON round trip for the most common values: numbers, strings and times, and records, arrays and lists of those. It never rejects a value. A value
+/// that it cannot verify is written and read back, so a replica decides the same way with or without this class (U4). Thread-safe.
 /// </summary>
-/// <param name="exact">Of the values, under <see cref="JsonOptions.Exact"/>.</param>
+/// <param name="exact">The contract of the values, under <see cref="JsonOptions.Exact"/>.</param>
 internal sealed class ValueCopier(JsonTypeInfo exact)
 {
-    /// <summary>The writer has a limit far above this.</summary>
+    /// <summary>The maximum length of a string that is copied. The JSON writer's own limit is far higher.</summary>
     private const int TextLengthMax = 1 << 24;
 
     private TryCopy Root => field ??= (WritesAllAsItIs(exact.Options) ? new Maker(exact.Options).Of(exact.Type) : null) ?? CopyNothing;
 
-    /// <summary>True: the value would pass <see cref="RoundTrip"/>. False says nothing.</summary>
-    /// <param name="value">To be checked.</param>
-    /// <param name="what">Its name in warnings.</param>
-    /// <param name="rules">Of the current <see cref="JsonScope"/>.</param>
-    /// <param name="depth">How many objects and arrays of the document are around it.</param>
+    /// <summary>Returns true if the value is certain to pass <see cref="RoundTrip"/>. False means only that this could not be determined.</summary>
+    /// <param name="value">The value to check.</param>
+    /// <param name="what">The name to use for the value in warnings.</param>
+    /// <param name="rules">The rules of the current <see cref="JsonScope"/>.</param>
+    /// <param name="depth">The number of objects and arrays that enclose the value in the document.</param>
     public bool Vouches(object? value, string what, JsonRules rules, int depth = 0)
     {
         try
@@ -43,7 +43,7 @@ internal sealed class ValueCopier(JsonTypeInfo exact)
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            // The read-back meets it again, and knows what to say.
+            // The real round trip will hit the same exception, and report it properly.
             return false;
         }
     }
@@ -66,7 +66,7 @@ internal sealed class ValueCopier(JsonTypeInfo exact)
     {
         private readonly Dictionary<Type, TryCopy?> _known = [];
 
-        /// <summary>Null also for a type that holds itself.</summary>
+        /// <summary>Returns the copier for a type, or null if the type cannot be copied. A recursive type cannot.</summary>
         public TryCopy? Of(Type type) => _known.TryAdd(type, null) ? _known[type] = Make(type) : _known[type];
 
         private static bool CopyPlain(object? value, int depth, out object? copy)
@@ -75,7 +75,7 @@ internal sealed class ValueCopier(JsonTypeInfo exact)
             return value is not (string { Length: > TextLengthMax } or DateTime { Kind: DateTimeKind.Local });
         }
 
-        /// <summary>Each value that has a name goes through JSON once.</summary>
+        /// <summary>Returns a copier for an enum. Each named value is round-tripped through JSON once, and the result is cached.</summary>
         private static TryCopy OfEnum(JsonTypeInfo json)
         {
             ConcurrentDictionary<object, object?> read = new();

@@ -4,14 +4,14 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// Decides which calls of one type are attempted during one tenure of a leader, and keeps their outcomes until the log takes them (U12). New calls and retries
-/// take turns, and retries leave a quarter of the slots free. Inherited calls are retried from a line of their own, with its own throttle, so their number has
-/// no effect on any other call. Attempts have no effect on when a call expires (<see cref="CallType.LeftAt"/>), unless they produce an outcome. None of this is
-/// replicated: the next leader retries every pending call. One thread at a time.
+/// Decides which calls of one type are attempted during one tenure of a leader, and keeps their outcomes until the log accepts them (U12). New calls and
+/// retries take turns, and retries leave a quarter of the slots free. Inherited calls are retried from a separate queue with its own throttle, so their number
+/// has no effect on any other call. Attempts have no effect on when a call expires (<see cref="CallType.LeftAt"/>), unless they produce an outcome. None of
+/// this is replicated: the next leader retries every pending call. Use it from only one thread at a time.
 /// </summary>
 internal sealed class CallQueue
 {
-    /// <summary>After so many failures without one success the other system counts as down.</summary>
+    /// <summary>The number of consecutive failures after which the external system is considered down.</summary>
     private const int DownFailures = 100;
 
     private readonly ServiceCore _service;
@@ -29,12 +29,14 @@ internal sealed class CallQueue
     private bool _isTurnOfRepeat;
     private bool _isTurnOfInherited;
 
-    /// <summary>Begins a tenure. The calls that are pending now count as repeats, for an earlier leader may have tried them.</summary>
-    /// <param name="service">Its published calls are read.</param>
-    /// <param name="type">Of the calls. The outcomes that its last queue has kept are taken over, because a tenure can lapse while the node goes on leading.</param>
-    /// <param name="concurrency">So many attempts may be under way.</param>
-    /// <param name="pauses">Of each call.</param>
-    /// <param name="limits">The simulator lowers the number of failures that counts as an outage.</param>
+    /// <summary>Begins a tenure. The calls that are already pending count as retries, because an earlier leader may have attempted them.</summary>
+    /// <param name="service">The service, whose published calls are read.</param>
+    /// <param name="type">
+    /// The type of the calls. The outcomes that its previous queue has kept are taken over, because a tenure can lapse while the node remains the leader.
+    /// </param>
+    /// <param name="concurrency">The maximum number of attempts in progress.</param>
+    /// <param name="pauses">The backoff between the attempts at each call.</param>
+    /// <param name="limits">Lets the simulator lower the number of failures that counts as an outage.</param>
     public CallQueue(ServiceCore service, CallType type, int concurrency, RetryPauses pauses, StepLimits limits = default)
     {
         (_service, _type, _concurrency, _pauses, _restores) = (service, type, concurrency, pauses, service.Restores);
@@ -54,10 +56,15 @@ internal sealed class CallQueue
         }
     }
 
-    /// <summary>Outlives <see cref="Close"/>, so a node that is elected again gives up no call whose outcome it still holds.</summary>
+    /// <summary>
+    /// The calls that can time out. It remains valid after <see cref="Close"/>, so a node that is elected again does not give up a call whose outcome it still
+    /// holds.
+    /// </summary>
     public ExpiringCalls Expiring { get; } = new();
 
-    /// <summary>When <see cref="Next"/> may have a repeat; null: not before an attempt has ended, or the service's calls have changed.</summary>
+    /// <summary>
+    /// The time at which <see cref="Next"/> may return a retry, or null if it cannot until an attempt has ended or the service's calls have changed.
+    /// </summary>
     public TimeSpan? RepeatAt
     {
         get
@@ -70,28 +77,31 @@ internal sealed class CallQueue
     /// <inheritdoc cref="RefusedOutcomes.OfferAt"/>
     public TimeSpan? OfferAt => _refused.OfferAt;
 
-    /// <summary>The refused outcomes take so much memory that no attempt begins.</summary>
+    /// <summary>Whether the rejected outcomes use so much memory that no new attempt may begin.</summary>
     public bool IsFull => _refused.IsFull;
 
     private bool HasPlace => _running < _concurrency && !_service.IsCongested && !IsFull;
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Returns whether a call is still pending in the published state. Thread-safe.</summary>
     public bool IsPending(TriedCall tried) => IsPending(tried.Call.Id);
 
-    /// <summary>Null: this leader has not come to it.</summary>
+    /// <summary>Returns this leader's record of a call, or null if it has not reached that call yet.</summary>
     public TriedCall? Find(CallId id) => _tried.GetValueOrDefault(id);
 
-    /// <summary>A pending call whose outcome the log does not take; null: there is none.</summary>
+    /// <summary>Returns a pending call whose outcome the log has not accepted, or null if there is none.</summary>
     public TriedCall? FindRefused() => _tried.Values.FirstOrDefault(tried => tried.IsRefused && IsPending(tried));
 
-    /// <summary>A call whose attempt is under way, and began before an instant; null: there is none.</summary>
+    /// <summary>Returns a call whose attempt is in progress and began before the given time, or null if there is none.</summary>
     public TriedCall? FindHung(TimeSpan begunBefore) => _tried.Values.FirstOrDefault(tried => tried.Stage == CallStage.Asking && tried.Since < begunBefore);
 
-    /// <summary>A pending call that keeps failing; null: there is none.</summary>
+    /// <summary>Returns a pending call that keeps failing, or null if there is none.</summary>
     public TriedCall? FindFailing() => _tried.Values.FirstOrDefault(tried =>
         tried.Stage <= CallStage.Asking && tried.Failures >= (LineOf(tried).IsDown ? 1 : RetryPauses.StuckFailures) && IsPending(tried));
 
-    /// <summary>Begins an attempt, which ends by <see cref="OnOutcome"/>, <see cref="OnFailed"/> or <see cref="OnInterrupted"/>. Null: none can begin now.</summary>
+    /// <summary>
+    /// Begins an attempt, which ends with <see cref="OnOutcome"/>, <see cref="OnFailed"/> or <see cref="OnInterrupted"/>. Returns null if no attempt can begin
+    /// now.
+    /// </summary>
     public TriedCall? Next(TimeSpan now)
     {
         ForgetEnded(_own);
@@ -104,7 +114,9 @@ internal sealed class CallQueue
         return next;
     }
 
-    /// <summary>A refused outcome that is to be sent to the log again, until <see cref="OnEnded"/> or <see cref="OnRefused"/>. Null: none is due.</summary>
+    /// <summary>
+    /// Returns a rejected outcome to propose to the log again, or null if none is due. The proposal ends with <see cref="OnEnded"/> or <see cref="OnRefused"/>.
+    /// </summary>
     public TriedCall? NextOffer(TimeSpan now) => _refused.Next(now);
 
     public void OnFailed(TriedCall tried, string error, TimeSpan now)
@@ -116,7 +128,9 @@ internal sealed class CallQueue
         Repeat(tried);
     }
 
-    /// <summary>The attempt was cancelled from outside, as when its call is given up. That is no failure of the call.</summary>
+    /// <summary>
+    /// Handles an attempt that was cancelled externally, for example because its call was given up. This does not count as a failure of the call.
+    /// </summary>
     public void OnInterrupted(TriedCall tried, TimeSpan now)
     {
         FreePlace(tried);
@@ -124,10 +138,13 @@ internal sealed class CallQueue
         Repeat(tried);
     }
 
-    /// <summary>The other system has answered, so the call is neither repeated nor given up by time. <see cref="OnEnded"/> or <see cref="OnRefused"/> follows.</summary>
-    /// <param name="tried">Whose attempt is under way.</param>
-    /// <param name="outcome">Null: the answer cannot be stored.</param>
-    /// <param name="now">The present instant.</param>
+    /// <summary>
+    /// Records that the external system has responded, so the call is neither retried nor timed out. The caller must then call <see cref="OnEnded"/> or
+    /// <see cref="OnRefused"/>.
+    /// </summary>
+    /// <param name="tried">The call, whose attempt is in progress.</param>
+    /// <param name="outcome">The entry that ends the call, or null if the response cannot be stored.</param>
+    /// <param name="now">The current time.</param>
     public void OnOutcome(TriedCall tried, ServiceCommand.EndCall? outcome, TimeSpan now)
     {
         tried.Enter(CallStage.Recording, now);
@@ -137,7 +154,7 @@ internal sealed class CallQueue
         if (_type.Patience is not null) Expiring.OnOutcome(tried.Call.Id);
     }
 
-    /// <summary>The outcome is in the log, or the call has ended without it.</summary>
+    /// <summary>Forgets a call whose outcome is in the log, or that has ended without that outcome.</summary>
     public void OnEnded(TriedCall tried)
     {
         Invariant.Holds(tried.Stage is CallStage.Recording or CallStage.Offered, "only an outcome that is on its way ends a call (U12)");
@@ -147,7 +164,7 @@ internal sealed class CallQueue
         _tried.Remove(tried.Call.Id);
     }
 
-    /// <summary>The log has not taken the outcome, or may not have.</summary>
+    /// <summary>Handles an outcome that the log has not accepted, or may not have accepted.</summary>
     public void OnRefused(TriedCall tried, string reason, TimeSpan now)
     {
         bool wasOffered = tried.Stage == CallStage.Offered;
@@ -163,7 +180,7 @@ internal sealed class CallQueue
         _refused.Add(tried);
     }
 
-    /// <summary>The tenure is over, and no attempt is under way. Only the refused outcomes stay, for the next tenure of this node.</summary>
+    /// <summary>Ends the tenure. No attempt may be in progress. Only the rejected outcomes are kept, for this node's next tenure.</summary>
     public void Close()
     {
         _tried = [];
@@ -173,14 +190,20 @@ internal sealed class CallQueue
 
     private bool IsPending(CallId id) => _service.Published.PendingCalls.Find(id) is not null;
 
-    /// <summary>The entry that gives the call up may be on its way through the log. An attempt could then be paid for, and its answer would come too late.</summary>
+    /// <summary>
+    /// Returns whether the entry that gives up a call may already be on its way through the log. A new attempt could then incur a cost, although its response
+    /// would arrive too late.
+    /// </summary>
     private bool IsBeingGivenUp(PendingCall call) => _type.LeftAt(call, new(_service.JudgedTime, DateMs: 0), _service) <= TimeSpan.Zero;
 
     private bool NeedsAttempt(TriedCall tried) => IsPending(tried) && !IsBeingGivenUp(tried.Call);
 
     private RepeatLine LineOf(TriedCall tried) => tried.IsInherited ? _inherited : _own;
 
-    /// <summary>Inherited calls leave one of the retry slots free, because their attempts may hang for longer than another call's longest pause.</summary>
+    /// <summary>
+    /// Returns when a queue's next retry may start, or null if no slot is free or no call is waiting. Inherited calls leave one of the retry slots free,
+    /// because their attempts may hang for longer than another call's longest pause.
+    /// </summary>
     private TimeSpan? RetryAtOf(RepeatLine line)
     {
         int lineSlots = line == _inherited ? Math.Max(1, _retrySlots - 1) : _retrySlots;
@@ -201,7 +224,7 @@ internal sealed class CallQueue
         LineOf(tried).Add(tried);
     }
 
-    /// <summary>Releases the memory of calls that have expired, even while hung attempts keep the line from moving.</summary>
+    /// <summary>Releases the memory of calls that have expired, even while hung attempts keep the queue from moving.</summary>
     private void ForgetEnded(RepeatLine line)
     {
         while (line.First is { } first && !NeedsAttempt(first))
@@ -213,7 +236,7 @@ internal sealed class CallQueue
 
     private TriedCall? TakeNew()
     {
-        // A state that has been replaced may have calls which the old one had not.
+        // After the state has been replaced, it may contain calls that the old state did not.
         if (_service.Restores is var restores && restores != _restores) (_restores, _newest) = (restores, CallId.First);
         foreach (PendingCall call in _service.Published.PendingCalls.After(_type.Name, _newest))
         {
@@ -228,7 +251,9 @@ internal sealed class CallQueue
     private TriedCall? TakeRepeat(TimeSpan now) =>
         _isTurnOfInherited ? TakeRepeat(_inherited, now) ?? TakeRepeat(_own, now) : TakeRepeat(_own, now) ?? TakeRepeat(_inherited, now);
 
-    /// <summary>On its way it forgets the calls that have been given up, or are about to be.</summary>
+    /// <summary>
+    /// Takes the next due retry from a queue, or returns null. It also discards the calls that it encounters which have been given up, or are about to be.
+    /// </summary>
     private TriedCall? TakeRepeat(RepeatLine line, TimeSpan now)
     {
         if (!(RetryAtOf(line) <= now)) return null;

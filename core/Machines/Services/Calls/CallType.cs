@@ -3,7 +3,7 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Services;
 
-/// <summary>Decodes a request and its outcome, and gives both to the service, on the loop.</summary>
+/// <summary>Decodes a request and its outcome, and passes both to the service, on the event loop.</summary>
 /// <exception cref="InvalidDataException">Another version of the application has written them, and this one cannot read them (U1).</exception>
 internal delegate CommandOutcome ResultRunner(KeptCommand ended, in ApplyContext context);
 
@@ -19,19 +19,24 @@ internal sealed class CallType(string name, MessageFormat request, MessageFormat
 
     public ResultRunner Run => run;
 
-    /// <summary>The leader's code decides when a call is given up, so a release may change this. Null: never.</summary>
+    /// <summary>
+    /// The timeout after which a call is given up, or null if it never is. Only the leader's code decides when to give up, so a new release may change this
+    /// value.
+    /// </summary>
     public TimeSpan? Patience { get; set; }
 
-    /// <summary>Of this node's newest tenure; null: it has had none. The host sets it, and the loop reads it.</summary>
+    /// <summary>The queue of this node's newest tenure, or null if the node has had none. The host sets it, and the event loop reads it.</summary>
     public CallQueue? Queue { get; set; }
 
-    /// <summary>Stands for its answer among the names of messages, none of which has a colon.</summary>
+    /// <summary>
+    /// Returns the name that identifies a call's response among the message names. It cannot collide with one, because no message name contains a colon.
+    /// </summary>
     public static string AnswerNameOf(string message) => $"{message}:answer";
 
     public static ServiceCommand.EndCall Failed(PendingCall call, string error) =>
         call.EndAs(CallOutcome.Failed, Encoding.UTF8.GetBytes(error[..Math.Min(error.Length, ErrorLengthMax)]));
 
-    /// <exception cref="NotSupportedException">The answer is too long, or would not come back the same on every node.</exception>
+    /// <exception cref="NotSupportedException">The response is too long, or would not deserialize to the same value on every node.</exception>
     public ServiceCommand.EndCall Answered(PendingCall call, object? given) => call.EndAs(CallOutcome.Answered, Answer!.WriteKept(given, "answer", isStrict: true));
 
     /// <inheritdoc cref="ExpiringCalls.In"/>

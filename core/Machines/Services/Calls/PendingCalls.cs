@@ -3,14 +3,14 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Services;
 
-/// <summary>A question to the outside world that has not ended yet.</summary>
-/// <param name="Id">Tells it from every other call, also from an earlier one with its key.</param>
-/// <param name="MadeAt">When the entry that made it was written.</param>
+/// <summary>An external call that has not ended yet.</summary>
+/// <param name="Id">Distinguishes the call from every other call, including an earlier one with the same key.</param>
+/// <param name="MadeAt">The time of the entry that made the call.</param>
 /// <param name="Message">The name of the request.</param>
-/// <param name="Json">The request. Never changed.</param>
+/// <param name="Json">The JSON of the request. It is never modified.</param>
 internal sealed record PendingCall(CallId Id, ServiceTime MadeAt, string Message, byte[] Json)
 {
-    /// <summary>Its data, and about what the objects around that take.</summary>
+    /// <summary>The size of the call's data, plus an estimate for the objects that hold it.</summary>
     public int Bytes => (2 * Id.Key.Length) + Json.Length + 256;
 
     public ServiceCommand.EndCall EndAs(CallOutcome outcome, ReadOnlyMemory<byte> body = default) => new(Message, Id, outcome, body);
@@ -21,7 +21,7 @@ internal sealed class PendingCalls
 {
     private readonly ImmutableSortedDictionary<string, PendingCall> _byKey;
 
-    /// <summary>By type, and within a type by age.</summary>
+    /// <summary>The calls, ordered by type, and within a type by age.</summary>
     private readonly ImmutableSortedSet<PendingCall> _inOrder;
 
     private PendingCalls(ImmutableSortedDictionary<string, PendingCall> byKey, ImmutableSortedSet<PendingCall> inOrder, long bytes) =>
@@ -37,7 +37,7 @@ internal sealed class PendingCalls
 
     public long Bytes { get; }
 
-    /// <summary>By type, and within a type by age.</summary>
+    /// <summary>All pending calls, ordered by type, and within a type by age.</summary>
     public IReadOnlyList<PendingCall> All => _inOrder;
 
     public PendingCall? Find(string key) => _byKey.GetValueOrDefault(key);
@@ -46,7 +46,7 @@ internal sealed class PendingCalls
 
     public int CountOf(string message) => PlaceAfter(message, new CallId("", long.MaxValue, 0)) - PlaceAfter(message, CallId.First);
 
-    /// <summary>The calls of a type that were made after one, oldest first.</summary>
+    /// <summary>Returns the calls of a type that were made after the given call, oldest first.</summary>
     public IEnumerable<PendingCall> After(string message, CallId id)
     {
         for (int place = PlaceAfter(message, id); place < _inOrder.Count && _inOrder[place] is var call && call.Message == message; place++) yield return call;
@@ -61,7 +61,7 @@ internal sealed class PendingCalls
         for (int place = 0; place < _inOrder.Count; place += CountOf(_inOrder[place].Message)) yield return _inOrder[place];
     }
 
-    /// <param name="call">Its key is not pending.</param>
+    /// <param name="call">The call to add. No call with its key may be pending.</param>
     public PendingCalls With(PendingCall call) => new(_byKey.Add(call.Id.Key, call), _inOrder.Add(call), Bytes + call.Bytes);
 
     public PendingCalls Without(string key) => Find(key) is { } call ? new(_byKey.Remove(key), _inOrder.Remove(call), Bytes - call.Bytes) : this;

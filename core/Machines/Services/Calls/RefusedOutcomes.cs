@@ -2,18 +2,22 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Services;
 
-/// <summary>The outcomes that the log has not taken. They are offered again by turns, so an outcome that is refused for good holds up no other.</summary>
-/// <param name="offersMax">So many offers may be under way.</param>
+/// <summary>
+/// Holds the outcomes that the log has not accepted. They are proposed again in turn, so an outcome that is permanently rejected does not block the others.
+/// </summary>
+/// <param name="offersMax">The maximum number of proposals in progress.</param>
 internal sealed class RefusedOutcomes(int offersMax)
 {
-    /// <summary>At this size no further attempt begins, because its outcome could not be kept.</summary>
+    /// <summary>The total size at which no further attempt begins, because its outcome could not be kept.</summary>
     public const long BytesMax = 16 << 20;
 
     private const int OverheadBytes = 256;
 
     private static readonly TimeSpan PauseOfOutcome = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Each refusal delays all further offers by so much. So the log refuses a hundred a second, however many outcomes wait.</summary>
+    /// <summary>
+    /// The delay that each rejection adds before all further proposals. It limits rejections to a hundred per second, however many outcomes are waiting.
+    /// </summary>
     private static readonly TimeSpan PausePerRefusal = TimeSpan.FromMilliseconds(10);
 
     private readonly Queue<TriedCall> _waiting = new();
@@ -23,20 +27,22 @@ internal sealed class RefusedOutcomes(int offersMax)
 
     public bool IsFull => _bytes >= BytesMax;
 
-    /// <summary>Those that are not being offered, in the order of their next offers.</summary>
+    /// <summary>The outcomes that are not currently being proposed, in the order in which they will be.</summary>
     public IEnumerable<TriedCall> Waiting => _waiting;
 
-    /// <summary>When <see cref="Next"/> has an outcome; null: not before an offer has ended, or an outcome is refused.</summary>
+    /// <summary>The time at which <see cref="Next"/> returns an outcome, or null if it cannot until a proposal has ended or an outcome is rejected.</summary>
     public TimeSpan? OfferAt => _offers < offersMax && _waiting.TryPeek(out TriedCall? first) ? Later(first.Since + PauseOfOutcome, _pausedUntil) : null;
 
-    /// <summary>An outcome has been refused for the first time.</summary>
+    /// <summary>Adds an outcome that has been rejected for the first time.</summary>
     public void Add(TriedCall tried)
     {
         _bytes += BytesOf(tried);
         _waiting.Enqueue(tried);
     }
 
-    /// <summary>Begins an offer, which lasts until <see cref="OnRefusedAgain"/> or <see cref="OnTaken"/>. Null: none can begin now.</summary>
+    /// <summary>
+    /// Begins proposing an outcome again, until <see cref="OnRefusedAgain"/> or <see cref="OnTaken"/> is called. Returns null if no proposal can begin now.
+    /// </summary>
     public TriedCall? Next(TimeSpan now)
     {
         if (!(OfferAt <= now)) return null;

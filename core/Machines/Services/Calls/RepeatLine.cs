@@ -37,7 +37,7 @@ internal sealed class RepeatLine(int downFailures)
     /// <summary>When the next retry may start, or null if no call waits.</summary>
     public TimeSpan? RepeatAt => IsDown && First?.Since < _repeatedAt + ProbePause ? _repeatedAt + ProbePause : First?.Since;
 
-    /// <param name="tried">Its due time and its failures must not change while it is in the line.</param>
+    /// <param name="tried">The call to add. Its due time and its failure count must not change while it is in the queue.</param>
     public void Add(TriedCall tried) => _pausing.Add(tried);
 
     public void Remove(TriedCall tried)

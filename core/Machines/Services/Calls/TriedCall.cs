@@ -3,22 +3,24 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Services;
 
-/// <summary>Where a call stands in a <see cref="CallQueue"/>.</summary>
+/// <summary>The stage of a call in a <see cref="CallQueue"/>.</summary>
 internal enum CallStage : byte
 {
-    /// <summary>It waits for an attempt.</summary>
+    /// <summary>The call is waiting for an attempt.</summary>
     Waiting,
 
-    /// <summary>An attempt is under way, and takes a place.</summary>
+    /// <summary>An attempt is in progress, and occupies a slot.</summary>
     Asking,
 
-    /// <summary>The attempt has an outcome, which is on its first way to the log. The attempt keeps its place, so a slow log slows the calls down.</summary>
+    /// <summary>
+    /// The attempt has an outcome, which is being proposed to the log for the first time. The attempt keeps its slot, so a slow log slows down the calls.
+    /// </summary>
     Recording,
 
-    /// <summary>The log has not taken the outcome. The outcome waits for its next offer, and takes no place.</summary>
+    /// <summary>The log has not accepted the outcome. The outcome waits to be proposed again, and occupies no slot.</summary>
     Refused,
 
-    /// <summary>A refused outcome is on its way to the log again.</summary>
+    /// <summary>A rejected outcome is being proposed to the log again.</summary>
     Offered,
 }
 
@@ -29,24 +31,26 @@ internal sealed class TriedCall(PendingCall call)
 
     public CallStage Stage { get; private set; }
 
-    /// <summary>When it has entered its stage. While it is <see cref="CallStage.Waiting"/>: when its attempt is due.</summary>
+    /// <summary>
+    /// The time at which the call entered its stage. In the stage <see cref="CallStage.Waiting"/>, it is the time at which the next attempt is due.
+    /// </summary>
     public TimeSpan Since { get; private set; }
 
-    /// <summary>It has been tried before, here or perhaps by an earlier leader.</summary>
+    /// <summary>Whether the call has been attempted before, either by this leader or possibly by an earlier one.</summary>
     public bool IsRepeat { get; set; }
 
-    /// <summary>The call was made before this tenure began.</summary>
+    /// <summary>Whether the call was made before this tenure began.</summary>
     public bool IsInherited { get; set; }
 
     public int Failures { get; set; }
 
-    /// <summary>Why the last attempt has failed, or why the log does not take the outcome; null: neither has happened.</summary>
+    /// <summary>The reason why the last attempt failed, or why the log has not accepted the outcome. It is null if neither has happened.</summary>
     public string? Error { get; set; }
 
-    /// <summary>The entry that ends the call. Null: there is no outcome yet, or the handler's answer cannot be stored.</summary>
+    /// <summary>The entry that ends the call, or null if there is no outcome yet or the handler's response cannot be stored.</summary>
     public ServiceCommand.EndCall? Outcome { get; set; }
 
-    /// <summary>An offer of the outcome has ended without an answer, so the log may have the outcome.</summary>
+    /// <summary>Whether a proposal of the outcome has ended without a response, so that the log may contain the outcome.</summary>
     public bool MayBeRecorded { get; set; }
 
     public bool IsRefused => Stage is CallStage.Refused or CallStage.Offered;

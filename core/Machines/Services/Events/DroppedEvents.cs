@@ -5,20 +5,23 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// What a service remembers of the events that it has dropped, so that a reader which could see none of them goes on. It begins with the first event of feature
-/// level 0.5, which is the same entry on every replica. Immutable.
+/// Summarizes the events that a service has dropped, so that a reader which could not have seen any of them can continue. Tracking begins with the first event
+/// of feature level 0.5, which is the same entry on every replica. Immutable.
 /// </summary>
 /// <param name="KnownAfter">The names of the events up to this number are not known.</param>
 /// <param name="NewestByName">For each name, the number of the newest event that was dropped.</param>
 /// <param name="Histories">The first known position of each <see cref="EventPosition.History"/>, the oldest first. There is at least one.</param>
 internal sealed record DroppedEvents(long KnownAfter, ImmutableSortedDictionary<string, long> NewestByName, ImmutableList<EventPosition> Histories)
 {
-    /// <summary>Each term with an event adds one. The bound is part of the feature level, because all replicas must forget alike.</summary>
+    /// <summary>
+    /// The maximum number of histories. Each term that has an event adds one. The limit is part of the feature level, because all replicas must forget the same
+    /// ones.
+    /// </summary>
     public const int HistoriesMax = 256;
 
     private static readonly ImmutableSortedDictionary<string, long> NoNames = ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
 
-    /// <param name="dropped">The newest event that was dropped before any was remembered.</param>
+    /// <param name="dropped">The position of the newest event that was dropped before tracking began.</param>
     public static DroppedEvents After(EventPosition dropped) => new(dropped.Number, NoNames, [dropped]);
 
     public static DroppedEvents Read(BinaryReader reader) => new(
@@ -41,7 +44,7 @@ internal sealed record DroppedEvents(long KnownAfter, ImmutableSortedDictionary<
         });
     }
 
-    /// <param name="dropped">The next events, in order.</param>
+    /// <param name="dropped">The next events that have been dropped, in order.</param>
     public DroppedEvents With(IEnumerable<StoredEvent> dropped)
     {
         (ImmutableSortedDictionary<string, long> newest, ImmutableList<EventPosition> histories) = (NewestByName, Histories);
@@ -55,9 +58,11 @@ internal sealed record DroppedEvents(long KnownAfter, ImmutableSortedDictionary<
         return new DroppedEvents(KnownAfter, newest, histories);
     }
 
-    /// <summary>Whether a reader whose position has been dropped can go on with the kept events. What is not known counts as lost.</summary>
-    /// <param name="after">The last event that the reader has had.</param>
-    /// <param name="isVisible">By the name of an event.</param>
+    /// <summary>
+    /// Returns whether a reader whose position has been dropped can continue with the retained events. If that is not known, events are reported as lost.
+    /// </summary>
+    /// <param name="after">The position of the last event that the reader has received.</param>
+    /// <param name="isVisible">Returns whether the reader can see the events with a given name.</param>
     public EventPageStatus StatusOf(EventPosition after, Predicate<string> isVisible)
     {
         if (after.Number < KnownAfter || NewestByName.Any(newest => newest.Value > after.Number && isVisible(newest.Key))) return EventPageStatus.Lost;

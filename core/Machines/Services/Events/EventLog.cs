@@ -4,50 +4,50 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Services;
 
-/// <summary>How far one handler has come, as the log records it.</summary>
+/// <summary>The progress of one event handler, as recorded in the log.</summary>
 /// <param name="Id">Names the handler and its type of event.</param>
-/// <param name="Handled">It needs no event up to this number.</param>
-/// <param name="Pending">How many later events are of its type.</param>
+/// <param name="Handled">The handler needs no event with this number or a lower one.</param>
+/// <param name="Pending">The number of later events of the handler's type.</param>
 internal sealed record HandlerPosition(HandlerId Id, long Handled, long Pending)
 {
     public bool Needs(StoredEvent stored) => stored.Position.Number > Handled && stored.Name == Id.Event;
 }
 
 /// <summary>
-/// The stored events of one state machine, and the positions of its handlers. The oldest events are dropped beyond a bound in bytes, but never one that a
-/// handler needs (U11). Immutable.
+/// The stored events of one state machine, and the positions of its handlers. Beyond a size limit, the oldest events are dropped, but never an event that a
+/// handler still needs (U11). Immutable.
 /// </summary>
 /// <param name="Dropped">The position of the newest event that was dropped.</param>
 /// <param name="Events">All events after that, in order.</param>
-/// <param name="Bytes">Of <paramref name="Events"/>.</param>
-/// <param name="BytesMax">The bound.</param>
-/// <param name="Handlers">In the order in which they were added.</param>
+/// <param name="Bytes">The total size of <paramref name="Events"/>.</param>
+/// <param name="BytesMax">The size limit.</param>
+/// <param name="Handlers">The positions of the handlers, in the order in which the handlers were added.</param>
 internal sealed record EventLog(EventPosition Dropped, ImmutableList<StoredEvent> Events, long Bytes, long BytesMax, ImmutableArray<HandlerPosition> Handlers)
 {
     public const long DefaultBytesMax = 16 << 20;
 
     public static EventLog Empty { get; } = new(default, [], 0, DefaultBytesMax, []);
 
-    /// <summary>Null until the first event of feature level 0.5.</summary>
+    /// <summary>A summary of the dropped events, or null until the first event of feature level 0.5.</summary>
     public DroppedEvents? Past { get; init; }
 
     public EventPosition Newest => Events.IsEmpty ? Dropped : Events[^1].Position;
 
-    /// <summary>The handler for whose sake the log is beyond its bound; null: the log is within it.</summary>
+    /// <summary>The handler that keeps the event log above its size limit, or null if the log is within the limit.</summary>
     public HandlerPosition? Blocker => Bytes > BytesMax ? HandlerThatNeeds(Events[0]) : null;
 
     /// <param name="handler">See <see cref="HandlerId.ToString"/>.</param>
     public HandlerPosition? Find(string handler) => Handlers.FirstOrDefault(known => known.Id.ToString() == handler);
 
-    /// <summary>The kept events whose numbers are above one, in order.</summary>
+    /// <summary>Returns the retained events whose numbers are greater than the given number, in order.</summary>
     public IEnumerable<StoredEvent> After(long number)
     {
         for (long i = Math.Max(0, number - Dropped.Number); i < Events.Count; i++) yield return Events[(int)i];
     }
 
-    /// <param name="after">The last event that the reader has had.</param>
-    /// <param name="isVisible">By the name of an event.</param>
-    /// <param name="bytesMax">The page ends with the event that exceeds this. Hidden events count too, so that the work is bounded.</param>
+    /// <param name="after">The position of the last event that the reader has received.</param>
+    /// <param name="isVisible">Returns whether the reader can see the events with a given name.</param>
+    /// <param name="bytesMax">The page ends with the event that brings it to at least this size. Hidden events count too, so that the work is bounded.</param>
     public EventPage Read(EventPosition after, Predicate<string> isVisible, int bytesMax)
     {
         if (after.Number < Dropped.Number)
@@ -79,7 +79,7 @@ internal sealed record EventLog(EventPosition Dropped, ImmutableList<StoredEvent
         long number = Dropped.Number + Events.Count + 1;
         var stored = new StoredEvent(new EventPosition(number, context.Origin), context.Index, context.DateMs, name, json);
 
-        // An idle handler moves up to its new event, so that it never has to search a long run of other events.
+        // An idle handler's position moves up to just before its new event, so that it never has to search a long run of other events.
         ImmutableArray<HandlerPosition> handlers = ImmutableArray.CreateRange(Handlers, handler => handler.Id.Event != name ? handler
             : handler with { Handled = handler.Pending == 0 ? number - 1 : handler.Handled, Pending = handler.Pending + 1 });
         DroppedEvents? past = Past ?? (context.Level >= FeatureLevel.Fifth ? DroppedEvents.After(Dropped) : null);
@@ -88,7 +88,7 @@ internal sealed record EventLog(EventPosition Dropped, ImmutableList<StoredEvent
 
     public bool Has(ServiceCommand.Configure setup)
     {
-        // The leader asks this for every command, so it uses no delegates.
+        // The leader calls this for every command, so it uses no delegates.
         foreach (HandlerId id in setup.Handlers)
         {
             if (!Has(id)) return false;
@@ -97,7 +97,9 @@ internal sealed record EventLog(EventPosition Dropped, ImmutableList<StoredEvent
         return BytesMax == setup.EventBytesMax;
     }
 
-    /// <summary>A new handler begins with the next event, so a release that adds a mailer does not mail about the past.</summary>
+    /// <summary>
+    /// Applies a configuration. A new handler starts with the next event, so that a release which adds a mailer, for example, sends no mail about past events.
+    /// </summary>
     public EventLog With(ServiceCommand.Configure setup)
     {
         IEnumerable<HandlerPosition> added = setup.Handlers.Where(id => !Has(id)).Select(id => new HandlerPosition(id, Newest.Number, Pending: 0));

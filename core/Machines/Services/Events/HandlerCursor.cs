@@ -3,11 +3,11 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// Decides what one handler does next while its node leads: which event it gets, when a failed one is tried again, and what progress goes into the log. The
-/// cursor may be ahead of the log, so a new leader repeats some events, and leaves none out (U11). One thread at a time.
+/// Decides what one event handler does next while its node is the leader: which event it gets, when a failed event is retried, and what progress is written to
+/// the log. The cursor may be ahead of the log, so a new leader delivers some events again, but never skips one (U11). Use it from only one thread at a time.
 /// </summary>
-/// <param name="service">Its published events are read.</param>
-/// <param name="id">Of the handler.</param>
+/// <param name="service">The service, whose published events are read.</param>
+/// <param name="id">The ID of the handler.</param>
 internal sealed class HandlerCursor(ServiceCore service, HandlerId id)
 {
     private readonly string _name = id.ToString();
@@ -15,17 +15,19 @@ internal sealed class HandlerCursor(ServiceCore service, HandlerId id)
     private long _handled;
     private long _current;
 
-    /// <summary>How often the current event has failed on this leader.</summary>
+    /// <summary>The number of times that the current event has failed on this leader.</summary>
     public int Failures { get; private set; }
 
-    /// <summary>The current event is not tried before this instant.</summary>
+    /// <summary>The earliest time at which the current event is retried.</summary>
     public TimeSpan RetryAt { get; private set; }
 
-    /// <summary>What the log lacks of this cursor's progress; null: nothing.</summary>
+    /// <summary>The progress that the log does not have yet, or null if the log is up to date.</summary>
     public ServiceCommand.Handled? Progress =>
         Recorded(out _) is { Pending: > 0 } recorded && recorded.Handled < _handled ? new ServiceCommand.Handled(_name, _handled) : null;
 
-    /// <summary>The current event; null: there is none. It changes when it has been handled, or an operator has skipped it.</summary>
+    /// <summary>
+    /// Returns the current event, or null if there is none. The current event changes when it has been handled, or when an operator has skipped it.
+    /// </summary>
     public StoredEvent? Next()
     {
         StoredEvent? next = Recorded(out EventLog events) is { Pending: > 0 } recorded
@@ -38,7 +40,7 @@ internal sealed class HandlerCursor(ServiceCore service, HandlerId id)
 
     public void OnFailed(TimeSpan now) => RetryAt = now + RetryPauses.Default.After(++Failures);
 
-    /// <summary>Null: the log does not have the handler yet.</summary>
+    /// <summary>Returns the handler's position as recorded in the log, or null if the log does not have the handler yet.</summary>
     private HandlerPosition? Recorded(out EventLog events)
     {
         events = service.Published.Events;

@@ -2,10 +2,15 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Services;
 
-/// <summary>How many idempotency keys a service remembers, and how long. Feature level 0.4 fixes this, for all replicas must forget alike.</summary>
-/// <param name="BytesMax">Of all keys with their replies.</param>
-/// <param name="AgeMax">A key is kept for so long, unless younger ones need its room.</param>
-/// <param name="AgeMin">No key is forgotten earlier, so a retry is safe under any load. New keys are refused instead.</param>
+/// <summary>
+/// Limits how many idempotency keys a service remembers, and for how long. The limits are fixed by feature level 0.4, because all replicas must forget the same
+/// keys.
+/// </summary>
+/// <param name="BytesMax">The maximum total size of all keys and their replies.</param>
+/// <param name="AgeMax">How long a key is kept, unless its space is needed for newer keys.</param>
+/// <param name="AgeMin">
+/// The minimum time for which a key is kept, so that a retry is safe under any load. New keys are rejected rather than evicting a younger key.
+/// </param>
 internal sealed record IdempotencyBounds(int BytesMax, TimeSpan AgeMax, TimeSpan AgeMin)
 {
     public static IdempotencyBounds Usual { get; } = new(32 << 20, TimeSpan.FromHours(24), TimeSpan.FromMinutes(1));

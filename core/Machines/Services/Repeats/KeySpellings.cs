@@ -4,16 +4,16 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// From feature level 0.5 on, the idempotency keys <c>k</c> and <c>"k"</c> are one: the draft standard for HTTP's header writes a key as a quoted string
-/// (RFC 9651, section 3.3.3). No face may strip the quotes instead, because a node of 0.4 remembers a key with them.
+/// Treats the idempotency keys <c>k</c> and <c>"k"</c> as the same key from feature level 0.5, because the draft standard for the HTTP header writes a key as a
+/// quoted string (RFC 9651, section 3.3.3). The front ends cannot strip the quotes instead, because a node of release 0.4 remembers a key with its quotes.
 /// </summary>
 internal static class KeySpellings
 {
-    /// <summary>The call that is remembered under a key in either spelling; null: none.</summary>
-    /// <param name="calls">Of the service.</param>
+    /// <summary>Returns the call that is remembered under either spelling of a key, or null if there is none.</summary>
+    /// <param name="calls">The service's remembered keys.</param>
     /// <param name="owner">See <see cref="RememberedKeys.KeyOf"/>.</param>
-    /// <param name="key">As the caller has written it.</param>
-    /// <param name="level">Of the entry.</param>
+    /// <param name="key">The key as the caller wrote it.</param>
+    /// <param name="level">The feature level of the entry.</param>
     public static RememberedKey? Find(RememberedKeys calls, string? owner, string key, FeatureLevel level) =>
         calls.Find(RememberedKeys.KeyOf(owner, key))
         ?? (level >= FeatureLevel.Fifth ? calls.Find(RememberedKeys.KeyOf(owner, Unquote(key) ?? Quote(key))) : null);
@@ -21,7 +21,7 @@ internal static class KeySpellings
     private static string Quote(string key) =>
         $"\"{key.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 
-    /// <summary>Null: the key is no quoted string.</summary>
+    /// <summary>Returns the key without its quotes and escapes, or null if it is not a quoted string.</summary>
     private static string? Unquote(string key)
     {
         if (key is not ['"', .. var inside, '"']) return null;

@@ -9,10 +9,10 @@ using DEngine.Core.StateMachine.Json;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// A hash of what a message says, however it is spelled. Members, the keys of a dictionary and the items of a set have no order. A number has no scale, and a
-/// date no offset. <see cref="SilentMembers"/> do not count. Snapshots hold these hashes, so only a new feature level may change them.
+/// Computes a hash of a message's meaning, independent of how its JSON is written. The order of members, dictionary keys and set items is ignored, as are the
+/// scale of a number, the offset of a date, and <see cref="SilentMembers"/>. Snapshots contain these hashes, so only a new feature level may change them.
 /// </summary>
-/// <param name="silent">Of the message.</param>
+/// <param name="silent">The members of the message that are ignored.</param>
 internal sealed class MeaningHash(SilentMembers silent)
 {
     private static readonly JsonDocumentOptions Deep = new() { MaxDepth = RoundTrip.DepthMax };
@@ -20,17 +20,17 @@ internal sealed class MeaningHash(SilentMembers silent)
     private static readonly Type[] Sets =
         [typeof(HashSet<>), typeof(ISet<>), typeof(IReadOnlySet<>), typeof(SortedSet<>), typeof(ImmutableSortedSet<>), typeof(IImmutableSet<>)];
 
-    /// <param name="message">Of the contract's type.</param>
+    /// <param name="message">An instance of the contract's type.</param>
     /// <param name="contract">See <see cref="MessageFormat.Contract"/>. It leaves out each optional parameter that equals its default.</param>
     public ulong Of(object? message, JsonTypeInfo contract)
     {
-        // Writing gives one spelling to strings, enums, ids and whatever has a converter.
+        // Serializing normalizes strings, enums, IDs and anything that has a converter.
         using var document = JsonDocument.Parse(JsonSerializer.SerializeToUtf8Bytes(message, contract), Deep);
         return OfValue(document.RootElement, contract);
     }
 
-    /// <param name="value">As it was written.</param>
-    /// <param name="type">Null: only the JSON is known.</param>
+    /// <param name="value">The value as it was serialized.</param>
+    /// <param name="type">The contract of the value, or null if only the JSON is known.</param>
     private ulong OfValue(JsonElement value, JsonTypeInfo? type) => value.ValueKind switch
     {
         JsonValueKind.Object => Combine("{"u8, OfMembers(value, type), isOrdered: DefinitionOf(type) == typeof(OrderedDictionary<,>)),
@@ -69,7 +69,9 @@ internal sealed class MeaningHash(SilentMembers silent)
         JsonElement.Parse([(byte)'"', .. date, (byte)'"']).GetDateTimeOffset().UtcTicks.ToString(CultureInfo.InvariantCulture);
 #pragma warning restore RS0030
 
-    /// <summary>By its digits and its power of ten, which loses nothing of any length: 1.50, 15e-1 and 0.15E1 all come to 15e-1.</summary>
+    /// <summary>
+    /// Hashes a number by its digits and its power of ten, which is exact for any length. For example, 1.50, 15e-1 and 0.15E1 are all normalized to 15e-1.
+    /// </summary>
     private static ulong OfNumber(string number)
     {
         string[] parts = number.Split('e', 'E'), sides = parts[0].TrimStart('-').Split('.');

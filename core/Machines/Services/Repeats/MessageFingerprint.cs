@@ -3,16 +3,16 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.StateMachine.Services;
 
-/// <summary>Tells a repeat of a command from another command with the same idempotency key.</summary>
+/// <summary>Distinguishes a retry of a command from a different command with the same idempotency key.</summary>
 internal readonly struct MessageFingerprint
 {
     private readonly MessageType _type;
     private readonly ReadOnlyMemory<byte> _json;
     private readonly bool _isOfMeaning;
 
-    /// <param name="type">Of the command.</param>
+    /// <param name="type">The type of the command.</param>
     /// <param name="json">The command.</param>
-    /// <param name="level">Of its entry.</param>
+    /// <param name="level">The feature level of the command's entry.</param>
     /// <exception cref="InvalidDataException">The JSON does not fit the type.</exception>
     public MessageFingerprint(MessageType type, ReadOnlyMemory<byte> json, FeatureLevel level)
     {
@@ -20,10 +20,13 @@ internal readonly struct MessageFingerprint
         Value = _isOfMeaning ? OfMeaning() : OfStoredForm();
     }
 
-    /// <summary>What is remembered of the command.</summary>
+    /// <summary>The fingerprint that is remembered for the command.</summary>
     public ulong Value { get; }
 
-    /// <summary>A key from before the upgrade to level 0.5 has the fingerprint of the stored form.</summary>
+    /// <summary>
+    /// Returns whether a remembered fingerprint belongs to this command. A key from before the upgrade to feature level 0.5 has the fingerprint of the stored
+    /// form.
+    /// </summary>
     public bool Matches(ulong remembered) => remembered == Value || (_isOfMeaning && remembered == OfStoredForm());
 
     private ulong OfMeaning()

@@ -5,29 +5,31 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>The reply to a command that had an idempotency key.</summary>
-/// <param name="Key">Holds the caller's name beside the idempotency key, so users cannot read or block each other's replies.</param>
-/// <param name="Fingerprint">Of the command, to notice a key that is used for another one.</param>
-/// <param name="Time">Of the command's entry.</param>
-/// <param name="Reply">As JSON. Never changed.</param>
+/// <param name="Key">The idempotency key combined with the caller's name, so that users cannot read or block each other's replies.</param>
+/// <param name="Fingerprint">The fingerprint of the command, which detects a key that is reused for a different command.</param>
+/// <param name="Time">The time of the command's entry.</param>
+/// <param name="Reply">The reply as JSON. It is never modified.</param>
 internal sealed record RememberedKey(string Key, ulong Fingerprint, TimeSpan Time, byte[] Reply)
 {
-    /// <summary>Its data, and about what the objects around that take.</summary>
+    /// <summary>The size of the key and the reply, plus an estimate for the objects that hold them.</summary>
     public int Bytes => (2 * Key.Length) + Reply.Length + 192;
 
-    /// <summary>Its place in the order in which this replica has got the keys. It is not saved.</summary>
+    /// <summary>The key's position in the order in which this replica has received the keys. It is not saved.</summary>
     public long Number { get; init; }
 }
 
 /// <summary>
-/// The idempotency keys that one service remembers, within its <see cref="IdempotencyBounds"/>. From feature level 0.5 on, room is made at the cost of the owner
-/// that has most, so a busy caller does not shorten the life of a quiet one's keys. Immutable.
+/// The idempotency keys that one service remembers, within its <see cref="IdempotencyBounds"/>. From feature level 0.5, space is freed at the expense of the
+/// owner that uses the most, so a busy caller does not shorten the lifetime of a quiet caller's keys. Immutable.
 /// </summary>
 internal sealed record RememberedKeys
 {
-    /// <summary>One command forgets at most so many keys for their age, so that the first one after a quiet day is not slow.</summary>
+    /// <summary>The maximum number of expired keys that one command removes, so that the first command after a quiet day is not slow.</summary>
     private const int AgedPerCallMax = 8;
 
-    /// <summary>While young keys fill the bound, the other owners share a reserve of this part of it.</summary>
+    /// <summary>
+    /// While keys that are too young to evict fill the size limit, the other owners share a reserve, which is the limit divided by this number.
+    /// </summary>
     private const int ReserveShare = 4;
 
     private static readonly Comparer<RememberedKey> ByNumber = Comparer<RememberedKey>.Create(static (left, right) => left.Number.CompareTo(right.Number));
@@ -43,10 +45,13 @@ internal sealed record RememberedKeys
 
     public long Bytes { get; private init; }
 
-    /// <summary>The oldest first.</summary>
+    /// <summary>All keys, oldest first.</summary>
     public IReadOnlyList<RememberedKey> All => InOrder;
 
-    /// <summary>The largest owner first. The caller is empty for keys without a login, and begins with a zero character for a handler's.</summary>
+    /// <summary>
+    /// The bytes that each owner uses, largest first. The caller's name is empty for the keys of unauthenticated callers, and begins with a null character for
+    /// those of an event handler.
+    /// </summary>
     public IEnumerable<(string Caller, long Bytes)> BytesByOwner =>
         Owners.Reverse().Select(static own => (own.Owner[(own.Owner.IndexOf(':', StringComparison.Ordinal) + 1)..].TrimEnd('\n'), own.Bytes));
 
@@ -64,7 +69,9 @@ internal sealed record RememberedKeys
 
     public RememberedKey? Find(string key) => ByKey.GetValueOrDefault(key);
 
-    /// <summary>Whether a new key of this caller is refused: the caller has its share, and no key may be forgotten for it yet.</summary>
+    /// <summary>
+    /// Returns whether a new key of this caller must be rejected, because the caller has used up its share and no key can be evicted for it yet.
+    /// </summary>
     public bool IsFullAt(TimeSpan time, IdempotencyBounds bounds, string? caller = null, FeatureLevel level = default) =>
         Bytes > bounds.BytesMax && OwnedWith(KeyOf(caller, "")) is var own && HasItsShare(own, bounds) && ToForget(own, time, bounds, level) is null;
 
@@ -88,7 +95,7 @@ internal sealed record RememberedKeys
         }
     }
 
-    /// <summary>The key that makes room for a new one of an owner; null: each is too young.</summary>
+    /// <summary>Returns the key to evict to make space for an owner's new key, or null if every candidate is too young.</summary>
     private RememberedKey? ToForget(Owned writer, TimeSpan time, IdempotencyBounds bounds, FeatureLevel level)
     {
         if (level < FeatureLevel.Fifth) return IfOld(InOrder[0]);
@@ -99,14 +106,14 @@ internal sealed record RememberedKeys
 
     private bool HasItsShare(Owned own, IdempotencyBounds bounds) => OwnerShare.IsUsedUp(own.Bytes, (long)bounds.BytesMax + (bounds.BytesMax / ReserveShare) - Bytes);
 
-    /// <summary>The keys of the owner that a key names in its first line.</summary>
+    /// <summary>Returns the keys of the owner that is named in the first line of a key.</summary>
     private Owned OwnedWith(string key)
     {
         string owner = key[..(key.IndexOf('\n', StringComparison.Ordinal) + 1)];
         return ByOwner.GetValueOrDefault(owner) ?? new Owned(owner, 0, []);
     }
 
-    /// <param name="oldest">Of its owner.</param>
+    /// <param name="oldest">The oldest key of its owner.</param>
     private RememberedKeys Without(RememberedKey oldest)
     {
         Owned own = OwnedWith(oldest.Key);
@@ -128,6 +135,6 @@ internal sealed record RememberedKeys
         };
     }
 
-    /// <summary>The keys of one owner, the oldest first.</summary>
+    /// <summary>The keys of one owner, oldest first.</summary>
     private sealed record Owned(string Owner, long Bytes, ImmutableQueue<RememberedKey> Keys);
 }

@@ -6,8 +6,9 @@ using DEngine.Core.StateMachine.Json;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// The members of a command that say nothing: a computed property, and an optional property that is null or that the entry does not name. A release may add either,
-/// and the commands of its callers still mean what they did. No initializer decides this, because its value may differ between nodes and days.
+/// Identifies the members of a command that carry no meaning: a computed property, and an optional property that is null or absent from the entry. A release
+/// may add either kind without changing the meaning of its callers' commands. Property initializers are not taken into account, because their values may differ
+/// between nodes and over time.
 /// </summary>
 internal sealed class SilentMembers
 {
@@ -23,7 +24,7 @@ internal sealed class SilentMembers
         }
     }
 
-    /// <summary>Null: the member is extension data, or names a derived type.</summary>
+    /// <summary>Returns the property for a JSON member, or null if the member is extension data or a type discriminator.</summary>
     public static JsonPropertyInfo? PropertyOf(JsonProperty member, JsonTypeInfo owner) =>
         owner.Properties.FirstOrDefault(property => !property.IsExtensionData && member.NameEquals(property.Name));
 
@@ -43,7 +44,7 @@ internal sealed class SilentMembers
         }
         catch (InvalidOperationException)
         {
-            // The key of a dictionary may be no valid Unicode. No property has such a name.
+            // A dictionary key may be invalid Unicode. No property has such a name.
             return "";
         }
     }

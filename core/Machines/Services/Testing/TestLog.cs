@@ -7,10 +7,13 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Services;
 
-/// <summary>Stands in for the cluster in a <see cref="ServiceTest{TState}"/>: it numbers and dates the entries, and proposes those that time makes due.</summary>
+/// <summary>
+/// Stands in for the cluster in a <see cref="ServiceTest{TState}"/>. It gives each entry an index and a time, and proposes the entries that become due as time
+/// passes.
+/// </summary>
 internal sealed class TestLog : IStateMachineObserver
 {
-    /// <summary>More entries than this at one instant come from a timer that sets itself for the past again and again.</summary>
+    /// <summary>The maximum number of entries at one instant. More than this indicates a timer that keeps rescheduling itself for a time in the past.</summary>
     private const int EntriesAtOnceMax = 100_000;
 
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
@@ -34,7 +37,7 @@ internal sealed class TestLog : IStateMachineObserver
 
     public ServiceTime Now { get; private set; }
 
-    /// <summary>Where the test has moved the clock. <see cref="Now"/> is a millisecond further if a timer has fired there.</summary>
+    /// <summary>The time to which the test has advanced the clock. <see cref="Now"/> is one millisecond later if a timer has fired at that time.</summary>
     public ServiceTime Aim { get; private set; }
 
     public bool ReloadsState { get; set; } = true;
@@ -119,14 +122,17 @@ internal sealed class TestLog : IStateMachineObserver
         : throw new ArgumentOutOfRangeException(nameof(time), time,
             "The time must be zero or more, in whole milliseconds, and must not advance the clock beyond the maximum that a cluster supports.");
 
-    /// <summary>When the next entry is due; null: after the aim. A delay that ends at the aim is due a millisecond later, and counts.</summary>
+    /// <summary>
+    /// Returns the time at which the next entry is due, or null if that is after the target time. A delay that ends exactly at the target is due one
+    /// millisecond later, and is still included.
+    /// </summary>
     private ServiceTime? NextUpTo(ServiceTime aim)
     {
         if (new DueEntries(Core, Now).Left is not { } left) return null;
         TimeSpan reach = aim.Elapsed - Now.Elapsed;
         if (left <= TimeSpan.Zero) return Now;
 
-        // With the date held at the aim, only a delay can be due.
+        // The date is held at the target time, so only a delay can be due.
         return left <= reach || (left == reach + Millisecond && new DueEntries(Core, aim with { Elapsed = aim.Elapsed + Millisecond }).Left <= TimeSpan.Zero) ? Now.Add(left) : null;
     }
 

@@ -2,16 +2,18 @@ using System.Collections.Immutable;
 
 namespace DEngine.Core.StateMachine.Services;
 
-/// <summary>A command that waits for its time.</summary>
-/// <param name="Key">By which it is replaced or cancelled.</param>
-/// <param name="Due">The elapsed time after which it fires. Of a dated timer: the date at which it fires, as the whole milliseconds since 1970.</param>
-/// <param name="Sequence">Timers that are due at the same time fire in the order in which they were set.</param>
-/// <param name="Message">The name of the command; empty in a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>.</param>
-/// <param name="Json">The command. Never changed.</param>
-/// <param name="IsDated">It follows the cluster's date, and not its elapsed time.</param>
+/// <summary>A command that is scheduled for a later time.</summary>
+/// <param name="Key">The key by which the timer is replaced or cancelled.</param>
+/// <param name="Due">
+/// The elapsed time after which the timer fires. For a dated timer, it is the date at which the timer fires, in whole milliseconds since 1970.
+/// </param>
+/// <param name="Sequence">The order in which the timer was set. Timers that are due at the same time fire in this order.</param>
+/// <param name="Message">The name of the command. It is empty in a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>.</param>
+/// <param name="Json">The JSON of the command. It is never modified.</param>
+/// <param name="IsDated">Whether the timer follows the cluster's date instead of its elapsed time.</param>
 internal sealed record PendingTimer(string Key, TimeSpan Due, long Sequence, string Message, byte[] Json, bool IsDated = false)
 {
-    /// <summary>How long until an entry can fire it; zero or less: it is due.</summary>
+    /// <summary>Returns the time until an entry can fire the timer. The result is zero or negative if the timer is due.</summary>
     public TimeSpan LeftAt(ServiceTime now) => IsDated ? Due - TimeSpan.FromMilliseconds(now.DateMs) : now.UntilPast(Due);
 
     public bool IsDueAt(ServiceTime now) => LeftAt(now) <= TimeSpan.Zero;
@@ -44,10 +46,10 @@ internal sealed class TimerSet
 
     public static TimerSet EmptyAt(long nextSequence) => new(ImmutableSortedDictionary.Create<string, PendingTimer>(StringComparer.Ordinal), None, None, nextSequence);
 
-    /// <summary>The timer that fires next unless the date steps; null: there is none.</summary>
+    /// <summary>Returns the timer that fires next, provided that the date does not jump, or null if there is none.</summary>
     public PendingTimer? NextAt(ServiceTime now) => Earlier(_delayed.Min, _dated.Min, now);
 
-    /// <summary>All timers, in the order in which they fire unless the date steps.</summary>
+    /// <summary>Returns all timers in the order in which they fire, provided that the date does not jump.</summary>
     public IEnumerable<PendingTimer> InOrderAt(ServiceTime now)
     {
         for ((int delayed, int dated) = (0, 0); Earlier(At(_delayed, delayed), At(_dated, dated), now) is { } next; _ = next.IsDated ? dated++ : delayed++) yield return next;
@@ -60,7 +62,7 @@ internal sealed class TimerSet
 
     public PendingTimer? Find(string key) => _byKey.GetValueOrDefault(key);
 
-    /// <summary>Replaces the timer that has this key.</summary>
+    /// <summary>Adds a timer, replacing any timer with the same key.</summary>
     public TimerSet With(string key, TimeSpan due, string message, byte[] json, bool isDated) =>
         Without(key).Add(new PendingTimer(key, due, NextSequence, message, json, isDated), NextSequence + 1);
 
