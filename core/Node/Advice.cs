@@ -1,29 +1,31 @@
 namespace DEngine.Core.Nodes;
 
-/// <summary>What a node asks its operator to do. The host puts it into words, and the simulator's operator follows it.</summary>
+/// <summary>The action that a node asks its operator to take. The host converts it to a message, and the simulator's operator follows it.</summary>
 internal enum Advice : byte
 {
     /// <summary>The node knows of nothing that an operator has to do.</summary>
     None,
 
-    /// <summary>Two states differ, and it takes a majority to decide which is right.</summary>
+    /// <summary>Two nodes have different states, and a majority is needed to decide which is correct.</summary>
     StartAllNodes,
 
-    /// <summary>The members know the node by another directory. Put that one back, or replace the member.</summary>
+    /// <summary>The cluster knows this node by a different data directory. Restore that directory, or replace the member.</summary>
     Replace,
 
-    /// <summary>The directory holds what must not come back. Empty it, and replace the member.</summary>
+    /// <summary>The data directory contains data that must not return to the cluster. Empty it, and replace the member.</summary>
     ResetAndReplace,
 
     /// <summary>The node is not a member.</summary>
     Join,
 
-    /// <summary>A majority lacks data, so no node can lead. Start the nodes that are down, put missing files back, and only then accept the loss.</summary>
+    /// <summary>
+    /// A majority lacks data, so no node can become the leader. Start the nodes that are down, restore missing files, and only then accept the data loss.
+    /// </summary>
     RestoreMajority,
 
     /// <summary>The node lacks data, and a leader will send it.</summary>
     AwaitLeader,
 
-    /// <summary>The disk is full. Delete keys and compact, or free space beside the store.</summary>
+    /// <summary>The disk is full. Delete keys and compact, or free other space on the disk.</summary>
     MakeRoom,
 }

@@ -22,13 +22,16 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine;
 
 /// <summary>
-/// Applies committed entries, in order, each once: to the session table, which decides, and to the state machine. Loop thread only. A run is any number of
-/// <see cref="Apply"/> calls and one <see cref="Publish"/>; clients are answered after it, so that a client that has its reply can read the effect.
+/// Applies committed entries in order, exactly once each. An entry goes first to the session table, which decides whether it is executed, and then to the state
+/// machine. Use it only on the event loop. A run consists of any number of <see cref="Apply"/> calls followed by one <see cref="Publish"/>. Clients get their
+/// responses after the run, so that a client that has its reply can read the effect.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Applier
 {
-    /// <summary>The branch of a history that was migrated from release 0.1.0-preview. No cluster draws it: a drawn branch is at most 2^63.</summary>
+    /// <summary>
+    /// The branch of a history that was migrated from release 0.1.0-preview. No cluster generates this value, because a random branch is at most 2^63.
+    /// </summary>
     internal const ulong MigratedBranch = ulong.MaxValue;
 
     private readonly IStateMachine _stateMachine;
@@ -39,7 +42,7 @@ public sealed class Applier
     private readonly ArrayBufferWriter<byte> _reply = new(256);
     private readonly AppliedDigests _digests;
 
-    /// <summary>An applier at the beginning of the log, over an empty state machine.</summary>
+    /// <summary>Creates an applier at the beginning of the log, for an empty state machine.</summary>
     /// <exception cref="ArgumentOutOfRangeException">An option is out of its range.</exception>
     public Applier(IStateMachine stateMachine, SessionOptions sessionOptions)
         : this(stateMachine, sessionOptions, AppliedDigests.DefaultSpacing)
@@ -59,16 +62,16 @@ public sealed class Applier
         _digests = new AppliedDigests(digestSpacing);
     }
 
-    /// <summary>Position of the newest entry applied, published or not; the origin before the first.</summary>
+    /// <summary>The position of the newest applied entry, whether or not it is published. It is the origin before the first entry.</summary>
     public LogPosition Applied { get; private set; }
 
-    /// <summary>The cluster's time as of the newest entry applied: the one clock that the state may depend on. It never goes back (L1).</summary>
+    /// <summary>The cluster time as of the newest applied entry. It is the only clock that the state may depend on, and it never goes backward (L1).</summary>
     public TimeSpan Time { get; private set; }
 
-    /// <summary>What the applied entries have recorded of the date (L5); null: nothing.</summary>
+    /// <summary>The date that the applied entries have recorded (L5), or null if they have recorded none.</summary>
     internal RecordedDate? Date { get; private set; }
 
-    /// <summary>The date of the newest entry applied, in milliseconds since 1970; 0: it has none.</summary>
+    /// <summary>The date of the newest applied entry, in milliseconds since 1970, or 0 if it has none.</summary>
     internal long DateMs => Date?.DateMsAt(Time) ?? 0;
 
     /// <summary>The cluster's feature level as of the newest entry applied.</summary>
@@ -83,30 +86,34 @@ public sealed class Applier
     /// <inheritdoc cref="StoreEngine.IsReleased"/>
     internal bool IsStoreReleased => _store is { Engine.IsReleased: true };
 
-    /// <summary>Index of the newest entry applied, published or not; 0 before the first.</summary>
+    /// <summary>The index of the newest applied entry, whether or not it is published. It is 0 before the first entry.</summary>
     public long AppliedIndex => Applied.Index;
 
     /// <summary>
-    /// Running digest of everything applied so far (S2): a chain over each entry's position, kind and payload, what became of it, the reply, and the state
-    /// machine's own digest after it. Replicas that have applied as far have the same; once two differ, they differ for ever.
+    /// The running digest of everything applied so far (S2). It is a hash chain over each entry's position, kind, payload, status and reply, and the state
+    /// machine's own digest after the entry. Replicas that have applied up to the same index have the same digest. Once two digests differ, they differ
+    /// forever.
     /// </summary>
     public ulong Digest => _digests.Newest;
 
-    /// <summary>The digest as it was at an index; false when that is too long ago, or was before the snapshot that this node began with.</summary>
+    /// <summary>Gets the digest as of an index. Returns false if the index is too old, or precedes the snapshot that this node started from.</summary>
     public bool TryGetDigest(long index, out ulong digest) => _digests.TryGet(index, out digest);
 
-    /// <summary>An entry or a snapshot has come without its data, as to a witness: the state is not that of <see cref="Applied"/> (W1).</summary>
+    /// <summary>
+    /// Whether an entry or a snapshot has arrived without its data, as it does on a witness. The state then does not correspond to <see cref="Applied"/> (W1).
+    /// </summary>
     public bool LacksData { get; private set; }
 
-    /// <summary>How many sessions are open; at most <see cref="SessionOptions.SessionsMax"/>.</summary>
+    /// <summary>The number of open sessions, which is at most <see cref="SessionOptions.SessionsMax"/>.</summary>
     public int SessionCount => _sessions.Count;
 
     /// <summary>Applies the next committed entry.</summary>
-    /// <param name="entry">Its index follows <see cref="AppliedIndex"/>; anything else breaks an invariant.</param>
+    /// <param name="entry">The entry. Its index must directly follow <see cref="AppliedIndex"/>. Any other index violates an invariant.</param>
     /// <param name="reply">
-    /// For the client: the state machine's reply (<see cref="ApplyStatus.Applied"/> and <see cref="ApplyStatus.Duplicate"/>), the 8 bytes of a new session's
-    /// identity (<see cref="SessionReply.TryReadSessionId"/>), of a refusal because the session is gone the index before which it was last used
-    /// (<see cref="SessionReply.TryReadLastUseBefore"/>), else empty. The applier's own; valid until its next call.
+    /// The reply for the client. For <see cref="ApplyStatus.Applied"/> and <see cref="ApplyStatus.Duplicate"/>, it is the state machine's reply. For a new
+    /// session, it is the 8 bytes of the session's ID (<see cref="SessionReply.TryReadSessionId"/>). If the command is rejected because its session is gone, it
+    /// is the index before which the session was last used (<see cref="SessionReply.TryReadLastUseBefore"/>). If the command is rejected because its caller is
+    /// not authenticated, it is that error. Otherwise it is empty. The applier owns the buffer, which is valid until its next call.
     /// </param>
     public ApplyStatus Apply(in Entry entry, out ReadOnlySpan<byte> reply)
     {
@@ -123,11 +130,11 @@ public sealed class Applier
         return status;
     }
 
-    /// <summary>Whether the session of a command has applied its number, so that another entry with it changes nothing.</summary>
+    /// <summary>Returns whether a command's session has already applied its sequence number, so that another entry with that number changes nothing.</summary>
     internal bool HasApplied(scoped in SessionEnvelope envelope) => _sessions.Find(envelope.SessionId)?.Replies is { } replies
         && (envelope.Sequence < replies.AcknowledgedBelow || (replies.Fits(envelope.Sequence) && replies.TryGet(envelope.Sequence, out _, out _)));
 
-    /// <summary>Why this node could not apply a command, if it were committed; null: it could.</summary>
+    /// <summary>Returns the reason why this node could not apply a command if it were committed, or null if it could.</summary>
     internal Refusal? RefusalOf(in UnwrappedCommand command)
     {
         if (command.Envelope.Closes) return null;
@@ -136,18 +143,24 @@ public sealed class Applier
     }
 
     /// <summary>
-    /// Migrated entries have no time. Nodes migrate from snapshots at different indexes and cannot compute one chain over them, so the chain begins with the
-    /// first entry that has a time. It covers the state's digest, so a difference from before is still found.
+    /// Whether the current entry was migrated from an earlier release. Migrated entries have no time. Nodes migrate from snapshots at different indexes, and
+    /// cannot compute the same chain over those entries, so the chain begins with the first entry that has a time. The chain covers the state's digest, so an
+    /// earlier difference is still detected.
     /// </summary>
     private bool IsMigratedEntry => Time == TimeSpan.Zero && _sessions.Branch == MigratedBranch;
 
-    /// <summary>Without a store, any bytes may be a command of the application's.</summary>
+    /// <summary>
+    /// Whether commands are subject to access control. That requires a store, because without one, any bytes may be an application's command.
+    /// </summary>
     private bool HasAccessControl => HasStore && Level >= FeatureLevel.Second;
 
     private ApplyContext Context =>
         new(Applied.Index, Applied.Term, Time) { Level = Level, DateMs = DateMs, History = Level >= FeatureLevel.Fourth ? _sessions.Branch : 0 };
 
-    /// <summary>From feature level 0.2 on each named state machine has a comparison of its own, so that its fault stops nothing else (U5).</summary>
+    /// <summary>
+    /// Returns whether an entry's reply is excluded from the node's digest. From feature level 0.2, each named state machine is compared separately, so that
+    /// its fault stops nothing else (U5).
+    /// </summary>
     private bool IsComparedApart(in Entry entry)
     {
         if (Level < FeatureLevel.Second || entry.Kind != EntryKind.Command || entry.Payload.Length <= SessionEnvelope.HeaderSize) return false;
@@ -194,7 +207,7 @@ public sealed class Applier
         }
     }
 
-    /// <summary>Ends a run: readers may see everything applied so far.</summary>
+    /// <summary>Ends a run, and makes everything applied so far visible to readers.</summary>
     public void Publish()
     {
         Access.Publish();
@@ -203,14 +216,14 @@ public sealed class Applier
     }
 
     /// <summary>
-    /// Holds everything applied still, for a snapshot (K1). Call it right after <see cref="Publish"/>. Costs a few bytes for each session, and nothing for what
-    /// they remember.
+    /// Captures everything that has been applied, for a snapshot (K1). Call it immediately after <see cref="Publish"/>. It costs a few bytes for each session,
+    /// and nothing for the replies that the sessions remember.
     /// </summary>
-    /// <param name="membership">In effect where this is; null: the snapshot does not say.</param>
-    /// <param name="level">The cluster's feature level, where the membership does not say it.</param>
+    /// <param name="membership">The membership in effect at the applied index, or null if the snapshot does not record one.</param>
+    /// <param name="level">The cluster's feature level, which is used if there is no membership.</param>
     public SnapshotCapture Capture(Membership? membership = null, FeatureLevel level = default) => CaptureFor(new CapturePurpose.Backup(), membership, level);
 
-    /// <summary>Does what <see cref="Capture"/> does, and tells the state machine the purpose.</summary>
+    /// <summary>Does the same as <see cref="Capture"/>, and passes the purpose of the capture to the state machine.</summary>
     internal SnapshotCapture CaptureFor(CapturePurpose purpose, Membership? membership = null, FeatureLevel level = default) =>
         LacksData ? SnapshotCapture.WithoutData(Applied, membership) :
         new(Applied, membership, _sessions.Capture(), ICapturesForPurpose.Capture(_stateMachine, purpose), _digests.Newest, _stateMachine.StateDigest, Time)
@@ -222,13 +235,13 @@ public sealed class Applier
             Access = AccessSection.Write(Access.State, _sessions),
         };
 
-    /// <summary>Begins to build what a snapshot holds, aside from what is in use. Any thread.</summary>
+    /// <summary>Begins building the state in a snapshot, separately from the state that is in use. Thread-safe.</summary>
     public SnapshotRestore BeginRestore() => new(new SessionTable(_sessionOptions), _stateMachine.BeginRestore());
 
-    /// <summary>Begins to build only the store from a snapshot, for <see cref="RestoreStore"/>. Any thread.</summary>
+    /// <summary>Begins building only the store from a snapshot, for <see cref="RestoreStore"/>. Thread-safe.</summary>
     internal SnapshotRestore BeginStoreRestore() => new(new SessionTable(_sessionOptions), new StoreOnlyRestore(_store!.BeginRestore()));
 
-    /// <summary>Gives a released store its contents back, from the node's own snapshot at <see cref="Applied"/>.</summary>
+    /// <summary>Reloads the contents of a released store from the node's own snapshot at <see cref="Applied"/>.</summary>
     internal void RestoreStore(SnapshotRestore restore)
     {
         ulong released = _store!.Newest.Digest;
@@ -236,10 +249,10 @@ public sealed class Applier
         _store.Restore(((StoreOnlyRestore)restore.State).Store, AppliedIndex);
     }
 
-    /// <summary>Puts what was built from a snapshot in the place of everything applied so far, and publishes it.</summary>
-    /// <param name="restore">Whole; the applier's from here on.</param>
-    /// <param name="last">Position of the last entry whose effect is in it; not before what has been applied (K3).</param>
-    /// <exception cref="InvalidDataException">The snapshot has no digest: it is not whole, or an earlier version wrote it.</exception>
+    /// <summary>Replaces everything applied so far with the state that was built from a snapshot, and publishes it.</summary>
+    /// <param name="restore">The completed restore. The applier takes ownership of it.</param>
+    /// <param name="last">The position of the last entry that the snapshot includes. It must not precede the applied index (K3).</param>
+    /// <exception cref="InvalidDataException">The snapshot has no digest, because it is incomplete or an earlier version wrote it.</exception>
     public void Restore(SnapshotRestore restore, LogPosition last)
     {
         ArgumentNullException.ThrowIfNull(restore);
@@ -261,7 +274,8 @@ public sealed class Applier
     }
 
     /// <summary>
-    /// Digest of everything replicated: applied index, sessions, state machine. Equal on replicas that have applied the same entries (S1). Walks everything.
+    /// Computes a digest of all replicated state: the applied index, the sessions and the state machine. It is equal on replicas that have applied the same
+    /// entries (S1). It traverses the whole state.
     /// </summary>
     public ulong ComputeDigest()
     {
@@ -273,7 +287,7 @@ public sealed class Applier
         return hash.Value();
     }
 
-    /// <summary>Checks the structure of the session table. For tests and the simulator: walks everything.</summary>
+    /// <summary>Validates the structure of the session table. It traverses the whole table, and is meant for tests and the simulator.</summary>
     internal void Validate() => _sessions.Validate();
 
     private ReadOnlySpan<byte> WriteNumber(ulong number)
@@ -312,7 +326,8 @@ public sealed class Applier
 
         if (IsOfAnother(envelope.SessionId, caller))
         {
-            // Every copy of a marked command is refused alike. One without a mark may have been applied before authentication was on.
+            // Every copy of a command with a caller mark is rejected in the same way. A command without a mark may have been applied before authentication was
+            // enabled.
             reply = WriteNumber(caller.Kind == CallerKind.Anonymous ? (ulong)index : 0);
             return ApplyStatus.SessionExpired;
         }
@@ -324,7 +339,8 @@ public sealed class Applier
             return ApplyStatus.Applied;
         }
 
-        // Each attempt of a native client is marked anew. A node marks its own command once, and only that mark gets the reply again.
+        // Each attempt of a native client gets a new caller mark, so the fingerprint excludes it. A node marks its own command only once, and only a retry with
+        // that same mark gets the reply.
         var fingerprint = CommandFingerprint.Of(caller.Kind == CallerKind.SessionOwner ? command : envelope.Command);
         ApplyStatus status = _sessions.Admit(index, in envelope, fingerprint, out Session? session, out ReadOnlySpan<byte> remembered);
         if (status == ApplyStatus.SessionExpired)
@@ -345,7 +361,10 @@ public sealed class Applier
         return ApplyStatus.Applied;
     }
 
-    /// <summary>Ids of sessions can be guessed. To any other caller, a user's session and the replies in it do not exist.</summary>
+    /// <summary>
+    /// Returns whether a session belongs to a user other than the caller. Session IDs can be guessed, so a user's session and its replies must appear not to
+    /// exist to any other caller.
+    /// </summary>
     private bool IsOfAnother(ulong id, CallerMark caller) => caller.Kind switch
     {
         CallerKind.SessionOwner => _sessions.Find(id) is { } session && session.Owner != caller.Login,
@@ -354,8 +373,9 @@ public sealed class Applier
     };
 
     /// <summary>
-    /// Anyone may have sent the command, so it changes nothing in the session that it names. Its refusal is therefore not remembered, and speaks of this attempt
-    /// only. A repeat from before authentication was on gets its reply.
+    /// Responds to a command whose caller has not been authenticated. Anyone may have sent it, so it changes nothing in the session that it names. Its
+    /// rejection is therefore not remembered, and applies only to this attempt. A retry of a command from before authentication was enabled gets its original
+    /// reply.
     /// </summary>
     private ApplyStatus AnswerUnchecked(RememberedReplies replies, scoped in SessionEnvelope envelope, out ReadOnlySpan<byte> reply)
     {

@@ -1,15 +1,15 @@
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Times entries from the pass that appends them to the end of the pass that applies them. It follows one entry at a time, so its cost does not grow with the
-/// number of writes. Only people read the result.
+/// Measures the time from the pass that appends an entry to the end of the pass that applies it. It samples one entry at a time, so its cost does not grow with
+/// the number of writes. The result is only for monitoring.
 /// </summary>
 internal sealed class CommitTimer
 {
-    /// <summary>Entries that the node has started with are not timed.</summary>
+    /// <summary>The last log index at the previous pass. Its initial value ensures that the entries present at startup are not timed.</summary>
     private long _lastIndex = long.MaxValue;
 
-    /// <summary>0: none is being timed.</summary>
+    /// <summary>The index of the entry that is being timed, or 0 if there is none.</summary>
     private long _timedIndex;
     private TimeSpan _appendedAt;
 
@@ -17,7 +17,7 @@ internal sealed class CommitTimer
 
     public TimeSpan Total { get; private set; }
 
-    /// <returns>The timed entry is applied: call <see cref="Stop"/>.</returns>
+    /// <returns>True if the timed entry has been applied, in which case the caller must call <see cref="Stop"/>.</returns>
     public bool OnPass(TimeSpan beganAt, long lastIndex, long appliedIndex)
     {
         if (lastIndex < _timedIndex) _timedIndex = 0;

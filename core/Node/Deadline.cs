@@ -2,6 +2,6 @@ namespace DEngine.Core.Nodes;
 
 internal static class Deadline
 {
-    /// <summary>Null stands for never.</summary>
+    /// <summary>Returns the earlier of two deadlines, where null means never.</summary>
     public static TimeSpan? Earlier(TimeSpan? one, TimeSpan? other) => one is null || other < one ? other : one;
 }

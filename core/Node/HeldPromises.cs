@@ -3,8 +3,9 @@ using DEngine.Core.Output;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Promises that wait for the disk, each behind the ticket that it rests on (D1). Behind a ticket there is one of each kind for each peer, the newest, however
-/// long the disk takes and however often a leader asks meanwhile (S3).
+/// Holds the promises (messages such as votes, vote requests and acknowledgments) that wait for the disk, each until the ticket that it depends on is durable
+/// (D1). For each ticket, only the newest promise of each kind is kept for each peer, however long the disk takes and however often a leader asks in the
+/// meantime (S3).
 /// </summary>
 internal sealed class HeldPromises
 {
@@ -12,10 +13,10 @@ internal sealed class HeldPromises
     private readonly Stack<Outbox> _spare = new();
     private (long Ticket, Outbox Messages) _last;
 
-    /// <summary>Messages that wait.</summary>
+    /// <summary>The number of messages that are held.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Takes over what has been promised and leaves the outbox empty. Tickets do not fall.</summary>
+    /// <summary>Takes over the promises in an outbox, and leaves the outbox empty. Tickets must not decrease from one call to the next.</summary>
     public void Add(long ticket, Outbox promises)
     {
         if (promises.IsEmpty) return;
@@ -31,11 +32,11 @@ internal sealed class HeldPromises
         promises.Clear();
     }
 
-    /// <summary>The oldest that wait, if their ticket is back; null: none are due. <see cref="OnSent"/> follows.</summary>
+    /// <summary>Returns the oldest held messages if their ticket is durable, and otherwise null. Call <see cref="OnSent"/> after sending them.</summary>
     public Outbox? Due(long durableTicket) =>
         _held.TryPeek(out (long Ticket, Outbox Messages) oldest) && oldest.Ticket <= durableTicket ? oldest.Messages : null;
 
-    /// <summary>The oldest have left.</summary>
+    /// <summary>Removes the oldest held messages, which have been sent.</summary>
     public void OnSent()
     {
         Outbox sent = _held.Dequeue().Messages;

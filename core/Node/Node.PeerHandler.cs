@@ -7,7 +7,7 @@ namespace DEngine.Core.Nodes;
 
 public sealed partial class Node
 {
-    /// <summary>Routes a peer's message, with its sender and the instant of its arrival.</summary>
+    /// <summary>Routes a peer's message, together with its sender and its arrival time.</summary>
     private readonly struct PeerHandler(Node node, NodeId from, TimeSpan now) : IPeerMessageHandler
     {
         public void OnMessage<TMessage>(in TMessage message, in Attachment attachment)
@@ -15,7 +15,7 @@ public sealed partial class Node
         {
             switch (message)
             {
-                // The leader is heard, and sends the entries again as if they had been lost.
+                // The request counts only as a heartbeat. The leader sends the entries again, as if they had been lost.
                 case AppendRequest { EntryCount: > 0 } m when node.PausesAppends: node._raft.OnHeartbeat(from, new Heartbeat(m.Term, 0, 0), now); break;
                 case AppendRequest m:
                     node._raft.OnAppendRequest(from, m, attachment.Entries, now);

@@ -9,18 +9,18 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes;
 
-/// <summary>The end of a pass: what has been decided leaves, in the one order that is safe.</summary>
+/// <summary>The end of a pass, which carries out the pass's decisions in the only safe order.</summary>
 public sealed partial class Node
 {
-    /// <summary>A pass applies no further entry after so much <see cref="StoreEngine.Work"/>, so that heartbeats are not late.</summary>
+    /// <summary>The amount of <see cref="StoreEngine.Work"/> after which a pass applies no further entries, so that heartbeats are not delayed.</summary>
     private const int StoreWorkMax = 50_000;
 
-    /// <summary>When <see cref="Tick"/> and <see cref="Pump"/> next have something to do. May be now.</summary>
+    /// <summary>The time at which <see cref="Tick"/> and <see cref="Pump"/> next have work to do. It may already have been reached.</summary>
     public TimeSpan NextDeadline
     {
         get
         {
-            // Callers that have just been answered may have sent their next commands already.
+            // Callers that have just received a response may already have sent their next commands.
             if (HasEntriesToApply || !_raft.Effects.IsEmpty) return TimeSpan.Zero;
             TimeSpan? next = _raft.NextDeadline;
             next = Deadline.Earlier(next, _proposer.NextDeadline(_now));
@@ -38,10 +38,13 @@ public sealed partial class Node
 
     private bool HasEntriesToApply => AppliedIndex < _raft.CommitIndex && !WaitsForValues;
 
-    /// <summary>Only the application's state machines depend on elapsed time across a restart. Without one, an idle cluster writes nothing.</summary>
+    /// <summary>
+    /// Whether the node runs one of the application's state machines. Only those depend on elapsed time across a restart, so without one, an idle cluster
+    /// writes nothing.
+    /// </summary>
     private bool RunsOwnStateMachine => !_applier.HasStore || Machines is { Set.Replicas.IsEmpty: false };
 
-    /// <summary>Lets time pass.</summary>
+    /// <summary>Advances the node's clock, and handles the timeouts that have expired.</summary>
     public void Tick(TimeSpan now)
     {
         _now = now;
@@ -64,8 +67,9 @@ public sealed partial class Node
     }
 
     /// <summary>
-    /// Ends the pass in four steps. What must become durable goes to the disk under one ticket. Messages leave, but promises only when their ticket is back.
-    /// Committed entries are applied and published. Callers are answered.
+    /// Ends the pass in four steps. First, everything that must become durable is submitted to the disk under one ticket. Second, messages are sent, except
+    /// that those which depend on the disk, such as votes and acknowledgments, are held until their ticket is durable. Third, committed entries are applied and
+    /// published. Finally, callers get their responses.
     /// </summary>
     public void Pump(TimeSpan now)
     {
@@ -73,7 +77,9 @@ public sealed partial class Node
         Apply(now);
     }
 
-    /// <summary>The first half of <see cref="Pump"/>. The loop may flush its links after it, so that peers do not wait for the second.</summary>
+    /// <summary>
+    /// Runs the first half of <see cref="Pump"/>. The event loop may flush its links afterwards, so that peers do not wait for the second half.
+    /// </summary>
     internal void Send(TimeSpan now)
     {
         _now = now;
@@ -82,7 +88,7 @@ public sealed partial class Node
         SendMessages(now);
     }
 
-    /// <summary>The second half of <see cref="Pump"/>. What the parts decide at its end leaves in the next pass.</summary>
+    /// <summary>Runs the second half of <see cref="Pump"/>. Anything that the components decide at its end is sent in the next pass.</summary>
     internal void Apply(TimeSpan now)
     {
         ApplyCommitted(isStarting: false);
@@ -98,7 +104,7 @@ public sealed partial class Node
         _reader.BeginBatches(now);
         _raft.FinishPass(now);
 
-        // A message may end this node's lease as soon as it is sent, so readers on other threads have to know before (R7).
+        // A message may end this node's lease as soon as it is sent, so readers on other threads must be informed first (R7).
         Gate.BeforeSending(_raft, AppliedIndex, !_condition.MayShow, now);
     }
 
@@ -131,7 +137,7 @@ public sealed partial class Node
         _persister.SendPromises();
     }
 
-    /// <summary>Applies as many of the committed entries as the pass has time for, and publishes the state behind them.</summary>
+    /// <summary>Applies as many committed entries as the pass has time for, and publishes the resulting state.</summary>
     private void ApplyCommitted(bool isStarting)
     {
         _timer.Renew();
@@ -148,7 +154,7 @@ public sealed partial class Node
         if (needsValues) _pages!.Fetch(AppliedIndex + 1, isStarting, _now);
     }
 
-    /// <returns>False: the entry reads values that are on the disk, and the loop never waits for that.</returns>
+    /// <returns>False if the entry reads values that are still on disk. The event loop never waits for a disk read.</returns>
     private bool TryApply(in Entry entry, StoreEngine? store)
     {
         store?.Parser.Begin(entry.Payload, _proposed.ParsedAt(entry.Position));
@@ -168,7 +174,7 @@ public sealed partial class Node
         _reader.Answer(now);
     }
 
-    /// <summary>Gives each part its turn to act on the new state: to propose entries of its own, to begin a save, or to let go of what is no longer needed.</summary>
+    /// <summary>Lets each component act on the new state. A component may propose its own entries, begin a save, or release what is no longer needed.</summary>
     private void TendParts(TimeSpan now)
     {
         _proposer.OnApplied(now);
@@ -238,7 +244,7 @@ public sealed partial class Node
         Invariant.Holds(_ledger.Count == waiting, "each write in the ledger is in line, with the leader or in the log (S3)", _ledger.Count, waiting);
     }
 
-    /// <returns>The role, the term or the leader has changed.</returns>
+    /// <returns>True if the role, the term or the leader has changed.</returns>
     private bool ReportEvents()
     {
         bool hasChanged = false;
@@ -252,7 +258,9 @@ public sealed partial class Node
         return hasChanged;
     }
 
-    /// <summary>A pass may see leadership lost and won again. What has waited under the old term is answered either way.</summary>
+    /// <summary>
+    /// Responds to the requests that were waiting in the old term. That is necessary even if leadership was lost and regained within one pass.
+    /// </summary>
     private void EndTerm(TimeSpan now)
     {
         _proposed.OnTermEnded(now);

@@ -12,12 +12,14 @@ namespace DEngine.Core.Nodes;
 /// <summary>Snapshots: passes each result of the snapshot thread to its owner, and installs a snapshot that has come from the leader.</summary>
 public sealed partial class Node
 {
-    /// <summary>Writers have outrun the running save (<see cref="SaveScheduler.IsOutgrown"/>). A leader holds puts back until the save ends.</summary>
+    /// <summary>
+    /// Whether writes have outpaced the running save (<see cref="SaveScheduler.IsOutgrown"/>). If so, a leader holds back puts until the save ends.
+    /// </summary>
     internal bool IsOutgrown => _saves.IsOutgrown(Memory.Budget);
 
     /// <summary>
-    /// A leader does not slow down for a follower that it can do without. So a follower refuses entries when they have outrun its save twice over, or pile up
-    /// while it waits for a page.
+    /// Whether this follower ignores new entries for now. A leader does not slow down for a follower that it does not need, so the follower pauses if entries
+    /// have outpaced its save by twice the limit, or pile up while it waits for a page.
     /// </summary>
     internal bool PausesAppends =>
         _saves.IsOutgrown(Memory.Budget, times: 2) || (WaitsForValues && _raft.Log.Bytes - _raft.LogBytesMax > Memory.Budget?.BurstBytes);
@@ -39,10 +41,10 @@ public sealed partial class Node
     /// </summary>
     internal bool IsDiskFull(NodeId member) => member == _raft.Id ? _freeSpace.IsOwnDiskFull(0) : _raft.IsLeader && _fullDisks.IsFull(member);
 
-    /// <summary>Begins an empty state to build a snapshot's in. Any thread.</summary>
+    /// <summary>Begins a restore, which builds a snapshot's state starting from an empty one. Thread-safe.</summary>
     public SnapshotRestore BeginRestore() => _applier.BeginRestore();
 
-    /// <summary>A request that went to <see cref="ISnapshotPort.Submit"/> has been done.</summary>
+    /// <summary>Handles the result of a request that was passed to <see cref="ISnapshotPort.Submit"/>.</summary>
     public void OnSnapshot(SnapshotResult result, TimeSpan now)
     {
         _now = now;
@@ -100,8 +102,10 @@ public sealed partial class Node
         }
     }
 
-    /// <summary>Holds everything applied still, for a backup; between passes only. To be linearizable, call it after a read that is.</summary>
-    /// <remarks>It does not name the members: a cluster that begins with it has members of its own.</remarks>
+    /// <summary>
+    /// Captures everything that has been applied, for a backup. Call it only between passes. For a linearizable backup, call it after a linearizable read.
+    /// </summary>
+    /// <remarks>The capture does not include the membership, because a cluster that starts from it has its own members.</remarks>
     /// <exception cref="ObjectDisposedException">The node has released its store to install a snapshot.</exception>
     public SnapshotCapture Capture()
     {
@@ -111,19 +115,20 @@ public sealed partial class Node
     }
 
     /// <summary>
-    /// Asks for a snapshot of what has been applied, due or not. False when one is being written, or there is nothing that the last one does not have.
+    /// Requests a snapshot of what has been applied, whether or not one is due. Returns false if a snapshot is already being written, or if nothing has been
+    /// applied since the last one.
     /// </summary>
     public bool SaveSnapshot() => _saves.TrySave(_now);
 
-    /// <summary>So many bytes are free where log and snapshots are.</summary>
+    /// <summary>Records the free space, in bytes, on the disk that holds the log and the snapshots.</summary>
     public void OnRoom(long freeBytes) => _freeSpace.OnMeasured(freeBytes);
 
     /// <summary>
-    /// Part of the log cannot be read back from the disk any more, and all of it is still in memory: as soon as the entries in it have been applied they go
-    /// into a snapshot, and that part of the log is dropped (Y4).
+    /// Reports that part of the log can no longer be read from disk, although all of it is still in memory. As soon as the entries in that part have been
+    /// applied, they are saved in a snapshot, and that part of the log is dropped (Y4).
     /// </summary>
     /// <param name="throughIndex">The last entry of that part.</param>
-    /// <param name="now">The instant at which it was found.</param>
+    /// <param name="now">The time at which the corruption was found.</param>
     public void OnLogDamaged(long throughIndex, TimeSpan now)
     {
         _now = now;

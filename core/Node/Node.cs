@@ -37,27 +37,35 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// One node of the cluster: the body of its event loop, the same under sockets and under the simulator. A pass is any number of inputs
-/// (<see cref="Deliver"/>, <c>Submit…</c>, <see cref="OnPersisted"/>, <see cref="Tick"/>) and one <see cref="Pump"/>, all on one thread, all with the
-/// monotonic instant handed in. Never waits: a disk write is a ticket, and an answer goes to a port.
-/// <para>The node connects its parts, gives each input to the part that it concerns, and does the pass. The parts have the state.</para>
-/// <para>Marks such as (D7) in comments name the rules of docs/internals/invariants.md.</para>
+/// One node of the cluster: the body of its event loop, which is the same with real sockets as in the simulator. A pass consists of any number of inputs
+/// (<see cref="Deliver"/>, <c>Submit…</c>, <see cref="OnPersisted"/>, <see cref="Tick"/>) and one <see cref="Pump"/>. All of them run on one thread, and are
+/// given the monotonic time as an argument. The node never blocks: a disk write is tracked by a ticket, and a response goes to a port.
+/// <para>
+/// The node connects its components, routes each input to the component that it concerns, and runs the pass. The components hold the state.
+/// </para>
+/// <para>
+/// Marks such as (D7) in comments refer to the rules in docs/internals/invariants.md.
+/// </para>
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class Node
 {
     /// <summary>
-    /// No member is further behind than so many terms: that is an election a second for a century. One word could else take a cluster to where terms end (M2).
+    /// The maximum number of terms by which a message may be ahead of this node. It corresponds to one election per second for a century, so no member lags
+    /// further. Without this limit, a single message could push a cluster to the highest possible term (M2).
     /// </summary>
     private const long TermLeapMax = 1L << 32;
 
     /// <summary>
-    /// How late a cluster may be for a new directory to join it: that one has no term to compare with, and the cluster may have believed a leap before. As many
-    /// terms are left behind it.
+    /// The highest term of a cluster that a new data directory can join. Such a directory has no term to compare with, and the cluster may have accepted a
+    /// large jump earlier. As many terms again remain above this limit.
     /// </summary>
     private const long JoinedTermMax = BodyReader.NumberMax / 2;
 
-    /// <summary>No cluster is that much older than a node that joins it; nor is any entry that much later than what is known here (M2).</summary>
+    /// <summary>
+    /// The maximum by which an entry's time may be ahead of the cluster time that this node knows. No cluster is that much older than a node that joins it
+    /// (M2).
+    /// </summary>
     private static readonly TimeSpan TimeLeapMax = TimeSpan.FromDays(36_500);
 
     private readonly NodeOptions _options;
@@ -72,7 +80,7 @@ public sealed partial class Node
     private readonly MessageDecoder _decoder = new();
     private readonly Reader _reader;
 
-    // The way of a write.
+    // The write path.
     private readonly OwnSession _ownSession;
     private readonly Forwarder _forwarder;
     private readonly Proposer _proposer;
@@ -86,7 +94,7 @@ public sealed partial class Node
     private readonly QuorumCheck _quorum;
     private readonly QuotaKeeper _quotas;
 
-    // The members.
+    // Membership.
     private readonly AddressBook _addresses;
     private readonly OrderServer _orderServer;
     private readonly OrderRights _orderRights;
@@ -100,7 +108,7 @@ public sealed partial class Node
     private readonly FreeSpace _freeSpace;
     private readonly FullDisks _fullDisks;
 
-    // The key-value store, if the node has one, and its pages, if it has those.
+    // The key-value store and its pages, if the node has them.
     private readonly StoreKeeper? _storeKeeper;
     private readonly StoreUpkeep? _upkeep;
     private readonly ValueDonor? _donor;
@@ -112,14 +120,14 @@ public sealed partial class Node
     private readonly IMachineSetHolder? _machineHolder;
     private readonly ServiceKeeper? _services;
 
-    /// <summary>The instant of the latest input.</summary>
+    /// <summary>The time of the latest input.</summary>
     private TimeSpan _now;
     private Membership? _reportedMembers;
 
     /// <param name="start">What the node starts from.</param>
-    /// <param name="ports">The world outside.</param>
-    /// <param name="random">The node's stream; nothing else may draw from it.</param>
-    /// <param name="now">The monotonic instant of the start.</param>
+    /// <param name="ports">The node's interfaces to the outside world.</param>
+    /// <param name="random">The node's random number generator. Nothing else may use it.</param>
+    /// <param name="now">The monotonic time at startup.</param>
     public Node(in NodeStart start, in NodePorts ports, DeterministicRandom random, TimeSpan now)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(start.Options.DigestInterval, TimeSpan.Zero);
@@ -234,7 +242,7 @@ public sealed partial class Node
 
         Machines?.OnStarting();
 
-        // The node may have shown these entries before its start, so it applies them before it serves anything (R8).
+        // The node may have exposed these entries to readers before it restarted, so it applies them before it serves anything (R8).
         while (HasEntriesToApply)
         {
             start.OnApplying?.Invoke(AppliedIndex - start.Snapshot.Last.Index, _raft.CommitIndex - start.Snapshot.Last.Index);
@@ -247,16 +255,16 @@ public sealed partial class Node
 
     public NodeId Id => _raft.Id;
 
-    /// <summary>The protocol's state, to look at; inputs go through the node.</summary>
+    /// <summary>The Raft state, for inspection only. All inputs must go through the node.</summary>
     public RaftNode Raft => _raft;
 
-    /// <summary>What callers' threads may read without asking the loop.</summary>
+    /// <summary>Tells callers' threads what they may read without asking the event loop.</summary>
     public ReadGate Gate { get; }
 
-    /// <summary>Highest index that has been applied and published; reads see at least this.</summary>
+    /// <summary>The highest index that has been applied and published. Reads see at least this index.</summary>
     public long AppliedIndex => _applier.AppliedIndex;
 
-    /// <summary>Null: the node has no archive.</summary>
+    /// <summary>The component that manages the archive, or null if the node has no archive.</summary>
     internal ArchiveKeeper? Archive { get; }
 
     internal LagTracker Lag { get; }
@@ -265,25 +273,31 @@ public sealed partial class Node
 
     internal LeaderPreference Preference { get; }
 
-    /// <summary>Kept by the loop, which knows when a pass begins and ends.</summary>
+    /// <summary>Measures commit latency. The event loop updates it, because only the loop knows when a pass begins and ends.</summary>
     internal CommitTimer Commits { get; } = new();
 
-    /// <summary>Open sessions of clients, as far as the log is applied.</summary>
+    /// <summary>The number of open client sessions, as of the applied index.</summary>
     public int Sessions => _applier.SessionCount;
 
-    /// <summary>What had been applied at the end of the last pass: everything that it rests on has been submitted.</summary>
+    /// <summary>The applied index at the end of the last pass. Everything that it depends on has been submitted.</summary>
     public long SettledIndex { get; private set; }
 
-    /// <summary>What has been applied, sessions included, as one number; equal on every node that has applied as far. Walks everything.</summary>
-    /// <remarks>For tests and the simulator; <see cref="Digest"/> is what nodes compare.</remarks>
+    /// <summary>
+    /// Computes a digest of everything that has been applied, including sessions. It is equal on all nodes that have applied up to the same index. It traverses
+    /// the whole state.
+    /// </summary>
+    /// <remarks>This method is for tests and the simulator. Nodes compare <see cref="Digest"/> instead.</remarks>
     public ulong ComputeDigest() => _applier.ComputeDigest();
 
-    /// <summary>The cluster's time at an instant, never before that of an applied entry, and what those entries have recorded of the date.</summary>
+    /// <summary>
+    /// Returns the cluster time at a monotonic instant, which is never earlier than the time of an applied entry, and the date that the applied entries have
+    /// recorded.
+    /// </summary>
     internal (TimeSpan Time, RecordedDate? Date) TimesAt(TimeSpan now) =>
         (new TimeSpan(Math.Max(_raft.ClusterTimeAt(now).Ticks, _applier.Time.Ticks)), _applier.Date);
 
     /// <summary>
-    /// Set by the owner of the disk: there is no room for more. While set, a leader refuses new data (StorageFull) and everything else goes on.
+    /// Whether the disk is full. The owner of the disk sets it. While it is set, a leader rejects new data (StorageFull), and everything else continues.
     /// </summary>
     public bool IsStorageFull
     {
@@ -298,37 +312,37 @@ public sealed partial class Node
     /// <summary>See <see cref="BeginStopping"/>.</summary>
     internal bool IsStopping => _condition.IsStopping;
 
-    /// <summary>How many commands wait, proposed or forwarded; never more than may (S3).</summary>
+    /// <summary>The number of proposed or forwarded commands that are pending. It never exceeds its limit (S3).</summary>
     public int PendingWrites => _ledger.Count;
 
-    /// <summary>Bytes of the commands that wait: never more than may, but for a single one (S3).</summary>
+    /// <summary>The total size of the pending commands, in bytes. It exceeds its limit only if a single command is pending (S3).</summary>
     public long PendingWriteBytes => _ledger.Bytes;
 
-    /// <summary>Attempts at commands that this node has refused since its start.</summary>
+    /// <summary>The number of command attempts that this node has rejected since startup.</summary>
     public long RefusedWrites => _refusals.Total;
 
     /// <summary>Whether this node and the voters that it has a connection to are a majority.</summary>
     public bool IsConnectedToQuorum => _quorum.IsConnected;
 
-    /// <summary>How many reads wait; never more than may (S3).</summary>
+    /// <summary>The number of pending reads. It never exceeds its limit (S3).</summary>
     public int PendingReads => _reader.Count;
 
-    /// <summary>Running digest of everything applied, see <see cref="Applier.Digest"/>.</summary>
+    /// <summary>The running digest of everything that has been applied. See <see cref="Applier.Digest"/>.</summary>
     public ulong Digest => _applier.Digest;
 
-    /// <summary>The highest index at which a majority of the voters is known to have this node's digest; 0 as long as none is.</summary>
+    /// <summary>The highest index at which a majority of the voters is known to have this node's digest, or 0 if there is none yet.</summary>
     public long ConfirmedDigestIndex => _digests.ConfirmedIndex;
 
     /// <summary>
-    /// The entry at which this node and another are known to differ, while no majority has decided which is right; 0: there is none. While it is not 0,
-    /// requests are refused as if there were no leader.
+    /// The index of an unresolved digest mismatch, or 0 if there is none. At this index, this node is known to differ from another, and no majority has decided
+    /// which is correct. While it is not 0, requests are rejected as if there were no leader.
     /// </summary>
     public long DoubtIndex => _digests.DoubtIndex;
 
-    /// <summary>A gap in the log may be filled by peers.</summary>
+    /// <summary>Whether the log has a gap that may be repaired from peers' copies.</summary>
     public bool IsFilling => _gaps.IsFilling;
 
-    /// <summary>The last entry that can be read behind a gap; 0: there is none.</summary>
+    /// <summary>The index of the last readable entry after a gap in the log, or 0 if there is none.</summary>
     public long ReadableIndex => _gaps.ReadableIndex;
 
     /// <inheritdoc cref="Persister.HeldCount"/>
@@ -347,32 +361,32 @@ public sealed partial class Node
     /// <inheritdoc cref="MemoryCheck.IsHistoryInTheWay"/>
     internal bool IsHistoryInTheWay => _memoryCheck.IsHistoryInTheWay;
 
-    /// <summary>Null: the node's state machine is no <see cref="StateMachineSet"/>.</summary>
+    /// <summary>The manager of the application's state machines, or null if the node's state machine is not a <see cref="StateMachineSet"/>.</summary>
     internal MachineKeeper? Machines { get; }
 
-    /// <summary>For its numbers; null: the node has no key-value store.</summary>
+    /// <summary>The store's engine, for its statistics, or null if the node has no key-value store.</summary>
     internal StoreEngine? Store => _storeKeeper?.Engine;
 
-    /// <summary>For its numbers; null: the store has no pages.</summary>
+    /// <summary>The paged store, for its statistics, or null if the store has no pages.</summary>
     internal IPagedStore? Pages => _pages?.Store;
 
-    /// <summary>Null: the node has no key-value store.</summary>
+    /// <summary>The budget for read views, or null if the node has no key-value store.</summary>
     internal ViewBudget? ViewBudget => _upkeep?.ViewBudget;
 
     /// <summary>Whether the next entry cannot be applied until values have been read from pages, or a released store has been replaced.</summary>
     internal bool WaitsForValues => _pages is { IsWaiting: true } || IsStoreReleased;
 
     /// <summary>
-    /// New keys are refused, by a disk, the memory budget or the quota. The budget counts from 99%: data never takes all of it, because the write that would
-    /// cross the limit is refused.
+    /// Whether new keys are rejected because of a disk, the memory budget or the quota. The budget counts as exhausted from 99%, because data never uses all of
+    /// it: the write that would cross the limit is rejected.
     /// </summary>
     internal bool RefusesKeys => DiskPressure != DiskPressure.None || Store is { IsAtQuota: true }
         || (Memory.RefusedFromBytes is > 0 and var limit && Memory.DataBytes >= limit - (limit / 100));
 
-    /// <summary>The store or one of the application's state machines refuses new data.</summary>
+    /// <summary>Whether the store or one of the application's state machines rejects new data.</summary>
     internal bool RefusesGrowth => RefusesKeys || Machines is { RefusesGrowth: true };
 
-    /// <summary>The node has a key, an application's state, or a command that may make one.</summary>
+    /// <summary>Whether the node has a key, an application's state, or an unapplied command that may create either.</summary>
     private bool HoldsData
     {
         get
@@ -389,13 +403,13 @@ public sealed partial class Node
     }
 
     /// <summary>
-    /// One attempt at a command, from a client that has a session of its own. Answered exactly once, through <see cref="IReplySink.OnCommandResult"/>,
-    /// possibly before this returns.
+    /// Submits one attempt at a command, from a client that has its own session. It gets exactly one response, through
+    /// <see cref="IReplySink.OnCommandResult"/>, possibly before this method returns.
     /// </summary>
-    /// <param name="token">Given back with the answer.</param>
+    /// <param name="token">A value that is passed back with the response.</param>
     /// <param name="kind"><see cref="EntryKind.Command"/> or <see cref="EntryKind.RegisterSession"/>.</param>
-    /// <param name="payload">Kept; must not change any more.</param>
-    /// <param name="now">The instant of arrival.</param>
+    /// <param name="payload">The payload of the entry. The node keeps it, so it must not be modified afterwards.</param>
+    /// <param name="now">The time of arrival.</param>
     public void SubmitCommand(ulong token, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
         Write write = Unwrap(ReplyTarget.Sink(token), kind, payload, _raft.Term, _now = now);
@@ -404,30 +418,38 @@ public sealed partial class Node
     }
 
     /// <summary>
-    /// A command carried through by the node's own session: retried across leader changes, applied once. Answered exactly once, through
-    /// <see cref="IReplySink.OnOperationResult"/>, by the deadline at the latest.
+    /// Submits a command through the node's own session, which retries it across leader changes and applies it only once. It gets exactly one response, through
+    /// <see cref="IReplySink.OnOperationResult"/>, no later than the deadline.
     /// </summary>
-    /// <param name="token">Given back with the answer.</param>
-    /// <param name="command">For the state machine; belongs to the node from now on.</param>
+    /// <param name="token">A value that is passed back with the response.</param>
+    /// <param name="command">The command for the state machine. The node takes ownership of it.</param>
     /// <param name="deadline">When to give up.</param>
-    /// <param name="now">The instant of arrival.</param>
+    /// <param name="now">The time of arrival.</param>
     public void SubmitOperation(ulong token, CommandBuffer command, TimeSpan deadline, TimeSpan now) => SubmitFenced(token, command, deadline, fence: 0, now);
 
-    /// <summary>An operation with a fence: unless that is 0, the command is proposed only while this node leads in that term, and is never forwarded.</summary>
+    /// <summary>
+    /// Submits an operation with a fence. Unless the fence is 0, the command is proposed only while this node is the leader in that term, and is never
+    /// forwarded.
+    /// </summary>
     internal void SubmitFenced(ulong token, CommandBuffer command, TimeSpan deadline, long fence, TimeSpan now) =>
         _ownSession.Submit(token, command, deadline, fence, _now = now);
 
-    /// <summary>The caller no longer waits for an operation that has not been answered: it is answered in this pass, as if its deadline had come.</summary>
+    /// <summary>
+    /// Cancels a pending operation whose caller is no longer waiting. The operation gets its response in this pass, as if its deadline had expired.
+    /// </summary>
     public void CancelOperation(ulong token) => _ownSession.Cancel(token);
 
-    /// <summary>Asks when a read may be served. Answered exactly once, through <see cref="IReplySink.OnReadResult"/>, at the pump or later.</summary>
+    /// <summary>
+    /// Asks when a read may be served. The request gets exactly one response, through <see cref="IReplySink.OnReadResult"/>, in the next <see cref="Pump"/> or
+    /// later.
+    /// </summary>
     public void SubmitRead(ulong token, ReadConsistency consistency) => _reader.Submit(token, consistency);
 
-    /// <summary>Carries an operator's order to the leader. It has its result one election timeout after its deadline at the latest.</summary>
+    /// <summary>Sends an admin request to the leader. The request has a result no later than one election timeout after its deadline.</summary>
     public PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline) =>
         SubmitOrder(order, deadline, Access.Published.IsEnabled ? CallerMark.Trusted : default, hasCaughtUp: true);
 
-    /// <summary>The same for a caller from the network; see <see cref="PendingOrder.HasCaughtUp"/>.</summary>
+    /// <summary>Sends an admin request to the leader on behalf of a remote caller. See <see cref="PendingOrder.HasCaughtUp"/>.</summary>
     internal PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline, CallerMark caller, bool hasCaughtUp = false) =>
         _orderClient.Add(new PendingOrder(order, deadline) { Caller = caller, HasCaughtUp = hasCaughtUp });
 
@@ -443,29 +465,32 @@ public sealed partial class Node
         return order;
     }
 
-    /// <summary>A job of <see cref="NodePorts.SubmitCheck"/> has run.</summary>
+    /// <summary>Handles the completion of a job that was passed to <see cref="NodePorts.SubmitCheck"/>.</summary>
     internal void OnChecked(CheckJob job) => _jsonChecks.OnDone(job);
 
-    /// <summary>Whether this node has applied a command before: in its session, or under its idempotency key.</summary>
-    /// <param name="payload">The command behind its session's header, which is zero if it has no session yet.</param>
-    /// <param name="user">Who sends it.</param>
+    /// <summary>Returns whether this node has already applied a command, either in its session or under its idempotency key.</summary>
+    /// <param name="payload">The command, preceded by its session header. The header is zero if the command has no session yet.</param>
+    /// <param name="user">The user who sends the command.</param>
     internal bool IsRepeat(ReadOnlySpan<byte> payload, string user) =>
         SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)
         && (_applier.HasApplied(envelope) || Machines?.Remembers(ClassifiedCommand.Of(envelope.Command), user) == true);
 
-    /// <summary>What state machines would be told of an entry that is proposed at an instant.</summary>
+    /// <summary>Returns the time and date that state machines would see for an entry that is proposed at a given instant.</summary>
     internal ServiceTime ServiceTimeAt(TimeSpan now) => TimesAt(now) is var (time, date) ? new(time, date?.DateMsAt(time) ?? 0) : default;
 
-    /// <summary>What a voter has last reported to this leader; false: nothing in this term, or this node does not lead.</summary>
+    /// <summary>
+    /// Gets the digest that a voter last reported to this leader. Returns false if the voter has reported nothing in this term, or if this node is not the
+    /// leader.
+    /// </summary>
     public bool TryGetReportedDigest(NodeId peer, out long index, out ulong digest) => _digests.TryGetReported(peer, out index, out digest);
 
-    /// <summary>This node's digest at an index; false: it is forgotten, or still to come.</summary>
+    /// <summary>Gets this node's digest at an index. Returns false if the digest has been forgotten, or the index has not been applied yet.</summary>
     internal bool TryGetDigest(long index, out ulong digest) => _applier.TryGetDigest(index, out digest);
 
-    /// <summary>A peer has greeted this node, or answered its greeting, and may have been refused, or have refused this node.</summary>
+    /// <summary>Handles a peer's handshake, or its response to this node's handshake. Either side may have rejected the other.</summary>
     /// <param name="from">The peer.</param>
-    /// <param name="sender">What it says of its directory.</param>
-    /// <param name="now">The instant of arrival.</param>
+    /// <param name="sender">What the peer reports about its data directory.</param>
+    /// <param name="now">The time of arrival.</param>
     public void OnGreeting(NodeId from, in DirectoryStamp sender, TimeSpan now)
     {
         _raft.OnGreeting(from, sender, _now = now);
@@ -476,13 +501,16 @@ public sealed partial class Node
     /// <inheritdoc cref="RaftNode.Suspect"/>
     internal void Suspect(NodeId peer, TimeSpan now) => _raft.Suspect(peer, _now = now);
 
-    /// <summary>A whole frame has come from a peer whose handshake was accepted.</summary>
+    /// <summary>Handles a complete frame from a peer whose handshake was accepted.</summary>
     /// <param name="from">The peer.</param>
-    /// <param name="sender">What the peer said of its directory when it sent this, or when it opened the connection that this came over.</param>
-    /// <param name="frame">Checked for length and checksum; valid during the call only.</param>
-    /// <param name="now">The instant of arrival.</param>
+    /// <param name="sender">
+    /// What the peer reported about its data directory when it sent the frame, or when it opened the connection that carried the frame.
+    /// </param>
+    /// <param name="frame">The frame, whose length and checksum have been verified. It is valid only during the call.</param>
+    /// <param name="now">The time of arrival.</param>
     /// <param name="answering">
-    /// The life of its directory in which the peer answers now at the address that it is known by, wherever the frame comes from; none: nothing answers there.
+    /// The incarnation of the peer that currently responds at the peer's known address, regardless of where the frame came from, or none if nothing responds
+    /// there.
     /// </param>
     public void Deliver(NodeId from, in DirectoryStamp sender, ReadOnlySpan<byte> frame, TimeSpan now, Incarnation answering = default)
     {
@@ -502,30 +530,35 @@ public sealed partial class Node
         if (error != DecodeError.None) _ports.Observer.OnEvent(new UndecodableFrame(from, error));
     }
 
-    /// <summary>Everything up to this ticket is durable.</summary>
+    /// <summary>Reports that every disk write up to and including a ticket is durable.</summary>
     public void OnPersisted(long ticket, TimeSpan now) => _raft.OnPersisted(ticket, _now = now);
 
-    /// <summary>Starts handing leadership to <paramref name="target"/>, or to the best voter when none is named. False when that can't be.</summary>
+    /// <summary>
+    /// Starts transferring leadership to <paramref name="target"/>, or to the best voter if no target is given. Returns false if that is not possible.
+    /// </summary>
     public bool TransferLeadership(NodeId target, TimeSpan now) => _raft.TransferLeadership(target, now);
 
-    /// <summary>Proposes a change of the members: see <see cref="RaftNode.ChangeMembership"/>.</summary>
+    /// <summary>Proposes a membership change. See <see cref="RaftNode.ChangeMembership"/>.</summary>
     public MembershipStatus ChangeMembership(ReadOnlySpan<MembershipChange> changes, TimeSpan now) => _raft.ChangeMembership(changes, now);
 
-    /// <summary>Takes the next step of a replacement, if it can be taken now. Call it again until it is done or refused.</summary>
+    /// <summary>Takes the next step of a member's replacement, if that is possible now. Call it repeatedly until the replacement is done or rejected.</summary>
     public ReplacementStep Advance(Replacement replacement, TimeSpan now)
     {
         ArgumentNullException.ThrowIfNull(replacement);
         return replacement.Advance(_raft, now);
     }
 
-    /// <summary>An operator accepts that acknowledged writes may be lost: see <see cref="RaftNode.AcceptLoss(TimeSpan, ReadOnlySpan{NodeId})"/>.</summary>
+    /// <summary>
+    /// Records that an operator accepts the possible loss of acknowledged writes. See <see cref="RaftNode.AcceptLoss(TimeSpan, ReadOnlySpan{NodeId})"/>.
+    /// </summary>
     public LossAnswer AcceptLoss(TimeSpan now, params ReadOnlySpan<NodeId> givenUp) => _gaps.AcceptLoss(givenUp, now);
 
-    /// <summary>What <see cref="AcceptLoss"/> would answer now, and what it would cost.</summary>
+    /// <summary>Returns what <see cref="AcceptLoss"/> would return now, and what would be lost.</summary>
     internal (LossAnswer Answer, LossCost Cost) PreviewLoss(ReadOnlySpan<NodeId> givenUp) => _gaps.PreviewLoss(givenUp, HoldsData);
 
     /// <summary>
-    /// Refuses new work and answers what waits; the protocol goes on, so that a transfer can finish. Not undone.
+    /// Starts rejecting new work, and responds to pending requests. The protocol keeps running, so that a leadership transfer can finish. This cannot be
+    /// undone.
     /// </summary>
     public void BeginStopping(TimeSpan now)
     {
@@ -547,7 +580,7 @@ public sealed partial class Node
         else _forwarder.Forward(write, now);
     }
 
-    /// <summary>Without a session: a control command that is applied twice changes nothing the second time.</summary>
+    /// <summary>Submits a control command. It needs no session, because applying a control command a second time changes nothing.</summary>
     private void SubmitControl(byte[] command)
     {
         if (_condition.Serves) Submit(ReplyTarget.Nobody, EntryKind.Command, CommandBuffer.Copy(command).Fill(0, 0, 0), _now);

@@ -3,31 +3,31 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes;
 
-/// <summary>What a node knows of its own troubles, and the advice that follows from it.</summary>
+/// <summary>The problems that a node knows it has, and the advice that follows from them.</summary>
 internal readonly record struct NodeHealth
 {
-    /// <summary>Its state differs from another node's, and no majority has decided yet.</summary>
+    /// <summary>Whether the node's state differs from another node's, and no majority has decided yet which is correct.</summary>
     public required bool IsInDoubt { get; init; }
 
     public required DirectoryStanding Standing { get; init; }
 
-    /// <summary>It lacks part of what it has acknowledged.</summary>
+    /// <summary>Whether the node is missing data that it has acknowledged.</summary>
     public required bool IsRecovering { get; init; }
 
-    /// <summary>It has found that a majority of the voters is recovering, and no loss has been accepted since.</summary>
+    /// <summary>Whether the node has found that a majority of the voters is recovering, and no data loss has been accepted since.</summary>
     public required bool IsMajorityLost { get; init; }
 
     public required bool KnowsLeader { get; init; }
 
     public required bool IsDiskFull { get; init; }
 
-    /// <summary>The leader's state does not fit on its disk, which holds up a node that is to become a member.</summary>
+    /// <summary>Whether the leader's state does not fit on this node's disk, which blocks a node that is to become a member.</summary>
     public required bool LacksRoomForState { get; init; }
 
-    /// <summary>Its leader is sending it a state, or entries that it lacks.</summary>
+    /// <summary>Whether the leader is sending this node a snapshot, or entries that it lacks.</summary>
     public required bool IsCatchingUp { get; init; }
 
-    /// <summary>With several troubles, the advice is for the one that has to be dealt with first.</summary>
+    /// <summary>The advice for the operator. If there are several problems, it addresses the one that must be dealt with first.</summary>
     public Advice Advice => IsInDoubt ? Advice.StartAllNodes : Standing switch
     {
         DirectoryStanding.Member when IsRecovering => IsMajorityLost && !KnowsLeader ? Advice.RestoreMajority : Advice.AwaitLeader,

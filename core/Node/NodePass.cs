@@ -3,22 +3,22 @@ using System.ComponentModel;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// The order of a pass, the same under threads and under the simulator. What has arrived is stepped first, then the clock's time passes, then the node decides,
-/// sends, applies and publishes (<see cref="Node.Pump"/>), and only then are callers woken, once each.
+/// Defines the order of a pass, which is the same with real threads as in the simulator. The node first processes the inputs that have arrived, and then
+/// advances its clock. It then decides, sends, applies and publishes (<see cref="Node.Pump"/>). Only then are callers woken, once each.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodePass(Node node, IPassPort port)
 {
-    /// <summary>Passes so far.</summary>
+    /// <summary>The number of passes so far.</summary>
     public long Count { get; private set; }
 
-    /// <summary>One pass.</summary>
+    /// <summary>Runs one pass.</summary>
     public void Run()
     {
         port.TakeArrivals();
 
-        // The clock is read after the arrivals are taken, so that none of them is stamped with an instant before it was sent: a follower protects a
-        // leader, and with it the leader's lease, from the stamp on.
+        // The clock is read after the arrivals are taken, so that none of them gets a timestamp from before it was sent. A follower protects a leader, and
+        // therefore the leader's lease, starting from that timestamp.
         TimeSpan now = port.Now;
         port.StepArrivals(now);
         node.Tick(now);
@@ -33,22 +33,24 @@ public sealed class NodePass(Node node, IPassPort port)
     }
 }
 
-/// <summary>The world around a pass. Called on the loop.</summary>
+/// <summary>The environment in which a pass runs. Its members are called on the event loop.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPassPort
 {
     /// <summary>The node's monotonic clock.</summary>
     TimeSpan Now { get; }
 
-    /// <summary>Waits until something has arrived, or until the node's deadline (<see cref="Node.NextDeadline"/>), and takes what has arrived.</summary>
+    /// <summary>
+    /// Waits until an input has arrived, or until the node's deadline (<see cref="Node.NextDeadline"/>), and takes the inputs that have arrived.
+    /// </summary>
     void TakeArrivals();
 
-    /// <summary>Steps the node with what was taken, in order.</summary>
+    /// <summary>Passes the inputs that were taken to the node, in order.</summary>
     void StepArrivals(TimeSpan now);
 
-    /// <summary>What was sent leaves, where it has not left already: the sender of a link may have taken it as soon as it was sent.</summary>
+    /// <summary>Flushes the messages that have not gone out yet. A link's sender may already have picked up a message as soon as it was queued.</summary>
     void FlushLinks();
 
-    /// <summary>Callers whose answers have gathered are woken.</summary>
+    /// <summary>Wakes the callers that have responses waiting.</summary>
     void WakeCallers();
 }

@@ -13,22 +13,23 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes;
 
 /// <summary>What a node starts from.</summary>
-/// <param name="Id">The node's number.</param>
-/// <param name="Membership">The members, as a new directory is told; those in the log or the snapshot go before these.</param>
-/// <param name="Options">Limits and times.</param>
-/// <param name="HardState">As recovered from storage.</param>
-/// <param name="Log">As recovered from storage; owned by the node from here on.</param>
-/// <param name="StateMachine">Empty; the node restores the snapshot into it and applies the log.</param>
-/// <param name="Snapshot">The newest durable one; none: there is none.</param>
-/// <param name="Restore">What that snapshot holds; null without one.</param>
-/// <param name="Recovery">Why what was recovered may lack what this node has acknowledged.</param>
-/// <param name="Pieces">What else of the log can be read (<see cref="LogRecovery.Pieces"/>); null: nothing.</param>
-/// <param name="MayBeFilled">Peers may fill the gaps before the last of them.</param>
+/// <param name="Id">The node's ID.</param>
+/// <param name="Membership">The membership that a new data directory starts with. A membership in the log or the snapshot takes precedence.</param>
+/// <param name="Options">The node's limits and timeouts.</param>
+/// <param name="HardState">The hard state that was recovered from storage.</param>
+/// <param name="Log">The log that was recovered from storage. The node takes ownership of it.</param>
+/// <param name="StateMachine">An empty state machine. The node restores the snapshot into it, and applies the log.</param>
+/// <param name="Snapshot">The newest durable snapshot, or none if there is no snapshot.</param>
+/// <param name="Restore">The contents of that snapshot, or null if there is no snapshot.</param>
+/// <param name="Recovery">The reason why the recovered data may lack something that this node has acknowledged.</param>
+/// <param name="Pieces">The other parts of the log that can be read (<see cref="LogRecovery.Pieces"/>), or null if there are none.</param>
+/// <param name="MayBeFilled">Whether the gaps before the last of those parts may be repaired from peers' copies.</param>
 /// <param name="Directory">
-/// The directory that all this was recovered from, in which life; and the history that it is said to belong to where its log does not say so yet.
+/// The data directory that all this was recovered from, with its incarnation. It also names the lineage that the directory is assumed to belong to, if its log
+/// does not record one yet.
 /// </param>
-/// <param name="Committed">Up to where the log is known to be committed; 0: what the snapshot covers, and no more is known.</param>
-/// <param name="Listed">What the configuration file lists; null: <paramref name="Membership"/>.</param>
+/// <param name="Committed">The index up to which the log is known to be committed, or 0 if only the entries in the snapshot are known to be.</param>
+/// <param name="Listed">The membership that the configuration file lists, or null to use <paramref name="Membership"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct NodeStart(
     NodeId Id, Membership Membership, NodeOptions Options, HardState HardState, RaftLog Log, IStateMachine StateMachine,
@@ -36,9 +37,11 @@ public readonly record struct NodeStart(
     IReadOnlyList<IReadOnlyList<Entry>>? Pieces = null, bool MayBeFilled = false, DirectoryStamp Directory = default, long Committed = 0,
     Membership? Listed = null)
 {
-    /// <summary>Told how many of the committed entries after the snapshot the start has applied, and how many there are.</summary>
+    /// <summary>
+    /// A progress callback. It receives the number of committed entries after the snapshot that startup has applied so far, and their total number.
+    /// </summary>
     internal Action<long, long>? OnApplying { get; init; }
 
-    /// <summary>Null: the storage of snapshots cannot keep the images of state machines.</summary>
+    /// <summary>The files for the images of state machines, or null if the snapshot storage cannot keep such images.</summary>
     internal IImageFiles? ImageFiles { get; init; }
 }

@@ -4,17 +4,21 @@ using DEngine.Core.Raft;
 
 namespace DEngine.Core.Nodes;
 
-/// <summary>Gives the batch of each pass to the disk, and holds the promises that rest on it, such as votes and acknowledgements, until it is durable (D1).</summary>
+/// <summary>
+/// Submits each pass's batch to the disk, and holds the messages that depend on it, such as votes and acknowledgments, until it is durable (D1).
+/// </summary>
 internal sealed class Persister(RaftNode raft, IPersistence disk, MessageSender sender)
 {
     private readonly Stack<PersistBatch> _spareBatches = new();
     private readonly Queue<(long Ticket, PersistBatch Batch)> _submitted = new();
     private readonly HeldPromises _held = new();
 
-    /// <summary>Messages that wait for the disk.</summary>
+    /// <summary>The number of messages that are waiting for the disk.</summary>
     public int HeldCount => _held.Count;
 
-    /// <summary>Submits Raft's batch, which is not empty. <see cref="LogWork"/> writes it, and its ticket returns through <see cref="Node.OnPersisted"/>.</summary>
+    /// <summary>
+    /// Submits Raft's batch, which must not be empty. <see cref="LogWork"/> writes it, and its ticket returns through <see cref="Node.OnPersisted"/>.
+    /// </summary>
     public void Submit()
     {
         raft.SealPersist();
@@ -24,7 +28,10 @@ internal sealed class Persister(RaftNode raft, IPersistence disk, MessageSender 
         disk.Submit(batch);
     }
 
-    /// <summary>Holds this pass's promises under the latest ticket, which covers all that is in memory now. Sends the promises whose ticket is back.</summary>
+    /// <summary>
+    /// Holds this pass's messages that depend on the disk, such as votes and acknowledgments, under the latest ticket, which covers everything that is now in
+    /// memory. Then sends those whose ticket is durable.
+    /// </summary>
     public void SendPromises()
     {
         _held.Add(raft.LastTicket, raft.Effects.AfterPersist);

@@ -4,10 +4,12 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Core.Nodes;
 
-/// <summary>What the node may do for its callers at present. All parts of the node go by these answers.</summary>
+/// <summary>Determines what the node may currently do for its callers. All components of the node rely on these conditions.</summary>
 internal sealed class ServingCondition(RaftNode raft, Applier applier, DigestComparison digests)
 {
-    /// <summary>What the node may have shown before its start. A damaged page can keep the start from applying that far.</summary>
+    /// <summary>
+    /// The highest index that the node may have exposed to readers before it restarted. A corrupted page can prevent startup from applying that far.
+    /// </summary>
     private readonly long _shownIndex = raft.CommitIndex;
 
     public bool IsStopping { get; private set; }
@@ -15,16 +17,22 @@ internal sealed class ServingCondition(RaftNode raft, Applier applier, DigestCom
     /// <inheritdoc cref="DigestComparison.IsInDoubt"/>
     public bool IsInDoubt => digests.IsInDoubt;
 
-    /// <summary>The node takes new requests. A leader checks them against its store, so it takes none while that is released.</summary>
+    /// <summary>Whether the node accepts new requests. A leader checks requests against its store, so it accepts none while the store is released.</summary>
     public bool Serves => !IsStopping && !IsInDoubt && !(raft.IsLeader && applier.IsStoreReleased);
 
-    /// <summary>The same, and it can expect the log to reach it. Otherwise waiting here does not help a caller, and another node may serve.</summary>
+    /// <summary>
+    /// Whether the node accepts new requests and can also expect to receive the log. Otherwise, waiting at this node does not help a caller, and another node
+    /// may be able to serve it.
+    /// </summary>
     public bool ServesAsMember => Serves && raft.IsMember && !raft.IsOutside;
 
-    /// <summary>The node may add entries of its own to the log, such as the end of a lease, if its disk has room.</summary>
+    /// <summary>Whether the node may append its own entries to the log, such as a lease expiration, provided that its disk has free space.</summary>
     public bool MayPropose => raft.IsLeader && Serves;
 
-    /// <summary>An eventual read may see the state: it is not in doubt, and not older than what the node may have shown before its start (R8).</summary>
+    /// <summary>
+    /// Whether an eventual read may see the state. There must be no unresolved digest mismatch, and the state must not be older than what the node may have
+    /// exposed before it restarted (R8).
+    /// </summary>
     public bool MayShow => !IsInDoubt && applier.AppliedIndex >= _shownIndex && raft.MayShow(applier.AppliedIndex);
 
     public void BeginStopping() => IsStopping = true;

@@ -1,8 +1,9 @@
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Things that wait for an answer, under ids that count up from an unpredictable start (an answer to an earlier life of this node finds
-/// nothing, BUGS R5). All wait equally long, so they expire in the order in which they came. A ring: no hashing, order is always that of arrival.
+/// Holds items that are waiting for a response. Their IDs count up from an unpredictable start, so a response to an earlier incarnation of this node matches
+/// nothing (BUGS R5). All items have the same timeout, so they expire in the order of arrival. The table is a ring buffer, which needs no hashing and always
+/// keeps that order.
 /// </summary>
 internal sealed class WaitingTable<T>(ulong firstId)
 {
@@ -10,10 +11,10 @@ internal sealed class WaitingTable<T>(ulong firstId)
     private ulong _first = firstId;
     private ulong _next = firstId;
 
-    /// <summary>How many are waiting.</summary>
+    /// <summary>The number of waiting items.</summary>
     public int Count { get; private set; }
 
-    /// <summary>When the oldest expires; null when nothing waits.</summary>
+    /// <summary>The time at which the oldest item expires, or null if nothing is waiting.</summary>
     public TimeSpan? NextDeadline
     {
         get
@@ -46,7 +47,7 @@ internal sealed class WaitingTable<T>(ulong firstId)
         return true;
     }
 
-    /// <summary>Removes the oldest if it has expired at <paramref name="now"/>.</summary>
+    /// <summary>Removes the oldest item if it has expired at <paramref name="now"/>.</summary>
     public bool TryRemoveExpired(TimeSpan now, out T item)
     {
         if (NextDeadline is { } deadline && deadline <= now)
@@ -59,7 +60,7 @@ internal sealed class WaitingTable<T>(ulong firstId)
         return false;
     }
 
-    /// <summary>Removes the oldest, expired or not.</summary>
+    /// <summary>Removes the oldest item, whether or not it has expired.</summary>
     public bool TryRemoveOldest(out T item) => TryRemoveExpired(TimeSpan.MaxValue, out item);
 
     private T Take(ulong id)

@@ -11,8 +11,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Knows whether logins are required when the applied state does not. While the node's <see cref="LoginRule"/> says so and its state lacks the entry, callers
-/// are judged as if it were there (A2). A leader that finds the entry given up writes it again (A3).
+/// Tracks whether authentication is required, in the cases where the applied state does not show it. While the node's <see cref="LoginRule"/> requires
+/// authentication and its state lacks the entry that enabled it, callers are authorized as if that entry were present (A2). A leader that finds that the entry
+/// has been lost writes it again (A3).
 /// </summary>
 internal sealed class LoginKeeper(RaftNode raft, Applier applier)
 {
@@ -23,7 +24,7 @@ internal sealed class LoginKeeper(RaftNode raft, Applier applier)
 
     private AccessControl Access => applier.Access;
 
-    /// <summary>A node without data or without a store has no users, so it only passes the rule on.</summary>
+    /// <summary>Whether this node has user data. A node without data or without a store has none, and only passes the rule on.</summary>
     private bool HasUsers => applier.HasStore && !raft.LacksData;
 
     public void OnGreeting(in DirectoryStamp sender)
@@ -32,9 +33,9 @@ internal sealed class LoginKeeper(RaftNode raft, Applier applier)
         if (isOurs && sender.Logins.At > raft.Logins.At) raft.OnLoginRule(sender.Logins);
     }
 
-    /// <summary>At the start, and at the end of each pass.</summary>
-    /// <param name="mayPropose">The node is not stopping, trusts its state, and has room on its disk.</param>
-    /// <param name="now">The instant of the pass.</param>
+    /// <summary>Updates the authentication rule. Call it at startup, and at the end of each pass.</summary>
+    /// <param name="mayPropose">Whether the node is not stopping, trusts its state, and has free disk space.</param>
+    /// <param name="now">The time of the pass.</param>
     public void Tick(bool mayPropose, TimeSpan now)
     {
         AccessState state = Access.State;
@@ -47,21 +48,24 @@ internal sealed class LoginKeeper(RaftNode raft, Applier applier)
         AccessState? from = isMissing ? state : null;
         if (from != _presumedFrom) Access.Presume((_presumedFrom = from) is null ? null : Presumed(state));
 
-        // A leader has every committed entry of earlier terms, so this one is not merely late.
+        // A leader has every committed entry of earlier terms, so the missing entry is lost, and not merely delayed.
         bool isLost = isMissing && applier.Applied.Term == raft.Term && raft.Logins.At.Term < raft.Term;
         if (isLost && mayPropose && raft.TakesProposals && (_proposed.Term != raft.Term || _proposed.Index <= applier.AppliedIndex)) RequireAgain(now);
     }
 
-    /// <summary>The users that decide on a login or on administration; null: the node lags behind its leader, and cannot tell.</summary>
-    /// <param name="hasCaughtUp">A linearizable read has been confirmed since the request came.</param>
-    /// <param name="isJudgedAgain">The request can take effect only at the leader.</param>
+    /// <summary>
+    /// Returns the user data against which an authentication attempt or an admin request is checked, or null if the node may lag behind its leader and cannot
+    /// decide.
+    /// </summary>
+    /// <param name="hasCaughtUp">Whether a linearizable read has been confirmed since the request arrived.</param>
+    /// <param name="isJudgedAgain">Whether the request can take effect only at the leader, which authorizes it again.</param>
     public AccessState? Deciding(bool hasCaughtUp, bool isJudgedAgain)
     {
         (AccessState required, AccessState newest) = Foresee();
         if (!required.IsEnabled) required = Access.Published;
         if (hasCaughtUp || !HasUsers) return required;
 
-        // Logins may have been turned on behind the end of this log, and a backup of it would give away root's hash.
+        // Authentication may have been enabled after the end of this log, and a backup of this node would then disclose root's password hash.
         if (!required.IsEnabled && !isJudgedAgain && RootAccount.IsIn(newest)) required = Presumed(newest);
         bool lags = !raft.IsLeader && !raft.Leader.IsNone && raft.ProtectsLeader();
         return required.IsEnabled && lags && !(isJudgedAgain && raft.KnowsCallers(raft.Leader)) ? null : required;
@@ -74,7 +78,7 @@ internal sealed class LoginKeeper(RaftNode raft, Applier applier)
 
     private void RequireAgain(TimeSpan now)
     {
-        // The loss may have taken the upgrade too.
+        // The data loss may also have undone the feature level upgrade.
         if (raft.Membership.Level < FeatureLevel.Second)
         {
             _ = raft.RaiseFeatureLevel(now, out _);
@@ -90,8 +94,9 @@ internal sealed class LoginKeeper(RaftNode raft, Applier applier)
     }
 
     /// <summary>
-    /// A node without a leader may hold the entry that turns logins on, and not know that it is committed. Then the last users in its log that required a login
-    /// count. A later entry that turns logins off does not, for it may be a repeat that is never applied.
+    /// Looks ahead at the unapplied log. A node without a leader may hold the entry that enables authentication without knowing that it is committed. In that
+    /// case, the last user data in its log that required authentication is used. A later entry that disables authentication is ignored, because it may be a
+    /// retry that is never applied.
     /// </summary>
     private (AccessState Required, AccessState Newest) Foresee()
     {

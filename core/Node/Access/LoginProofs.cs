@@ -5,39 +5,46 @@ using DEngine.Protocol.Access;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// The passwords that have been right and the tokens that are in use, at this node or at a peer. They are in memory only, and no entry depends on them: a lost
-/// proof costs one more login. A proof grants no right, for each check still looks its user up (A1). The loop's thread changes them, and any thread reads.
+/// Caches the passwords that have been verified and the tokens that are in use, at this node or at a peer. These proofs are kept only in memory, and no entry
+/// depends on them, so losing one only costs another authentication. A proof grants no permissions, because every check still looks up its user (A1). Only the
+/// event loop changes the proofs, and any thread may read them.
 /// </summary>
 internal sealed class LoginProofs
 {
-    /// <summary>A further token keeps the end that it was issued with. Passwords have as much room again, which is more than there can be users.</summary>
+    /// <summary>
+    /// The maximum number of token proofs. Any further token keeps the expiration time that it was issued with. Passwords have the same capacity in addition,
+    /// which exceeds the maximum number of users.
+    /// </summary>
     public const int TokensMax = 32_768;
 
     private const long GraceMsMax = 1000;
 
     private ImmutableDictionary<(long Login, UInt128 Id), long> _ends = ImmutableDictionary<(long, UInt128), long>.Empty;
 
-    /// <summary>The wall clock, by which tokens end on all nodes. Any thread may call it.</summary>
+    /// <summary>The wall clock, by which tokens expire on all nodes. Any thread may call it.</summary>
     public Func<long> UnixMs { get; set; } = static () => 0;
 
     public int Count => _ends.Count;
 
-    /// <summary>In no particular order.</summary>
+    /// <summary>All proofs, in no particular order.</summary>
     public IEnumerable<LoginProof> All => _ends.Select(static end => new LoginProof(end.Key.Login, end.Key.Id, end.Value));
 
-    /// <summary>Whether a node has verified this password.</summary>
+    /// <summary>Returns whether a node has verified this password.</summary>
     public bool Knows(in LoginProof password) => Volatile.Read(ref _ends).ContainsKey((password.Login, password.Id));
 
-    /// <param name="token">With the end that it was issued with.</param>
-    /// <param name="atMs">In Unix milliseconds.</param>
+    /// <param name="token">The token, with the expiration time that it was issued with.</param>
+    /// <param name="atMs">The time to check, in Unix milliseconds.</param>
     public bool IsValid(in LoginProof token, long atMs) => EndOf(token) > atMs;
 
     /// <summary>
-    /// What a use of a token adds; null: nothing. A renewal gives a tenth more than the lifetime, so a busy token needs ten in a lifetime. A use in the first
-    /// second needs none, which spares the tokens of single commands. With 300 s, a use at 20 s moves the end to 350 s, and the next that counts is at 51 s.
+    /// Returns the renewed proof that results from using a token, or null if the token is not renewed. A renewal lasts a tenth longer than the lifetime, so a
+    /// busy token needs ten renewals per lifetime. A use in the first second needs none, which avoids renewing tokens that serve a single command. For example,
+    /// with a lifetime of 300 s, a use at 20 s moves the expiration to 350 s, and the next use that renews the token is at 51 s.
     /// </summary>
-    /// <param name="token">With the end that it was issued with. One that has ended stays so, also on a stream that is still open.</param>
-    /// <param name="lifetimeMs">For how long an unused token is valid.</param>
+    /// <param name="token">
+    /// The token, with the expiration time that it was issued with. An expired token stays expired, even on a stream that is still open.
+    /// </param>
+    /// <param name="lifetimeMs">How long an unused token is valid.</param>
     public LoginProof? RenewalOf(in LoginProof token, long lifetimeMs)
     {
         (long nowMs, long tenthMs) = (UnixMs(), lifetimeMs / 10);
@@ -45,7 +52,10 @@ internal sealed class LoginProofs
         return leftMs > 0 && leftMs < lifetimeMs - Math.Min(tenthMs, GraceMsMax) ? token with { EndMs = nowMs + lifetimeMs + tenthMs } : null;
     }
 
-    /// <summary>The later of two ends counts, so proofs may come in any order and any number of times. False: it adds nothing, or there is no room.</summary>
+    /// <summary>
+    /// Adds a proof. The later of two expiration times wins, so proofs may arrive in any order and any number of times. Returns false if the proof adds nothing
+    /// or has expired, or if the cache is full.
+    /// </summary>
     public bool TryAdd(in LoginProof proof, AccessState users)
     {
         bool isNews = _ends.TryGetValue((proof.Login, proof.Id), out long endMs)
@@ -62,7 +72,10 @@ internal sealed class LoginProofs
         Volatile.Write(ref _ends, _ends.RemoveRange(All.Where(proof => HasEnded(proof, users, nowMs)).Select(static proof => (proof.Login, proof.Id))));
     }
 
-    /// <summary>A login beyond the applied state is kept: the proof may have overtaken its entry.</summary>
+    /// <summary>
+    /// Returns whether a proof has expired or its credentials no longer exist. A proof for credentials that are newer than the applied state is kept, because
+    /// it may have arrived before their entry.
+    /// </summary>
     private static bool HasEnded(in LoginProof proof, AccessState users, long nowMs) =>
         proof.EndMs <= nowMs || (proof.Login <= users.Revision && users.FindLogin(proof.Login) is null);
 

@@ -11,25 +11,28 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Gives every member with data the <see cref="LoginProofs"/> of the others, from feature level 0.3 on. So the clients of a node that fails need no slow hash at
-/// the next one, and their tokens go on there. A new proof is sent at once. All are sent over a new connection, and now and then in case a frame was dropped.
+/// Shares each node's <see cref="LoginProofs"/> with every other member that stores data, from feature level 0.3. When a node fails, its clients then need no
+/// slow password hash at the next node, and their tokens remain valid there. A new proof is sent immediately. All proofs are sent over a new connection, and
+/// periodically in case a frame was dropped.
 /// </summary>
 internal sealed class LoginSharing(RaftNode raft, AccessControl access, MessageSender sender, INetwork network)
 {
     private const int ProofsPerNoticeMax = 256;
 
-    /// <summary>Between two repeats. Each proof adds a millisecond, which bounds the traffic to a peer at 32 KB a second.</summary>
+    /// <summary>
+    /// The minimum interval at which all proofs are sent again. Each proof adds a millisecond, which limits the traffic to a peer to 32 KB per second.
+    /// </summary>
     private static readonly TimeSpan RepeatIntervalMin = TimeSpan.FromSeconds(5);
 
     private readonly List<LoginProof> _news = [];
 
-    /// <summary>The peers that have been sent all but the news.</summary>
+    /// <summary>The peers that have been sent every proof except the new ones.</summary>
     private readonly HashSet<NodeId> _told = [];
     private TimeSpan _repeatAt;
 
     public LoginProofs Proofs { get; } = new();
 
-    /// <summary>This node has verified a password, or seen a token in use. False: that adds nothing.</summary>
+    /// <summary>Adds a proof after this node has verified a password, or seen a token in use. Returns false if the proof adds nothing.</summary>
     public bool Add(in LoginProof proof)
     {
         bool isNews = Proofs.TryAdd(proof, access.State);
@@ -37,7 +40,7 @@ internal sealed class LoginSharing(RaftNode raft, AccessControl access, MessageS
         return isNews;
     }
 
-    /// <summary>The peer may have restarted, and lost its proofs.</summary>
+    /// <summary>Schedules all proofs to be sent to a peer after a handshake, because the peer may have restarted and lost them.</summary>
     public void OnGreeting(NodeId from) => _told.Remove(from);
 
     public void OnNotice(NodeId from, ReadOnlySpan<byte> proofs)
@@ -46,7 +49,7 @@ internal sealed class LoginSharing(RaftNode raft, AccessControl access, MessageS
         for (int at = 0; at < proofs.Length; at += LoginProof.Bytes) _ = Proofs.TryAdd(LoginProof.Read(proofs[at..]), access.State);
     }
 
-    /// <summary>At the end of each pass. Heartbeats cause enough passes, so it has no deadline of its own.</summary>
+    /// <summary>Sends proofs to peers. Call it at the end of each pass. Heartbeats cause enough passes, so it needs no deadline of its own.</summary>
     public void Tick(TimeSpan now)
     {
         if (Proofs.Count == 0) return;

@@ -2,6 +2,6 @@ using DEngine.Core.Output;
 
 namespace DEngine.Core.Nodes;
 
-/// <summary>An accepted loss has given up the entry that turned logins on, and this leader writes it again.</summary>
-/// <param name="HasRootPassword">The entries that are left hold a password of root.</param>
+/// <summary>Reports that an accepted data loss has discarded the entry that enabled authentication, and that this leader is writing it again.</summary>
+/// <param name="HasRootPassword">Whether the remaining entries contain a password for root.</param>
 internal sealed record LoginsRequiredAgain(bool HasRootPassword) : NodeEvent;

@@ -6,33 +6,36 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Service;
 
-/// <summary>What follows when a read has been made.</summary>
+/// <summary>What to do after a read has been performed.</summary>
 internal enum AfterRead : byte
 {
     Answer,
     Refuse,
 
-    /// <summary>Only a node that lags may have said that: confirm a linearizable read, and read again.</summary>
+    /// <summary>The result may be due to this node's lag, so confirm a linearizable read, and read again.</summary>
     ReadAgain,
 }
 
 /// <summary>
-/// Whether a caller may make a request: the one check above the loop. A node may lag behind a grant, so it catches up once before it refuses. It may lag behind a
-/// withdrawal too, so a read is judged again behind the reading, a command when it is applied, and an order by the leader (A1).
+/// Decides whether a caller may make a request. This is the only authorization check outside the event loop. A node may not have applied a grant yet, so it
+/// catches up once before it rejects a request. It may not have applied a revocation either, so a read is authorized again after it has been performed, a
+/// command when it is applied, and an admin request by the leader (A1).
 /// </summary>
-/// <param name="Verdict">By the rights that were given.</param>
-/// <param name="Mark">Names the caller to the log and the leader; <c>default</c>: logins are off.</param>
+/// <param name="Verdict">The result according to the permissions that were passed in.</param>
+/// <param name="Mark">Identifies the caller to the log and the leader. It is <c>default</c> if authentication is disabled.</param>
 internal readonly record struct Admission(AccessVerdict Verdict, CallerMark Mark)
 {
     public bool IsAllowed => Verdict == AccessVerdict.Allowed;
 
-    /// <summary>The request is denied according to user data that may be outdated. The caller is told that the node is not ready instead.</summary>
+    /// <summary>
+    /// Whether the request is denied according to user data that may be outdated. If so, the caller is told that the node is not ready instead.
+    /// </summary>
     public bool IsUnconfirmed { get; init; }
 
-    /// <param name="rights">As they are now.</param>
-    /// <param name="caller">Who asks.</param>
-    /// <param name="request">What for.</param>
-    /// <param name="answer">Of a query, once it is there.</param>
+    /// <param name="rights">The current users and permissions.</param>
+    /// <param name="caller">The sender of the request.</param>
+    /// <param name="request">The request to authorize.</param>
+    /// <param name="answer">The result of a query, once it is available.</param>
     public static Admission Of(AccessState rights, ICaller caller, in StoreRequest request, StoreAnswer? answer = null)
     {
         if (!rights.IsEnabled) return default;
@@ -52,7 +55,10 @@ internal readonly record struct Admission(AccessVerdict Verdict, CallerMark Mark
         return new(isAllowed ? AccessVerdict.Allowed : AccessVerdict.Denied, mark);
     }
 
-    /// <summary>For an admission by rights that were taken after the state was read, so that they are never the older of the two.</summary>
+    /// <summary>
+    /// Decides what to do with the result of a read. The admission must be based on permissions that were fetched after the state was read, so that they are
+    /// never older than the state.
+    /// </summary>
     public AfterRead After(StoreAnswer? answer, ReadConsistency consistency) =>
         !IsAllowed ? AfterRead.Refuse
         : answer is { MayBeOutdated: true } or { Access: not null } && consistency != ReadConsistency.Linearizable ? AfterRead.ReadAgain

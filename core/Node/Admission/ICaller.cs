@@ -3,9 +3,9 @@ using DEngine.Protocol.Access;
 
 namespace DEngine.Core.Service;
 
-/// <summary>Who sends a request. Each check looks it up in the rights of that moment.</summary>
+/// <summary>The sender of a request. Each check looks the caller up in the current user data.</summary>
 internal interface ICaller
 {
-    /// <summary><c>default</c>: it has no valid login there.</summary>
+    /// <summary>Returns the caller's mark, or <c>default</c> if the caller has no valid credentials in the given user data.</summary>
     CallerMark MarkIn(AccessState rights);
 }

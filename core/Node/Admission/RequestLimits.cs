@@ -8,10 +8,10 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Service;
 
-/// <summary>Holds what a client has encoded to the node's limits, which the client may not know.</summary>
+/// <summary>Validates the requests that a client has encoded against the node's limits, which the client may not know.</summary>
 internal sealed class RequestLimits(TxnRules rules)
 {
-    /// <summary>Why a query that came over the network is not answered; null: it is.</summary>
+    /// <summary>Returns the reason why a query from the network is rejected, or null if it is valid.</summary>
     public RequestMistake? MistakeOf(StoreQuery query) => query switch
     {
         StoreQuery.Ranges ranges when ranges.Queries.Count > rules.PartsMax =>
@@ -22,18 +22,20 @@ internal sealed class RequestLimits(TxnRules rules)
         _ => null,
     };
 
-    /// <summary>Whether a command that came over the network may enter the log.</summary>
+    /// <summary>Returns whether a command from the network may enter the log.</summary>
     public bool MayPropose(EntryKind kind, ReadOnlySpan<byte> payload) => RefusalOf(kind, payload) is null;
 
-    /// <summary>The same for a node that asks <see cref="RefusalOfTransaction"/> itself, so that a transaction is parsed once.</summary>
+    /// <summary>
+    /// Like <see cref="MayPropose"/>, but for a node that calls <see cref="RefusalOfTransaction"/> itself, so that a transaction is parsed only once.
+    /// </summary>
     public bool MaySubmit(EntryKind kind, ReadOnlySpan<byte> payload) =>
         kind == EntryKind.Command && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) && StoreCommand.IsTransaction(envelope.Command)
             ? envelope.Command.Length <= rules.TransactionBytesMax
             : MayPropose(kind, payload);
 
-    /// <summary>Why a transaction may not enter the log; null: it may, or the command is none.</summary>
-    /// <param name="command">Of a write.</param>
-    /// <param name="parser">The loop's, if the node has a store.</param>
+    /// <summary>Returns the reason why a transaction may not enter the log, or null if it may or the command is not a transaction.</summary>
+    /// <param name="command">The command of a write.</param>
+    /// <param name="parser">The event loop's parser, or null if the node has no store.</param>
     public Refusal? RefusalOfTransaction(in UnwrappedCommand command, CommandParser? parser)
     {
         if (!StoreCommand.IsTransaction(command.Body)) return null;
@@ -41,7 +43,7 @@ internal sealed class RequestLimits(TxnRules rules)
         return RefusalOf(parser is null ? StoreCommand.TryRead(command.Body) : parser.Read(command.Body));
     }
 
-    /// <summary>Why a command that came over the network may not enter the log; null: it may.</summary>
+    /// <summary>Returns the reason why a command from the network may not enter the log, or null if it may.</summary>
     public Refusal? RefusalOf(EntryKind kind, ReadOnlySpan<byte> payload)
     {
         if (kind == EntryKind.RegisterSession) return payload.IsEmpty ? null : Refusal.Unreadable;
@@ -57,7 +59,9 @@ internal sealed class RequestLimits(TxnRules rules)
 
     private static Refusal? Refuse(RequestMistake? mistake) => mistake is null ? null : Refusal.BeyondLimits(mistake.Message);
 
-    /// <summary>The other kinds of <see cref="ServiceCommand"/> are exempt from rights, so only a node may write them.</summary>
+    /// <summary>
+    /// Accepts only a remote call. The other kinds of <see cref="ServiceCommand"/> are exempt from permission checks, so only a node may write them.
+    /// </summary>
     private Refusal? RefusalOfCall(ReadOnlySpan<byte> named) =>
         NamePrefix.IsValid(NamePrefix.NameIn(named)) && ServiceCommand.TryRead(NamePrefix.After(named).ToArray()) is ServiceCommand.Call { IsRemote: true } call
             ? Refuse(rules.MistakeOfValue(call.Json.Length)) : Refusal.Unreadable;

@@ -4,32 +4,32 @@ namespace DEngine.Core.Service;
 
 internal enum StoreRequestKind : byte
 {
-    /// <summary>Any user may ask for it.</summary>
+    /// <summary>A request that any user may make.</summary>
     OfUser,
 
-    /// <summary>Administration.</summary>
+    /// <summary>An admin request, which requires root permissions.</summary>
     OfRoot,
 
-    /// <summary>A query of one key, which needs no object.</summary>
+    /// <summary>A query for a single key, which needs no query object.</summary>
     Get,
     Query,
     Command,
 
-    /// <summary>A use of a service that is no entry of the log: a query, its events, or a look inside.</summary>
+    /// <summary>A use of a service that writes no log entry: a query, reading its events, or inspecting it.</summary>
     OfService,
 }
 
-/// <summary>What a caller asks of a node, whichever face it has come through.</summary>
-/// <param name="Kind">Which of the other members counts.</param>
-/// <param name="Bytes">The key of a get, or a command without its session and caller. Empty for the opening and closing of a session.</param>
-/// <param name="Query">Of a query.</param>
-/// <param name="Operation">Its name in refusals, where the rest does not say it.</param>
+/// <summary>A caller's request to a node, independent of the front end that it arrived through.</summary>
+/// <param name="Kind">The kind of request, which determines which of the other members apply.</param>
+/// <param name="Bytes">The key of a get, or a command without its session header and caller mark. It is empty for opening and closing a session.</param>
+/// <param name="Query">The query, if the request is one.</param>
+/// <param name="Operation">The name of the operation for use in rejections, if the other members do not identify it.</param>
 internal readonly record struct StoreRequest(StoreRequestKind Kind, ReadOnlyMemory<byte> Bytes = default, StoreQuery? Query = null, string? Operation = null)
 {
-    /// <summary>What a request of a service needs.</summary>
+    /// <summary>The permission that a request to a service requires.</summary>
     public ServicePermission? Service { get; private init; }
 
-    /// <summary>A read of a revision that this node has not reached fails immediately, instead of catching up with the leader first.</summary>
+    /// <summary>Whether a read of a revision that this node has not reached fails immediately, instead of catching up with the leader first.</summary>
     public bool StaysLocal { get; init; }
 
     public static StoreRequest OfUser(string operation) => new(StoreRequestKind.OfUser, Operation: operation);
@@ -46,7 +46,7 @@ internal readonly record struct StoreRequest(StoreRequestKind Kind, ReadOnlyMemo
 
     public static StoreRequest Command(ReadOnlyMemory<byte> command) => new(StoreRequestKind.Command, command);
 
-    /// <summary>Whatever shows these keys, such as a watch.</summary>
+    /// <summary>Creates a request for any operation that reveals the given keys, such as a watch.</summary>
     public static StoreRequest Showing(KeyRange keys, string operation) =>
         new(StoreRequestKind.Query, Query: new StoreQuery.Ranges([new RangeQuery(keys, RangeOptions.Default)]), Operation: operation);
 }

@@ -4,32 +4,35 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Archive;
 
-/// <summary>Where a node leaves work on the archive. Called on the loop; must not block.</summary>
+/// <summary>Receives a node's work on the archive. Its methods are called on the event loop, and must not block.</summary>
 internal interface IArchivePort
 {
-    /// <summary>The job comes back through <see cref="ArchiveKeeper.OnDone"/>. At most one long job and one other are under way, and they run side by side.</summary>
+    /// <summary>
+    /// Submits a job, which is returned through <see cref="ArchiveKeeper.OnDone"/>. At most one long job and one short job are in progress, and they run
+    /// concurrently.
+    /// </summary>
     void Submit(ArchiveJob job);
 
-    /// <summary>Releases the capture of a backup that is under way, even if the archive hangs. The job then fails.</summary>
+    /// <summary>Releases the capture of a backup that is in progress, even if the archive hangs. The job then fails.</summary>
     void Abandon(ArchiveJob.Full job);
 }
 
 /// <summary>Work on the archive, which the loop hands to another thread. That thread fills in the outcome.</summary>
 internal abstract class ArchiveJob
 {
-    /// <summary>Runs must not wait for a long job.</summary>
+    /// <summary>Whether this is a long job. Runs (batches of log entries) must not wait for a long job.</summary>
     public virtual bool IsLong => true;
 
-    /// <summary>Why the job was not done, for people; null: it was done.</summary>
+    /// <summary>A human-readable reason why the job failed, or null if it succeeded.</summary>
     public string? Failure { get; set; }
 
-    /// <summary>The leader's term, and the instant, in which it was handed over.</summary>
+    /// <summary>The leader's term and the time at which the job was submitted.</summary>
     public (long Term, TimeSpan At) Begun { get; set; }
 
-    /// <summary>False for a requested backup, or a last run, of a node that does not lead.</summary>
+    /// <summary>Whether the job was submitted by the leader. It is false for a requested backup, or a final run, on a node that is not the leader.</summary>
     public bool IsByLeader { get; set; }
 
-    /// <summary>Moves the archive's tip on from <paramref name="previous"/>.</summary>
+    /// <summary>Advances the archive's tip from <paramref name="previous"/>.</summary>
     internal abstract class Advance(ArchiveHistory history, ArchivePoint previous) : ArchiveJob
     {
         public override bool IsLong => false;
@@ -38,11 +41,11 @@ internal abstract class ArchiveJob
 
         public ArchivePoint Previous => previous;
 
-        /// <summary>The new tip. A run knows it when it is done.</summary>
+        /// <summary>The new tip. For a run, it is known only when the job is done.</summary>
         public ArchivePoint Last { get; set; }
     }
 
-    /// <summary>Writes committed entries. The digest is that after the last of them, or 0.</summary>
+    /// <summary>Writes committed entries. The digest is the one after the last entry, or 0 if it is not known.</summary>
     internal sealed class Run(ArchiveHistory history, ArchivePoint previous, List<Entry> entries, ulong digest) : Advance(history, previous)
     {
         public List<Entry> Entries => entries;
@@ -69,7 +72,10 @@ internal abstract class ArchiveJob
         public long Bytes { get; set; }
     }
 
-    /// <summary>Writes consecutive files as one of a higher tier, unless the only source is such a file. It reads that back, and deletes the replaced files.</summary>
+    /// <summary>
+    /// Merges consecutive files into one file of a higher tier, unless the only source already is such a file. It then reads that file back, and deletes the
+    /// files that it replaces.
+    /// </summary>
     internal sealed class Merge(ArchiveHistory history, IReadOnlyList<LoggedRun> sources, int tier, IReadOnlyList<LoggedRun> replaced) : ArchiveJob
     {
         public ArchiveHistory History => history;
@@ -80,12 +86,12 @@ internal abstract class ArchiveJob
 
         public IReadOnlyList<LoggedRun> Replaced => replaced;
 
-        /// <summary>Set when it has been read back, also if the deletion then fails.</summary>
+        /// <summary>The merged file. It is set once the file has been read back, even if the deletion then fails.</summary>
         public LoggedRun? Merged { get; set; }
 
         public bool IsFileMissing { get; set; }
 
-        /// <summary>A source is not as it was written, so no restore gets past it.</summary>
+        /// <summary>Whether a source file is corrupted, so that no restore can get past it.</summary>
         public bool IsFileDamaged { get; set; }
     }
 
@@ -94,13 +100,13 @@ internal abstract class ArchiveJob
     {
         public ulong Root => root;
 
-        /// <summary>How far the leader believed the archive to reach before the listing.</summary>
+        /// <summary>The tip that the leader believed the archive to have before the listing.</summary>
         public ArchiveTip? Tip => tip;
 
-        /// <summary>The last entry that the leader believed to be restorable; 0: none.</summary>
+        /// <summary>The last entry that the leader believed to be restorable, or 0 if there was none.</summary>
         public long RestorableIndex { get; init; }
 
-        /// <summary>Only its time and its date count.</summary>
+        /// <summary>The current point. Only its time and its date are used.</summary>
         public ArchivePoint Now => now;
 
         public TimeSpan Period => period;
@@ -109,10 +115,10 @@ internal abstract class ArchiveJob
 
         public IReadOnlyList<SurveyedHistory> Histories { get; set; } = [];
 
-        /// <summary>How many were listed.</summary>
+        /// <summary>The number of files that were listed.</summary>
         public long Files { get; set; }
 
-        /// <summary>The job that deletes what has expired; null: nothing has.</summary>
+        /// <summary>The job that deletes the expired files, or null if none have expired.</summary>
         public Prune? Expired { get; set; }
     }
 
@@ -123,7 +129,9 @@ internal abstract class ArchiveJob
 
         public IReadOnlyList<(ArchiveHistory History, long LastIndex)> Logs => logs;
 
-        /// <summary>The empty files that say which backups stay without their log. They are written before that log is deleted.</summary>
+        /// <summary>
+        /// The names of the empty marker files that identify the backups which are kept without their log. They are written before that log is deleted.
+        /// </summary>
         public IReadOnlyList<string> Marks { get; init; } = [];
 
         public long Deleted { get; set; }
@@ -134,17 +142,17 @@ internal abstract class ArchiveJob
 internal readonly record struct ArchiveTip(ArchiveHistory History, ArchivePoint Point);
 
 /// <summary>What a listing shows of one history.</summary>
-/// <param name="Tip">Where its runs and gaps end, or its first backup if that is later.</param>
-/// <param name="RestorableIndex">The last entry that can be restored; 0: it has no full backup.</param>
-/// <param name="NewestFull">The point of that backup.</param>
-/// <param name="BytesSinceFull">Of the runs behind it, before compression.</param>
-/// <param name="RunsSinceFull">Those runs.</param>
+/// <param name="Tip">The point at which the history's runs and gaps end, or its first backup if that is later.</param>
+/// <param name="RestorableIndex">The last entry that can be restored, or 0 if the history has no full backup.</param>
+/// <param name="NewestFull">The point of the newest full backup.</param>
+/// <param name="BytesSinceFull">The total size of the runs after that backup, before compression.</param>
+/// <param name="RunsSinceFull">The runs after that backup.</param>
 internal readonly record struct SurveyedHistory(
     ArchiveTip Tip, long RestorableIndex, ArchivePoint NewestFull, long BytesSinceFull, IReadOnlyList<LoggedRun> RunsSinceFull)
 {
     /// <summary>The names of a few files that show which keys the last state needs. Empty if the history has only gaps.</summary>
     public required IReadOnlyList<string> Samples { get; init; }
 
-    /// <summary>The last state needs a key that this node does not have.</summary>
+    /// <summary>Whether the last state needs a key that this node does not have.</summary>
     public bool LacksKey { get; init; }
 }

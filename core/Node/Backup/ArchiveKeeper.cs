@@ -10,36 +10,40 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Archive;
 
 /// <summary>
-/// Every node's part in the archive. It knows how far the archive reaches, keeps the later entries in the log within a bound (B3), and says how old the last
-/// restorable point is. While the node leads, its <see cref="ArchiveWriter"/> adds to the archive, and the followers are told.
+/// Manages the archive on every node. It tracks how far the archive reaches, keeps the later entries in the log up to a limit (B3), and reports the age of the
+/// last restorable point. While the node is the leader, its <see cref="ArchiveWriter"/> adds to the archive, and the followers are notified of the progress.
 /// </summary>
 internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, MessageSender sender, ArchiveOptions options, SnapshotPolicy policy, TimeSpan startedAt)
 {
     private readonly ArchiveProgress _progress = writer.Progress;
 
-    /// <summary>All that was applied before this instant can be restored. Until the node knows better, that is its start.</summary>
+    /// <summary>Everything that was applied before this time can be restored. It is initially the node's startup time.</summary>
     private TimeSpan _restorableAt = startedAt;
 
-    /// <summary>The entry by whose stamp the age is measured; null: none waits, or none is known.</summary>
+    /// <summary>The entry whose timestamp determines the age, or null if no entry is waiting or none is known.</summary>
     private (long Index, TimeSpan Stamp)? _waiting;
 
-    /// <summary>The last write when the archive last had all writes, and the idle entries that followed it.</summary>
+    /// <summary>
+    /// The index of the last write, and the applied index including the idle entries after it, as of the last time that the archive had all writes.
+    /// </summary>
     private (long WriteIndex, long AppliedIndex) _idle;
 
-    /// <summary>Since when the archive alone keeps entries in the log; null: it keeps none.</summary>
+    /// <summary>The time since which only the archive has been keeping entries in the log, or null if it keeps none.</summary>
     private TimeSpan? _holdingSince;
     private ArchiveNotice _told;
     private TimeSpan _tellAgainAt;
 
     public ArchiveWriter Writer => writer;
 
-    /// <summary>The age of the oldest write that cannot be restored yet; zero: all can.</summary>
+    /// <summary>The age of the oldest write that cannot be restored yet, or zero if all writes can.</summary>
     public TimeSpan Age { get; private set; }
 
     /// <inheritdoc cref="ArchiveProgress.RestorableIndex"/>
     public long RestorableIndex => _progress.RestorableIndex;
 
-    /// <summary>As of the last pass: the last write, if the archive is not known to have it and no other node leads; else 0.</summary>
+    /// <summary>
+    /// The index of the last write if the archive is not known to have it and no other node is the leader, and otherwise 0. It is updated in each pass.
+    /// </summary>
     public long UnarchivedIndex { get; private set; }
 
     public void OnNotice(NodeId from, in ArchiveNotice notice)
@@ -50,13 +54,13 @@ internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, Message
 
     public void OnDone(ArchiveJob job, TimeSpan now) => writer.OnDone(job, now);
 
-    /// <summary>At the end of each pass. Heartbeats cause enough passes, so it has no deadline of its own.</summary>
-    /// <param name="appliedIndex">The node's.</param>
-    /// <param name="isTrusted">The node has the data, and no other node is known to differ from it.</param>
-    /// <param name="now">The instant of the pass.</param>
+    /// <summary>Updates the archive's progress. Call it at the end of each pass. Heartbeats cause enough passes, so it needs no deadline of its own.</summary>
+    /// <param name="appliedIndex">The node's applied index.</param>
+    /// <param name="isTrusted">Whether the node has the data, and no other node is known to differ from it.</param>
+    /// <param name="now">The time of the pass.</param>
     public void Tick(long appliedIndex, bool isTrusted, TimeSpan now)
     {
-        // After an accepted loss the same indexes stand for other entries.
+        // After an accepted data loss, the same indexes refer to different entries.
         if (_progress.Tip is { } known && !known.History.IsOf(raft.MembershipAt(appliedIndex).History)) (_progress.Tip, _progress.RestorableIndex) = (null, 0);
         if (writer.Tick(isTrusted, now) && _progress.Tip is { } tip) Tell(new ArchiveNotice(raft.Term, tip.History, tip.Point, RestorableIndex), now);
         long lastWrite = writer.LastWrite.Index;
@@ -66,13 +70,13 @@ internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, Message
         Age = now > _restorableAt ? now - _restorableAt : TimeSpan.Zero;
     }
 
-    /// <summary>The last entry that may leave the log, if a snapshot covers it.</summary>
+    /// <summary>Returns the index of the last entry that may be dropped from the log, provided that a snapshot covers it.</summary>
     public long DroppableThrough(long appliedIndex, TimeSpan now)
     {
-        // The archive begins at feature level 0.4, so it will never want an earlier entry.
+        // Archiving begins at feature level 0.4, so the archive never needs an earlier entry.
         if (raft.MembershipAt(appliedIndex).Level < FeatureLevel.Fourth) return appliedIndex;
 
-        // The tip's own entry stays, because a start takes the first entry on disk as the log's base.
+        // The tip's own entry is kept, because startup uses the first entry on disk as the log's base.
         long through = Math.Min(appliedIndex, (_progress.Tip?.Point.Index ?? 0) - 1);
         RaftLog log = raft.Log;
         if (raft.LacksData || through > log.Base.Index)
@@ -81,7 +85,8 @@ internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, Message
             return raft.LacksData ? appliedIndex : through;
         }
 
-        // A disk that is short of space, or damaged, waits only as long as a working archive needs for its next run. It does not wait at all once a gap is certain.
+        // If the disk is low on space or corrupted, the node waits only as long as a working archive needs for its next run. It does not wait at all once a gap
+        // is certain.
         _holdingSince ??= now;
         bool isDiskWaiting = raft.IsRoomShort || raft.DropDue > log.Base.Index;
         bool hasWaited = now - _holdingSince > 2 * options.RunIntervalOnShortDisk || _progress.Tip?.Point.Index < log.Base.Index;
@@ -89,8 +94,9 @@ internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, Message
     }
 
     /// <summary>
-    /// A node that catches up follows the stamps of old entries, so for a while its cluster time is too early, and a short disk may drop the entry meanwhile.
-    /// So the stamp is remembered, and the age falls only when the archive has come further.
+    /// Estimates when the oldest unrestorable write was made. A node that is catching up follows the timestamps of old entries, so its cluster time is too
+    /// early for a while, and a low disk may drop the entry in the meantime. The timestamp is therefore remembered, and the age decreases only when the archive
+    /// has made progress.
     /// </summary>
     private void DateOldestWrite(TimeSpan now)
     {
@@ -98,7 +104,7 @@ internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, Message
         long oldest = Math.Max(RestorableIndex, RestorableIndex >= _idle.WriteIndex ? _idle.AppliedIndex : 0) + 1;
         if (oldest >= log.FirstIndex && oldest != _waiting?.Index) (_restorableAt, _waiting) = (now, (oldest, log[oldest].Stamp.Time));
 
-        // An entry that left the log before it was dated is at least as old as the first one that is left.
+        // An entry that left the log before its timestamp was read is at least as old as the first remaining entry.
         if (oldest < log.FirstIndex && log.FirstIndex <= log.LastIndex && !(_waiting?.Index <= log.FirstIndex))
             _waiting = (log.FirstIndex, log[log.FirstIndex].Stamp.Time);
         if (now - (raft.ClusterTimeAt(now) - _waiting?.Stamp) is { } writtenAt && writtenAt < _restorableAt) _restorableAt = writtenAt;
@@ -115,12 +121,12 @@ internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, Message
     }
 }
 
-/// <summary>How far the archive reaches, as this node has written it or has been told.</summary>
+/// <summary>How far the archive reaches, according to this node's own writes or the leader's notices.</summary>
 internal sealed class ArchiveProgress
 {
-    /// <summary>Null: not known.</summary>
+    /// <summary>The archive's tip, or null if it is not known.</summary>
     public ArchiveTip? Tip { get; set; }
 
-    /// <summary>The last entry that can be restored; 0: none is known.</summary>
+    /// <summary>The last entry that can be restored, or 0 if none is known.</summary>
     public long RestorableIndex { get; set; }
 }

@@ -8,13 +8,15 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Core.Archive;
 
 /// <summary>
-/// Decides what a node writes to the archive. A leader's runs of applied entries follow each other from the tip on (B1). Beside them, one long job at a time lists
-/// the archive, deletes expired files, writes a full backup, or merges runs. Applied entries are true whichever node writes them. So a deposed leader's jobs may
-/// finish, and any node may write a full backup that it is asked for, or its last runs before it stops.
+/// Decides what a node writes to the archive. A leader writes consecutive runs of applied entries, starting at the tip (B1). Concurrently, one long job at a
+/// time lists the archive, deletes expired files, writes a full backup, or merges runs. Applied entries are correct regardless of which node writes them. A
+/// deposed leader's jobs may therefore finish, and any node may write a full backup on request, or its final runs before it stops.
 /// </summary>
 internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort port, ArchiveOptions options)
 {
-    /// <summary>After a full backup has failed, the next waits so many times as long as that one took, so that a failing archive costs the node little.</summary>
+    /// <summary>
+    /// After a full backup has failed, the next one waits this many times as long as the failed one took, so that a failing archive costs the node little.
+    /// </summary>
     private const int PausePerFailure = 4;
 
     private readonly MergePlanner _merges = new(options);
@@ -23,7 +25,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     private TimeSpan _longAt;
     private TimeSpan _surveyAt;
 
-    /// <summary>A failure does not bring the next listing before this, because a listing of many files takes many calls.</summary>
+    /// <summary>The earliest time at which a failure may trigger another listing, because a listing of many files takes many calls.</summary>
     private TimeSpan _resurveyAt;
     private TimeSpan _mergeAt;
     private long _term;
@@ -32,18 +34,18 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     private bool _areRunsFailing;
     private bool _areFullsFailing;
 
-    /// <summary>This term's leader has listed the archive, so <see cref="Fulls"/> and the fields below are known.</summary>
+    /// <summary>Whether this leader has listed the archive in its term, so that <see cref="Fulls"/> and the fields below are valid.</summary>
     private bool _hasSurveyed;
     private long _gapEnd;
     private ArchiveJob.Prune? _expired;
 
-    /// <summary>A new history, and where the one before it ends. The gap between them is its first file.</summary>
+    /// <summary>A new history, and the point at which the previous one ends. The gap between them is the new history's first file.</summary>
     private ArchiveTip? _opening;
 
-    /// <summary>When the first listing began that no successful one has followed; null: there is none.</summary>
+    /// <summary>The time of the first listing attempt since the last successful listing, or null if there is none.</summary>
     private TimeSpan? _surveyTriedAt;
 
-    /// <summary>What views had retained on disk when the running backup began; null: none runs, or it has been abandoned.</summary>
+    /// <summary>The disk space that views retained when the running backup began, or null if no backup is running or it has been abandoned.</summary>
     private long? _retainedAtCapture;
 
     public ArchiveProgress Progress { get; } = new();
@@ -54,37 +56,42 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
 
     public required FullSchedule Fulls { private get; init; }
 
-    /// <summary>Null: the node has no key-value store.</summary>
+    /// <summary>The store, or null if the node has no key-value store.</summary>
     public required IStore? Store { private get; init; }
 
     /// <summary>Captures the applied state for a backup.</summary>
     public required Func<SnapshotCapture> Capture { private get; init; }
 
-    /// <summary>Gaps that this node has recorded.</summary>
+    /// <summary>The number of gaps that this node has recorded.</summary>
     public long Gaps { get; private set; }
 
-    /// <summary>Jobs of this node that have failed. A merge counts only if it has met damage, because the archive is whole without it.</summary>
+    /// <summary>
+    /// The number of this node's jobs that have failed. A merge counts only if it has found corruption, because the archive is complete without the merge.
+    /// </summary>
     public long Failures { get; private set; }
 
-    /// <summary>As of the last pass.</summary>
+    /// <summary>The status of the long jobs, as of the last pass.</summary>
     public ArchiveDuties Duties { get; private set; }
 
     public bool IsFullDue => IsWriting && Fulls.DueSince is not null;
 
-    /// <summary>A long job is under way.</summary>
+    /// <summary>Whether a long job is in progress.</summary>
     public bool IsBusy => _long is not null;
 
-    /// <summary>No other node is known that would archive what this one has applied.</summary>
+    /// <summary>Whether this node is responsible for archiving what it has applied, because no other node is known to be the leader.</summary>
     public bool IsResponsible => (raft.IsLeader || raft.Leader.IsNone) && HasDates;
 
     private bool IsWriting => raft.IsLeader && raft.Term == _term;
 
     private bool HasDates => applier.Level >= options.LevelMin && applier.DateMs != 0 && History.IsFormed && !applier.LacksData;
 
-    /// <summary>The leader's first entry names its branch, so the applied entries are then of the log's present history.</summary>
+    /// <summary>
+    /// Whether this node may write to the archive as the leader. The leader's first entry names its branch, so once that entry is applied, the applied entries
+    /// belong to the log's current history.
+    /// </summary>
     private bool MayWrite => raft.IsLeader && applier.Applied.Term == raft.Term && HasDates;
 
-    /// <summary>The tip, if this node may go on from it without being the writer.</summary>
+    /// <summary>The tip, if this node may continue from it without being the archive's writer, and otherwise null.</summary>
     private ArchiveTip? OwnTip => _isTrusted && HasDates && Progress.Tip is { } tip && !IsForeign(tip.Point) ? tip : null;
 
     private HistoryId History => raft.MembershipAt(applier.AppliedIndex).History;
@@ -116,8 +123,8 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         return true;
     }
 
-    /// <summary>Has the waiting entries written without waiting for the interval, for a node that is about to stop.</summary>
-    /// <returns>Whether waiting can still bring an entry up to that index into the archive, or a backup that a state machine needs.</returns>
+    /// <summary>Makes the waiting entries be written without waiting for the interval, because the node is about to stop.</summary>
+    /// <returns>Whether waiting can still get an entry up to that index into the archive, or complete a backup that a state machine needs.</returns>
     public bool Hurry(long index, TimeSpan now)
     {
         _isLeaving = true;
@@ -126,8 +133,8 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         return IsResponsible && OwnTip?.Point.Index is { } tip && tip < index && tip >= raft.Log.Base.Index;
     }
 
-    /// <summary>Begins a full backup that an operator has asked for.</summary>
-    /// <returns>Null: not yet; ask again.</returns>
+    /// <summary>Begins a full backup that an operator has requested.</summary>
+    /// <returns>The job, or null if it cannot begin yet, in which case the caller should try again.</returns>
     public ArchiveJob.Full? TryBeginFull(TimeSpan now)
     {
         _mergeAt = now + options.Pause;
@@ -135,7 +142,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         return _long is null && isKnown && !applier.IsStoreReleased && OwnTip is { } tip ? BeginFull(tip.History, now) : null;
     }
 
-    /// <summary>Whether a job has not come back yet.</summary>
+    /// <summary>Returns whether a job is still in progress.</summary>
     public bool IsUnderWay(ArchiveJob job) => job == _long || job == _short;
 
     public void OnDone(ArchiveJob job, TimeSpan now)
@@ -173,9 +180,11 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         return Applied with { Time = time, DateMs = applier.Date!.Value.DateMsAt(time) };
     }
 
-    /// <param name="tip">Where the runs go on.</param>
-    /// <param name="mayRecordGap">Only after a listing, which may show that the last leader came further than it has told.</param>
-    /// <param name="now">The instant of the pass.</param>
+    /// <param name="tip">The point from which the runs continue.</param>
+    /// <param name="mayRecordGap">
+    /// Whether a gap may be recorded. That is allowed only after a listing, which may show that the previous leader got further than it reported.
+    /// </param>
+    /// <param name="now">The time of the pass.</param>
     private void Advance(ArchiveTip tip, bool mayRecordGap, TimeSpan now)
     {
         long index = tip.Point.Index;
@@ -200,7 +209,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         }
         else if (_expired is not null)
         {
-            // Before a backup, which may need the space.
+            // Expired files are deleted before a backup is written, because the backup may need the space.
             Submit(_expired, now);
             _expired = null;
         }
@@ -220,7 +229,10 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         return full;
     }
 
-    /// <summary>A backup keeps the pages that die while it is written. A slow archive must not fill the node's disk with them (B3).</summary>
+    /// <summary>
+    /// Abandons a running backup that retains pages while the disk is low. A backup keeps the pages that become obsolete while it is written, and a slow
+    /// archive must not fill the node's disk with them (B3).
+    /// </summary>
     private void AbandonFullIfInTheWay()
     {
         if (_long is not ArchiveJob.Full full || !raft.IsRoomShort || !(Store?.Views.RetiredDiskBytes > _retainedAtCapture)) return;
@@ -245,7 +257,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         else if (job.IsLong) _longAt = now + options.Pause;
         else Runs.RunAt(now + options.Pause);
 
-        // Whatever has made a write fail may have taken files along. One listing for each series of failures finds that out.
+        // Whatever made a write fail may also have destroyed files. One listing for each series of failures detects that.
         if (job is ArchiveJob.Advance ? !_areRunsFailing : job is ArchiveJob.Full && !_areFullsFailing) SurveyBy(now > _resurveyAt ? now : _resurveyAt);
         _areRunsFailing |= job is ArchiveJob.Advance;
         _areFullsFailing |= job is ArchiveJob.Full;
@@ -272,7 +284,10 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         if (Fulls.Newest is not null) OnRestorable(job.Last.Index);
     }
 
-    /// <summary>A node that does not lead has listed nothing, so it relies on what the last leader has told it.</summary>
+    /// <summary>
+    /// Handles a final run of a node that is stopping and is not the leader. Such a node has not listed the archive, so it relies on what the last leader has
+    /// reported.
+    /// </summary>
     private void OnLastRun(ArchiveJob.Run job, TimeSpan now)
     {
         if (job.Failure is not null) Runs.RunAt(now + options.Pause);
@@ -290,7 +305,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         _merges.OnFull(job.Point.Index);
         OnRestorable(Progress.Tip!.Value.Point.Index);
 
-        // Older files may have become needless, and they take space until they are deleted.
+        // Older files may no longer be needed, and they use space until they are deleted.
         if (options.Period != TimeSpan.Zero) SurveyBy(now + options.RunInterval);
     }
 
@@ -312,7 +327,8 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         // Files that this leader cannot decrypt count as a hole, so a full backup follows, and no merge reads them.
         if (found is { LacksKey: true } locked) found = locked with { RestorableIndex = 0, RunsSinceFull = [] };
 
-        // The listing may lack any run that this leader has written meanwhile, so it is judged only up to the tip before it, unless it shows another node's runs.
+        // The listing may miss any run that this leader wrote while it was in progress. It is therefore checked only up to the tip from before the listing,
+        // unless it shows another node's runs.
         long judgedIndex = Math.Max(_gapEnd, job.Tip?.Point.Index ?? 0);
         if (found is { Tip: var end } && !(Progress.Tip?.Point.Index >= end.Point.Index) && !(Progress.Tip is not null && IsBeingWritten(end)))
             (Progress.Tip, judgedIndex) = (end, Math.Max(judgedIndex, end.Point.Index));
@@ -328,13 +344,17 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
 
     private bool IsBeingWritten(ArchiveTip end) => _short is ArchiveJob.Run run && run.Begun.Term == _term && run.LastIndex == end.Point.Index;
 
-    /// <summary>Only a log that provably continues a folder may add to it (B2). A node that was put back to an older image of its disk must not.</summary>
+    /// <summary>
+    /// Begins a new history. Only a log that provably continues a folder may add to it (B2). A node that was reverted to a stale copy of its data directory
+    /// must not.
+    /// </summary>
     private void BeginHistory(ArchiveJob.Survey job)
     {
         if (_opening is not null) return;
         var history = new ArchiveHistory(History.Root, History.Branch, (uint)applier.Digest);
 
-        // The log may just have dropped the end of the last history. The entries since are lost then, and a gap says so before anything else is written.
+        // The log may have just dropped the end of the previous history. The entries since then are lost, and a gap records that before anything else is
+        // written.
         if (FindLongest(job, listed => listed.History.IsOf(History)) is { Tip.Point: var end } && end.Index < raft.Log.Base.Index && !IsForeign(end))
             _opening = new ArchiveTip(history, end);
         else
@@ -357,12 +377,15 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     private bool IsInLog(in ArchivePoint point) => point.Index <= applier.AppliedIndex && raft.Log.Contains(point.Position)
         && (point.Digest == 0 || !applier.TryGetDigest(point.Index, out ulong digest) || digest == point.Digest);
 
-    /// <summary>Whether this log is known to differ at a point. Of an entry before its base it knows only that the term cannot be higher.</summary>
+    /// <summary>
+    /// Returns whether this log is known to differ from the archive at a point. For an entry before the log's base, it is known only that the term cannot be
+    /// higher than the base's.
+    /// </summary>
     private bool IsForeign(in ArchivePoint point) => point.Index >= raft.Log.Base.Index ? !IsInLog(point) : point.Position.Term > raft.Log.Base.Term;
 }
 
-/// <summary>How a leader keeps up with its long jobs. On another node all is default.</summary>
-/// <param name="FullAge">Of the newest full backup from which runs lead to the tip; null: none is known.</param>
-/// <param name="FullOverdue">How long a full backup has been due.</param>
+/// <summary>Describes how well a leader keeps up with its long jobs. On any other node, all values are the defaults.</summary>
+/// <param name="FullAge">The age of the newest full backup from which runs lead to the tip, or null if none is known.</param>
+/// <param name="FullOverdue">How long a full backup has been overdue.</param>
 /// <param name="ListingOverdue">How long the leader has been trying to list the archive.</param>
 internal readonly record struct ArchiveDuties(TimeSpan? FullAge, TimeSpan FullOverdue, TimeSpan ListingOverdue);

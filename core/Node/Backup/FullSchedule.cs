@@ -7,29 +7,29 @@ using DEngine.Protocol.Archive;
 namespace DEngine.Core.Archive;
 
 /// <summary>Decides when a leader's next full backup is due.</summary>
-/// <param name="raft">Knows the size of the state.</param>
-/// <param name="applier">Knows the time and the date.</param>
-/// <param name="machines">Null: the node has no named state machines.</param>
-/// <param name="options">The interval and the bytes.</param>
+/// <param name="raft">Provides the size of the state.</param>
+/// <param name="applier">Provides the time and the date.</param>
+/// <param name="machines">The manager of the named state machines, or null if the node has none.</param>
+/// <param name="options">Provides the interval and the size threshold.</param>
 internal sealed class FullSchedule(RaftNode raft, Applier applier, MachineKeeper? machines, ArchiveOptions options)
 {
-    /// <summary>Runs of so many times the state's size call for a full backup.</summary>
+    /// <summary>A full backup is needed when the runs since the last one exceed this multiple of the state's size.</summary>
     private const int RunBytesPerStateByte = 4;
 
     private long _bytesSince;
 
-    /// <summary>A file up to this index is damaged. A listing does not show that.</summary>
+    /// <summary>An index up to which the archive has a corrupted file. A listing does not detect corruption.</summary>
     private long _damagedIndex;
 
-    /// <summary>The newest full backup, if the runs reach from it to the tip; null: one is needed.</summary>
+    /// <summary>The newest full backup if the runs lead from it to the tip, or null if a new one is needed.</summary>
     public ArchivePoint? Newest { get; private set; }
 
-    /// <summary>Null: none is due.</summary>
+    /// <summary>The time since which a full backup has been due, or null if none is due.</summary>
     public TimeSpan? DueSince { get; private set; }
 
     /// <summary>
-    /// Later code need not be able to repeat the commands before a raise, a skip or an adoption, so a restore must not begin before one (B6). A replica that does
-    /// not run yet would only save its old state and those commands again.
+    /// Whether a state machine needs a new full backup. Later code may be unable to replay the commands before a version upgrade, a skip or an adoption, so a
+    /// restore must not begin before one (B6). A replica that is not running yet is ignored, because it would only save its old state and those commands again.
     /// </summary>
     public bool IsOwedToMachines
     {
@@ -44,7 +44,10 @@ internal sealed class FullSchedule(RaftNode raft, Applier applier, MachineKeeper
         }
     }
 
-    /// <summary>A restore keeps the commands to state machines in memory, so a cluster that has any takes its backups sooner.</summary>
+    /// <summary>
+    /// The total size of runs after which a full backup is due. A restore keeps the commands of state machines in memory, so a cluster that has any state
+    /// machines takes its backups sooner.
+    /// </summary>
     private long BytesBetweenMax => Math.Max(
         options.BytesBetweenFullsMin / (machines is { Set.Replicas.IsEmpty: false } ? 16 : 1), RunBytesPerStateByte * raft.Resources.StateBytes);
 
@@ -60,11 +63,12 @@ internal sealed class FullSchedule(RaftNode raft, Applier applier, MachineKeeper
 
     public void OnListed(ArchivePoint full, long bytesSince) => (Newest, _bytesSince) = (full, bytesSince);
 
-    /// <summary>No backup leads to the tip any more.</summary>
+    /// <summary>Records that the runs no longer lead from any backup to the tip.</summary>
     public void OnHole() => Newest = null;
 
     /// <summary>
-    /// An idle cluster takes none: its last backup still has its state. Elapsed time pauses while a cluster is down, and the date may step back, so either counts.
+    /// Returns whether a full backup is due. An idle cluster takes none, because its last backup still has its state. Elapsed time pauses while a cluster is
+    /// down, and the date may be set back, so the interval may expire on either clock.
     /// </summary>
     private bool IsDue(long lastWriteIndex) => Newest is not { } full || full.Index < _damagedIndex || IsOwedToMachines
         || (applier.AppliedIndex > full.Index && _bytesSince > BytesBetweenMax)

@@ -13,7 +13,7 @@ internal sealed class LastWrite
 
     public long Index { get; private set; }
 
-    /// <summary>An entry that has left the log unseen counts as a write.</summary>
+    /// <summary>Advances to the applied index. An entry that has left the log before it was examined counts as a write.</summary>
     public void Follow(RaftLog log, long appliedIndex)
     {
         long index = appliedIndex;

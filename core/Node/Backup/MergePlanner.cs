@@ -3,8 +3,8 @@ using DEngine.Protocol.Archive;
 namespace DEngine.Core.Archive;
 
 /// <summary>
-/// Remembers the runs behind the newest full backup, and decides which of them become one file (B7). With the default of 16 files to a merge, runs of five
-/// seconds become files of 80 seconds, those become files of 21 minutes, and those files of almost six hours.
+/// Tracks the runs after the newest full backup, and decides which of them are merged into one file (B7). With the default of 16 files per merge, runs of five
+/// seconds become files of 80 seconds, those become files of 21 minutes, and those become files of almost six hours.
 /// </summary>
 internal sealed class MergePlanner(ArchiveOptions options)
 {
@@ -12,7 +12,7 @@ internal sealed class MergePlanner(ArchiveOptions options)
     private bool _hasNews;
     private TimeSpan _pausedUntil;
 
-    /// <summary>A larger file is left as it is: a merge would save few calls, and cost a busy leader much.</summary>
+    /// <summary>The maximum size of a file that is merged. Merging a larger file would save few calls, and would be expensive for a busy leader.</summary>
     private long SourceBytesMax => options.RunBytesMax / 4;
 
     public void BeginTerm()
@@ -28,14 +28,16 @@ internal sealed class MergePlanner(ArchiveOptions options)
         _hasNews = true;
     }
 
-    /// <summary>A listing replaces what was known up to the tip before it. It may have missed later runs.</summary>
+    /// <summary>Replaces the known runs with those of a listing, up to the tip from before the listing. The listing may have missed later runs.</summary>
     public void OnListed(IReadOnlyList<LoggedRun> listed, long tipIndex)
     {
         _runs.RemoveAll(run => run.Last.Index <= tipIndex);
         foreach (LoggedRun run in listed) Add(run);
     }
 
-    /// <summary>A file that spanned several full backups could not expire with the first of them.</summary>
+    /// <summary>
+    /// Excludes the runs up to a full backup from merging, because a file that spanned several full backups could not expire with the first of them.
+    /// </summary>
     public void OnFull(long index) => _runs.RemoveAll(run => run.Last.Index <= index);
 
     public void OnDone(ArchiveJob.Merge job, TimeSpan now)
@@ -43,12 +45,13 @@ internal sealed class MergePlanner(ArchiveOptions options)
         if (job.Failure is null) _runs.RemoveAll(run => job.Replaced.Any(run.IsSameFile));
         else _pausedUntil = now + options.MergePause;
 
-        // A file that cannot be read must not hold up later merges. Runs that cannot be deleted do hold them up, or the archive would get everything twice.
+        // A file that cannot be read must not block later merges. Runs that cannot be deleted do block them, because the archive would otherwise store
+        // everything twice.
         if (job.Merged is { } merged) Add(merged);
         else _runs.Clear();
     }
 
-    /// <returns>Null: nothing is to be merged now.</returns>
+    /// <returns>The merge job, or null if there is nothing to merge now.</returns>
     public ArchiveJob.Merge? Plan(ArchiveHistory history, TimeSpan now)
     {
         if (!_hasNews || now < _pausedUntil) return null;
@@ -69,16 +72,20 @@ internal sealed class MergePlanner(ArchiveOptions options)
         return null;
     }
 
-    /// <summary>Only files of a lower tier are replaced, so two leaders that merge at once never delete each other's last copy.</summary>
+    /// <summary>
+    /// Creates a merge job. Only files of a lower tier are replaced, so two leaders that merge concurrently never delete each other's last copy.
+    /// </summary>
     private ArchiveJob.Merge JobFor(ArchiveHistory history, List<LoggedRun> sources, int tier) =>
         new(history, sources, tier, _runs.FindAll(run => run.Tier < tier && run.FirstIndex >= sources[0].FirstIndex && run.Last.Index <= sources[^1].Last.Index));
 
-    /// <summary>The oldest consecutive files that have enough of one tier among them, and none of a higher one.</summary>
+    /// <summary>
+    /// Returns the oldest sequence of consecutive files that contains enough files of one tier and none of a higher tier, or null if there is none.
+    /// </summary>
     private List<LoggedRun>? FindSources(List<LoggedRun> chain, int tier)
     {
         (int first, int count, long bytes) = (0, 0, 0);
 
-        // A listing may miss both a merged file and its runs. The newest runs stay, so that a reader sees a hole then, and not an earlier end.
+        // A listing may miss both a merged file and its runs. The newest runs are left unmerged, so that a reader then sees a hole instead of an earlier end.
         for (int i = 0; i < chain.Count - Math.Max(1, options.FilesPerMerge / 2); i++)
         {
             LoggedRun run = chain[i];
@@ -99,17 +106,22 @@ internal sealed class MergePlanner(ArchiveOptions options)
     }
 }
 
-/// <summary>A file of entries in the archive, by all that its name says.</summary>
-/// <param name="FirstIndex">Of its first entry.</param>
-/// <param name="Last">The state after its last entry.</param>
-/// <param name="DateMsMin">The earliest of its dates.</param>
-/// <param name="DateMsMax">The latest of its dates.</param>
-/// <param name="Tier">0 for a run as it was written; a merged file's is higher than that of each file that it replaces.</param>
-/// <param name="Bytes">Before compression.</param>
+/// <summary>Describes a file of log entries in the archive, with all the information in its name.</summary>
+/// <param name="FirstIndex">The index of the file's first entry.</param>
+/// <param name="Last">The state after the file's last entry.</param>
+/// <param name="DateMsMin">The earliest date in the file.</param>
+/// <param name="DateMsMax">The latest date in the file.</param>
+/// <param name="Tier">
+/// The merge tier, which is 0 for a run as originally written. A merged file's tier is higher than that of every file that it replaces.
+/// </param>
+/// <param name="Bytes">The size before compression.</param>
 internal readonly record struct LoggedRun(long FirstIndex, ArchivePoint Last, long DateMsMin, long DateMsMax, int Tier, long Bytes)
 {
     public const int TierMax = 9;
 
-    /// <summary>A run's size is no part of its name, and a listing may give another than its writer.</summary>
+    /// <summary>
+    /// Returns whether two descriptions refer to the same file. A run's size is not part of its name, and a listing may report a different size than the run's
+    /// writer did.
+    /// </summary>
     public bool IsSameFile(LoggedRun other) => this == other || (Tier == 0 && this with { Bytes = other.Bytes } == other);
 }

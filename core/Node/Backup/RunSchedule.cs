@@ -5,14 +5,14 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Archive;
 
-/// <summary>Decides when the next run begins, and cuts it from the log.</summary>
-/// <param name="raft">Has the log.</param>
-/// <param name="applier">Only applied entries are archived.</param>
-/// <param name="options">The intervals and the size.</param>
-/// <param name="digestSpacing">The distance of the entries whose digests the applier remembers longest.</param>
+/// <summary>Decides when the next run (a batch of entries for the archive) begins, and takes its entries from the log.</summary>
+/// <param name="raft">Provides the log.</param>
+/// <param name="applier">Provides the applied index. Only applied entries are archived.</param>
+/// <param name="options">Provides the intervals and the size limit.</param>
+/// <param name="digestSpacing">The distance between the entries whose digests the applier remembers longest.</param>
 internal sealed class RunSchedule(RaftNode raft, Applier applier, ArchiveOptions options, int digestSpacing)
 {
-    /// <summary>Measuring the entries that wait walks over them, so it happens only so many times in a run's interval.</summary>
+    /// <summary>The number of times per run interval that the waiting entries are measured. It is limited because measuring traverses them.</summary>
     private const int LooksPerInterval = 50;
 
     private readonly List<Entry> _entries = [];
@@ -20,12 +20,12 @@ internal sealed class RunSchedule(RaftNode raft, Applier applier, ArchiveOptions
     private TimeSpan _runAt;
     private TimeSpan _idleRunAt;
 
-    /// <summary>The next run begins at this instant, whatever the intervals say.</summary>
+    /// <summary>Schedules the next run for a given time, regardless of the intervals.</summary>
     public void RunAt(TimeSpan instant) => _lookAt = _runAt = _idleRunAt = instant;
 
     public void LookAt(TimeSpan instant) => _lookAt = instant;
 
-    /// <summary>Whether it is time to look at the waiting entries again.</summary>
+    /// <summary>Returns whether it is time to examine the waiting entries again.</summary>
     public bool TryLook(TimeSpan now)
     {
         if (now < _lookAt) return false;
@@ -34,10 +34,10 @@ internal sealed class RunSchedule(RaftNode raft, Applier applier, ArchiveOptions
         return true;
     }
 
-    /// <param name="tip">The log has the entries behind it, and one of them at least is applied.</param>
-    /// <param name="isIdle">Those entries only record elapsed time.</param>
-    /// <param name="now">The instant of the pass.</param>
-    /// <returns>Null: no run is due. The run's entries stay valid until <see cref="OnRunEnded"/>.</returns>
+    /// <param name="tip">The archive's tip. The log must contain the entries after it, and at least one of them must be applied.</param>
+    /// <param name="isIdle">Whether those entries only record elapsed time.</param>
+    /// <param name="now">The time of the pass.</param>
+    /// <returns>The run, or null if none is due. The run's entries stay valid until <see cref="OnRunEnded"/>.</returns>
     public ArchiveJob.Run? Cut(ArchiveTip tip, bool isIdle, TimeSpan now)
     {
         RaftLog log = raft.Log;

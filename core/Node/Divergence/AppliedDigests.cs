@@ -1,12 +1,12 @@
 namespace DEngine.Core.Divergence;
 
 /// <summary>
-/// The digests of what was applied up to each of the newest entries, and up to every so many entries before those: so that two replicas, one of which is far
-/// ahead, have some index in common. Fixed memory.
+/// Remembers the applied digest at each of the newest entries, and at regular intervals before those, so that two replicas have an index in common even if one
+/// is far ahead. It uses a fixed amount of memory.
 /// </summary>
 /// <param name="spacing">
-/// The distance between the older ones, and the number of the newest; a power of two, 4 and up. There are a quarter as many older ones: with 1,024 they reach
-/// back over 262,144 entries.
+/// The distance between the older digests, which is also the number of recent ones. It must be a power of two, and at least 4. There are a quarter as many
+/// older digests, so with a spacing of 1,024, they cover 262,144 entries.
 /// </param>
 internal sealed class AppliedDigests(int spacing = AppliedDigests.DefaultSpacing)
 {
@@ -15,13 +15,13 @@ internal sealed class AppliedDigests(int spacing = AppliedDigests.DefaultSpacing
     private readonly ulong[] _recent = new ulong[spacing];
     private readonly ulong[] _spaced = new ulong[spacing / 4];
 
-    /// <summary>The digests of entries up to this index are no longer known: the entries are in a snapshot.</summary>
+    /// <summary>The digests up to this index are not known, because those entries are in a snapshot.</summary>
     private long _base;
 
-    /// <summary>The newest; the chain's beginning before the first entry.</summary>
+    /// <summary>The newest digest, or the initial value of the chain before the first entry.</summary>
     internal ulong Newest { get; private set; }
 
-    /// <summary>Index of the newest.</summary>
+    /// <summary>The index of the newest digest.</summary>
     internal long LastIndex { get; private set; }
 
     internal void Add(ulong digest)
@@ -33,14 +33,16 @@ internal sealed class AppliedDigests(int spacing = AppliedDigests.DefaultSpacing
         if (slot == 0) _spaced[LastIndex / spacing % _spaced.Length] = digest;
     }
 
-    /// <summary>Begins anew behind a snapshot.</summary>
+    /// <summary>Restarts the sequence from a snapshot's index and digest.</summary>
     internal void Restart(long index, ulong digest)
     {
         _base = LastIndex = index - 1;
         Add(digest);
     }
 
-    /// <summary>False when it was too long ago, before the snapshot that this node has begun with, or is still to come.</summary>
+    /// <summary>
+    /// Gets the digest at an index. Returns false if the index is too old, precedes the snapshot that this node started from, or has not been applied yet.
+    /// </summary>
     internal bool TryGet(long index, out ulong digest)
     {
         digest = 0;

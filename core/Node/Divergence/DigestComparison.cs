@@ -10,8 +10,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Divergence;
 
 /// <summary>
-/// Comparison of what has been applied (S2). At intervals the leader sends its digest at an index, and the others answer with theirs at the same one. A node
-/// that differs from a majority stops. If two nodes differ and no majority has decided which is right, both serve nothing.
+/// Compares what the nodes have applied (S2). The leader periodically sends its digest at an index, and the others respond with theirs at the same index. A
+/// node that differs from a majority stops. If two nodes differ and no majority has decided which is correct, neither serves any requests.
 /// </summary>
 internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSender sender, INodeObserver observer, ReadGate gate, NodeOptions options)
 {
@@ -24,28 +24,31 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     private DigestNotice _unanswered;
     private long _unansweredIndex = long.MaxValue;
 
-    /// <summary>The highest index at which a majority of the voters is known to have this node's digest; 0 as long as none is.</summary>
+    /// <summary>The highest index at which a majority of the voters is known to have this node's digest, or 0 if there is none yet.</summary>
     public long ConfirmedIndex { get; private set; }
 
     /// <summary>
-    /// The entry at which this node and another are known to differ, while no majority has decided which is right; 0: there is none. While it is not 0,
-    /// requests are refused as if there were no leader.
+    /// The index of an unresolved digest mismatch, or 0 if there is none. At this index, this node is known to differ from another, and no majority has decided
+    /// which is correct. While it is not 0, requests are rejected as if there were no leader.
     /// </summary>
     public long DoubtIndex { get; private set; }
 
     /// <summary>Stops this node's reports. A leader then does not count it as <see cref="IsUpToDate"/>, and does not move leadership to it by preference.</summary>
     public bool WithholdsReports { private get; set; }
 
-    /// <summary>The state may not be what the cluster has at that index, so nothing is served.</summary>
+    /// <summary>Whether the state may differ from the cluster's state at the applied index, so that nothing is served.</summary>
     public bool IsInDoubt => DoubtIndex > 0 || raft.IsAbandoned || raft.IsWitness;
 
-    /// <summary>When <see cref="CompareIfDue"/> next has something to do; null: this node does not lead.</summary>
+    /// <summary>The time at which <see cref="CompareIfDue"/> next has work to do, or null if this node is not the leader.</summary>
     public TimeSpan? NextDeadline => raft.IsLeader ? _nextDigestAt : null;
 
-    /// <summary>This node leads, and the standings are of its term.</summary>
+    /// <summary>Whether this node is the leader, and the comparison results belong to its current term.</summary>
     private bool IsComparing => raft.IsLeader && _standingsTerm == raft.Term;
 
-    /// <summary>What a voter has last reported to this leader; false: nothing in this term, or this node does not lead.</summary>
+    /// <summary>
+    /// Gets the digest that a voter last reported to this leader. Returns false if the voter has reported nothing in this term, or if this node is not the
+    /// leader.
+    /// </summary>
     public bool TryGetReported(NodeId peer, out long index, out ulong digest)
     {
         DigestStanding? standing = IsComparing ? StandingOf(peer) : null;
@@ -58,17 +61,20 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     public bool IsUpToDate(NodeId peer) =>
         IsComparing && StandingOf(peer) is { DiffersFrom: 0, AgreedIndex: > 0 and var agreed } && agreed >= _previousNoticedIndex;
 
-    /// <summary>A snapshot has replaced the state. What a majority has confirmed was the old state; a doubt stays until a majority confirms the new one.</summary>
+    /// <summary>
+    /// Resets the confirmation after a snapshot has replaced the state, because the majority confirmed the old state. An unresolved mismatch remains until a
+    /// majority confirms the new state.
+    /// </summary>
     public void OnRestored() => ConfirmedIndex = 0;
 
-    /// <summary>Leader: sends its digest to all peers when the next comparison is due.</summary>
+    /// <summary>Sends this node's digest to all peers, if it is the leader and the next comparison is due.</summary>
     public void CompareIfDue(TimeSpan now)
     {
         if (!raft.IsLeader || now < _nextDigestAt) return;
         _nextDigestAt = now + options.DigestInterval;
         PrepareStandings();
 
-        // A leader that is a majority by itself gets no answers that could confirm its digest.
+        // A leader that is a majority by itself gets no responses that could confirm its digest.
         Confirm(AgreedByMajority());
         long index = IndexToCompare();
         if (!applier.TryGetDigest(index, out ulong digest)) return;
@@ -83,14 +89,20 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         }
     }
 
-    /// <summary>Under load this is a spaced index, whose digest every node keeps for long. Otherwise, or if a snapshot covers that index, it is the newest.</summary>
+    /// <summary>
+    /// Returns the index to compare at. Under load, this is a multiple of the spacing, whose digest every node keeps for a long time. Otherwise, or if a
+    /// snapshot covers that index, it is the applied index.
+    /// </summary>
     private long IndexToCompare()
     {
         long spaced = applier.AppliedIndex - (applier.AppliedIndex % options.DigestSpacing);
         return spaced > _noticedIndex && applier.TryGetDigest(spaced, out _) ? spaced : applier.AppliedIndex;
     }
 
-    /// <summary>What was reported in an earlier term may have been said by an earlier life.</summary>
+    /// <summary>
+    /// Resets the comparison results if the term or the peers have changed. A report from an earlier term may have come from an earlier incarnation of the
+    /// peer.
+    /// </summary>
     private void PrepareStandings()
     {
         ReadOnlySpan<PeerProgress> peers = raft.Peers;
@@ -103,7 +115,10 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         (_previousNoticedIndex, _noticedIndex) = (0, 0);
     }
 
-    /// <summary>The leader tells its digest. Or a follower asks for this node's digest, because the leader has said that it differs from a majority.</summary>
+    /// <summary>
+    /// Handles a digest notice. Either the leader reports its digest, or a follower asks for this node's digest because the leader has told it that it differs
+    /// from a majority.
+    /// </summary>
     public void OnNotice(NodeId from, in DigestNotice notice)
     {
         if (notice.Term != raft.Term || raft.IsWitness) return;
@@ -119,13 +134,13 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         }
         else if (_unansweredIndex == long.MaxValue || _unanswered.Term != notice.Term)
         {
-            // The first notice is kept until its entry is applied. So a node that always lags behind is compared too.
+            // The first notice is kept until its entry is applied, so that a node that always lags behind is compared too.
             _unanswered = notice;
             _unansweredIndex = notice.Index;
         }
     }
 
-    /// <summary>Answers the notice that has waited for this entry, if there is one.</summary>
+    /// <summary>Responds to the notice that has been waiting for this entry, if there is one.</summary>
     public void OnApplied(long index)
     {
         if (index < _unansweredIndex) return;
@@ -142,7 +157,8 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         }
         else if (notice.Index > raft.AgreedIndex)
         {
-            // The logs themselves may differ there, after an accepted loss (Y6): that is no difference of effect.
+            // After an accepted data loss, the logs themselves may differ at that index (Y6), so this does not mean that the same entries had different
+            // effects.
             return;
         }
         else if (notice.ByMajority)
@@ -160,7 +176,8 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     private void Report(NodeId to, long index, ulong own) => sender.Send(to, new DigestReport(raft.Term, index, own));
 
     /// <summary>
-    /// The leader says that a majority differs from this node. The leader is only one voice (M2), so this node asks the other voters.
+    /// Asks the other voters for their digests, after the leader has reported that a majority differs from this node. The claim of a single node is not trusted
+    /// (M2).
     /// </summary>
     private void AskOthers(in DigestNotice notice, ulong own)
     {
@@ -175,7 +192,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         }
     }
 
-    /// <summary>One of the others has answered: a majority decides, for this node or against it.</summary>
+    /// <summary>Handles another voter's response to a poll. A majority either confirms this node's digest, or makes the node stop.</summary>
     private void OnAnswerOfOther(NodeId from, in DigestReport report)
     {
         if (report.Index != _poll.Index || !applier.TryGetDigest(report.Index, out ulong own)) return;
@@ -185,7 +202,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
             throw StateDivergedException.FromMajority(raft.Id, report.Index, own, report.Digest);
     }
 
-    /// <summary>A node tells its digest at an index that it was asked about.</summary>
+    /// <summary>Handles a node's report of its digest at an index that it was asked about.</summary>
     public void OnReport(NodeId from, in DigestReport report)
     {
         if (report.Term == raft.Term && !raft.IsLeader) OnAnswerOfOther(from, report);
@@ -199,13 +216,13 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         if (!IsOdd(standing) && standing.DiffersFrom > 0) Doubt(from, report.Index, own, report.Digest);
         foreach (DigestStanding other in _standings)
         {
-            // A peer that has been told is told again when the next comparison is due, not after every answer.
+            // A peer that has already been notified is notified again at the next comparison, and not after every response.
             bool isNews = ConfirmedIndex > confirmed || (other == standing && !wasOdd);
             if (isNews && IsOdd(other)) TellMajority(other.Peer, other.DiffersFrom);
         }
     }
 
-    /// <summary>The leader itself is wrong if the voters that report one other digest at this index are a majority.</summary>
+    /// <summary>Stops the leader if a majority of the voters reports the same digest at this index, and that digest differs from the leader's.</summary>
     private void JudgeOwn(in DigestReport report, ulong own)
     {
         (long index, ulong digest) = (report.Index, report.Digest);
@@ -219,7 +236,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
 
     private long AgreedIndexOf(NodeId voter) => voter == raft.Id ? applier.AppliedIndex : StandingOf(voter)?.AgreedIndex ?? 0;
 
-    /// <summary>A majority has this node's digest at an index, and because digests are chains, at all before it.</summary>
+    /// <summary>Records that a majority has this node's digest at an index. Because digests are chains, that also confirms all earlier indexes.</summary>
     private void Confirm(long index)
     {
         if (index <= ConfirmedIndex) return;
@@ -231,14 +248,14 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
 
     private void Doubt(NodeId other, long index, ulong own, ulong others)
     {
-        // Up to that index a majority has confirmed this node's digests. Learners decide nothing.
+        // A majority has confirmed this node's digests up to the confirmed index. A mismatch with a learner decides nothing.
         if (index <= ConfirmedIndex || !raft.Membership.IsVoter(other)) return;
         if (!IsInDoubt) observer.OnEvent(new StateDiffers(other, index, own, others));
         DoubtIndex = Math.Max(DoubtIndex, index);
         gate.Hide();
     }
 
-    /// <summary>The peer has another digest at an index where a majority is known to have the leader's.</summary>
+    /// <summary>Returns whether a peer has a different digest at an index where a majority is known to have the leader's.</summary>
     private bool IsOdd(DigestStanding standing) => standing.DiffersFrom > 0 && standing.DiffersFrom <= ConfirmedIndex;
 
     private void TellMajority(NodeId peer, long index)

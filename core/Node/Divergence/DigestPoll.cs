@@ -11,20 +11,20 @@ internal sealed class DigestPoll
 {
     private readonly Dictionary<NodeId, ulong> _digests = [];
 
-    /// <summary>Where digests are compared; 0: nothing has been asked.</summary>
+    /// <summary>The index at which digests are compared, or 0 if no poll has begun.</summary>
     public long Index { get; private set; }
 
-    /// <summary>Asks about an index; what was said of another one says nothing any more.</summary>
+    /// <summary>Begins a poll at an index. Reports for any other index are discarded.</summary>
     public void Begin(long index)
     {
         if (index != Index) _digests.Clear();
         Index = index;
     }
 
-    /// <summary>A node has said what its digest is there.</summary>
+    /// <summary>Records a node's digest at the poll's index.</summary>
     public void Add(NodeId node, ulong digest) => _digests[node] = digest;
 
-    /// <summary>Whether a majority of the voters has said that it has this digest.</summary>
+    /// <summary>Returns whether a majority of the voters has reported this digest.</summary>
     public bool IsMajority(Membership membership, ulong digest) =>
         membership.IsQuorum(voter => _digests.TryGetValue(voter, out ulong said) && said == digest);
 }

@@ -3,33 +3,34 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Divergence;
 
 /// <summary>
-/// How a leader's state and one other voter's have compared so far. Digests are chains: if two are equal at an index, they are equal at every index before it.
+/// The results so far of comparing a leader's state with one other voter's. Digests are chains, so if two are equal at an index, they are equal at every
+/// earlier index.
 /// </summary>
 internal sealed class DigestStanding(NodeId peer)
 {
     public NodeId Peer { get; } = peer;
 
-    /// <summary>Index of the newest report; 0: there was none in this term.</summary>
+    /// <summary>The index of the newest report, or 0 if there has been none in this term.</summary>
     public long ReportedIndex { get; private set; }
 
-    /// <summary>What it said.</summary>
+    /// <summary>The digest in the newest report.</summary>
     public ulong ReportedDigest { get; private set; }
 
-    /// <summary>The highest index at which both have the same.</summary>
+    /// <summary>The highest index at which both nodes have the same digest.</summary>
     public long AgreedIndex { get; private set; }
 
-    /// <summary>The lowest index at which they are known to differ; 0: they are not.</summary>
+    /// <summary>The lowest index at which the two nodes are known to differ, or 0 if no difference is known.</summary>
     public long DiffersFrom { get; private set; }
 
-    /// <param name="index">Where it was compared.</param>
-    /// <param name="digest">The peer's.</param>
-    /// <param name="isSame">Whether it is the leader's as well.</param>
+    /// <param name="index">The index at which the digests were compared.</param>
+    /// <param name="digest">The peer's digest.</param>
+    /// <param name="isSame">Whether the leader has the same digest.</param>
     public void OnReport(long index, ulong digest, bool isSame)
     {
         if (index >= ReportedIndex) (ReportedIndex, ReportedDigest) = (index, digest);
         if (!isSame)
         {
-            // A late copy of what a former life of the peer has said, which agrees by now, is no news.
+            // Ignore a delayed report from an earlier incarnation of a peer that agrees by now.
             if (index <= AgreedIndex) return;
             DiffersFrom = DiffersFrom == 0 ? index : Math.Min(DiffersFrom, index);
             return;
@@ -37,7 +38,7 @@ internal sealed class DigestStanding(NodeId peer)
 
         AgreedIndex = Math.Max(AgreedIndex, index);
 
-        // It has started again meanwhile, and its log has led it to the right state.
+        // The peer has restarted in the meantime, and has reached the correct state from its log.
         if (AgreedIndex >= DiffersFrom) DiffersFrom = 0;
     }
 }

@@ -1,8 +1,10 @@
 namespace DEngine.Core.EventLoop;
 
-/// <summary>A receiver whose caller can be released without the loop, when a stop leaves a blocked loop behind.</summary>
+/// <summary>A receiver whose caller can be released without the event loop, for a shutdown that abandons a blocked loop.</summary>
 internal interface IAbandonable
 {
-    /// <summary>Ends the caller's wait; a write's outcome is unknown. Any thread. An answer of the loop, before or after, does no harm.</summary>
+    /// <summary>
+    /// Ends the caller's wait. The outcome of a write is then unknown. Thread-safe. A response from the event loop, before or after this call, is harmless.
+    /// </summary>
     void Abandon();
 }

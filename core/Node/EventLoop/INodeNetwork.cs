@@ -5,13 +5,13 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.EventLoop;
 
-/// <summary>Frames leave in one write per peer and pass.</summary>
+/// <summary>A network that sends frames with one write for each peer and pass.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface INodeNetwork : INetwork
 {
-    /// <summary>Ends a pass: whatever was sent in it may leave now. Loop thread; does not block.</summary>
+    /// <summary>Allows everything that was sent in this pass to go out. Call it only on the event loop. It does not block.</summary>
     void Flush();
 
-    /// <summary>The life of its directory in which a peer has answered when its address was last asked; none: nothing did. Any thread.</summary>
+    /// <summary>Returns the incarnation of the peer that responded when its address was last probed, or none if nothing responded. Thread-safe.</summary>
     Incarnation AnsweringAt(NodeId peer);
 }

@@ -8,28 +8,28 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.EventLoop;
 
-/// <summary>What has arrived for the loop.</summary>
+/// <summary>The kind of an item that has arrived for the event loop.</summary>
 internal enum InboxKind : byte
 {
-    /// <summary>Whole frames, verified, in a pooled array. From connections of peers; peers are slowed down when the inbox is full.</summary>
+    /// <summary>Complete, verified frames from a peer's connection, in a pooled array. When the inbox is full, peers are slowed down.</summary>
     PeerFrames = 0,
 
-    /// <summary>From connections of native clients; answered Overloaded when the inbox is full.</summary>
+    /// <summary>A command from a native client's connection. When the inbox is full, it is rejected as Overloaded.</summary>
     Command = 1,
 
-    /// <summary>From the embedding application; answered Overloaded when the inbox is full.</summary>
+    /// <summary>An operation from the embedding application. When the inbox is full, it is rejected as Overloaded.</summary>
     Operation = 2,
 
-    /// <summary>From both; answered Overloaded when the inbox is full.</summary>
+    /// <summary>A read from a native client or the embedding application. When the inbox is full, it is rejected as Overloaded.</summary>
     Read = 3,
 
-    /// <summary>From the disk thread; at most one is waiting for each write of the loop's own, so always taken.</summary>
+    /// <summary>A ticket from the disk thread. It is always accepted, because at most one is waiting for each of the loop's own writes.</summary>
     Persisted = 4,
 
-    /// <summary>A call of the host, or a report from the thread of the disk: rare, always taken.</summary>
+    /// <summary>A call from the host, or a report from the disk thread. These are rare, and are always accepted.</summary>
     Action = 5,
 
-    /// <summary>From the snapshots' thread; the node asks for little at a time, so always taken.</summary>
+    /// <summary>A result from the snapshot thread. It is always accepted, because the node has only a few requests outstanding at a time.</summary>
     Snapshot = 6,
 }
 
@@ -44,7 +44,7 @@ internal readonly struct InboxItem
 
     public InboxKind Kind { get; }
 
-    /// <summary>The array of frames, the receiver of the answer, the action, or the result.</summary>
+    /// <summary>The array of frames, the receiver of the response, the action, or the result.</summary>
     public object? Reference { get; }
 
     /// <summary>The id that a client gave its command, the fence of an operation, or the ticket.</summary>
@@ -56,13 +56,13 @@ internal readonly struct InboxItem
 
     public NodeId From { get; private init; }
 
-    /// <summary>What the peer said of its directory when it connected.</summary>
+    /// <summary>What the peer reported about its data directory when it connected.</summary>
     public DirectoryStamp Sender { get; private init; }
 
-    /// <summary>Bytes of frames in the array.</summary>
+    /// <summary>The number of bytes of frames in the array.</summary>
     public int Length { get; private init; }
 
-    /// <summary>What it keeps from being used otherwise: of peers' frames the whole array, however few are in it.</summary>
+    /// <summary>The memory that the item holds. For a peer's frames, that is the whole array, however few frames it contains.</summary>
     public int BytesHeld => Kind == InboxKind.PeerFrames ? ((byte[])Reference!).Length : Payload.Length;
 
     public EntryKind EntryKind { get; private init; }

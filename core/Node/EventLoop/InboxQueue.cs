@@ -1,19 +1,19 @@
 namespace DEngine.Core.EventLoop;
 
 /// <summary>
-/// What has arrived for the loop and was not taken yet, in order of arrival. Peers and clients each have so many places and so many bytes, and take none of the
-/// others' (S3). One thread at a time.
+/// Holds the items that have arrived for the event loop and have not been taken yet, in order of arrival. Peers and clients have separate limits on items and
+/// bytes, so neither can use up the other's capacity (S3). Use it from only one thread at a time.
 /// </summary>
-/// <param name="itemsMax">Places of each.</param>
-/// <param name="bytesMax">Bytes of each.</param>
-/// <param name="clock">Read once for each batch and for the first arrival of it, and not for the others.</param>
+/// <param name="itemsMax">The maximum number of items, for peers and for clients separately.</param>
+/// <param name="bytesMax">The maximum number of bytes, for peers and for clients separately.</param>
+/// <param name="clock">The clock. It is read once for each batch and once for the batch's first item, but not for the other items.</param>
 internal sealed class InboxQueue(int itemsMax, long bytesMax, Func<TimeSpan> clock)
 {
     private readonly Queue<InboxItem> _items = new();
     private Share _peers;
     private Share _clients;
 
-    /// <summary>Null: nothing waits that the loop has been woken for.</summary>
+    /// <summary>The start of the current wait, or null if no item that wakes the loop is waiting.</summary>
     private TimeSpan? _waitingSince;
     private long _batches;
     private TimeSpan _lag;
@@ -21,13 +21,13 @@ internal sealed class InboxQueue(int itemsMax, long bytesMax, Func<TimeSpan> clo
 
     public bool IsEmpty => _items.Count == 0;
 
-    /// <summary>The lag includes the present wait, so it grows while the loop hangs.</summary>
+    /// <summary>The current load. Its lag includes the current wait, so the lag grows while the loop hangs.</summary>
     public InboxLoad Load => new(_items.Count, _batches, _lag + (_waitingSince is { } since ? clock() - since : TimeSpan.Zero));
 
-    /// <summary>Whether a peer that was refused has to wait until something is taken out.</summary>
+    /// <summary>Whether a peer whose frames were rejected has to wait until an item is taken out.</summary>
     public bool HoldsUpPeers => !_isClosed && _peers.Count > 0;
 
-    /// <summary>Whether the loop, which has so much time, is to sleep before it takes.</summary>
+    /// <summary>Returns whether the loop should sleep before it takes items, given the time that it may wait.</summary>
     public bool LetsSleep(TimeSpan wait) => IsEmpty && wait > TimeSpan.Zero && !_isClosed;
 
     /// <inheritdoc cref="IInbox.TryPost"/>
@@ -49,7 +49,7 @@ internal sealed class InboxQueue(int itemsMax, long bytesMax, Func<TimeSpan> clo
         return true;
     }
 
-    /// <summary>Moves what has arrived, up to the length of <paramref name="output"/>.</summary>
+    /// <summary>Moves the items that have arrived into <paramref name="output"/>, up to its length.</summary>
     public int Take(InboxItem[] output)
     {
         if (!IsEmpty) CountBatch();

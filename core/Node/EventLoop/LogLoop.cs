@@ -3,13 +3,13 @@ using DEngine.Core.Scrub;
 
 namespace DEngine.Core.EventLoop;
 
-/// <summary>The body of the disk's thread: takes batches, steps a <see cref="LogWork"/> when that is due, and reports what has come of it.</summary>
+/// <summary>The body of the disk thread. It takes batches, steps a <see cref="LogWork"/> when that is due, and reports the results.</summary>
 internal sealed class LogLoop(LogWork work, ILogLoopHost host)
 {
     private bool _isFull;
     private long _room = long.MaxValue;
 
-    /// <summary>Returns when a stop has finished the log.</summary>
+    /// <summary>Runs until a shutdown has finished writing the log.</summary>
     /// <exception cref="IOException">The device failed.</exception>
     public void Run()
     {
@@ -31,7 +31,7 @@ internal sealed class LogLoop(LogWork work, ILogLoopHost host)
         if (isStopping) work.BeginStop(host.CommittedAtStop);
     }
 
-    /// <summary>Until the log itself wants something.</summary>
+    /// <summary>Returns the time until the log has work of its own to do.</summary>
     private TimeSpan TimeToWait()
     {
         TimeSpan now = host.Now;
@@ -54,29 +54,32 @@ internal sealed class LogLoop(LogWork work, ILogLoopHost host)
     }
 }
 
-/// <summary>The thread around a <see cref="LogLoop"/>. A ticket is reported last, so that whatever waits for it finds the other reports made.</summary>
+/// <summary>
+/// The thread that hosts a <see cref="LogLoop"/>. A ticket is reported last, so that the other reports have already been made when anything that waits for the
+/// ticket continues.
+/// </summary>
 internal interface ILogLoopHost
 {
     TimeSpan Now { get; }
 
-    /// <summary>As <see cref="PersistBatch.Committed"/>, of the last batch or later.</summary>
+    /// <summary>The same value as <see cref="PersistBatch.Committed"/>, as of the last batch or later.</summary>
     long CommittedAtStop { get; }
 
-    /// <summary>Waits until there is something to take, a stop has begun, or the time to wait is over.</summary>
+    /// <summary>Waits until there is a batch to take, a shutdown has begun, or the time to wait has elapsed.</summary>
     List<PersistBatch> Take(Func<TimeSpan> timeToWait, out bool isStopping);
 
     void OnFullChanged(bool isFull);
 
-    /// <summary>Another number of bytes is free than was reported last.</summary>
+    /// <summary>Called when the free space differs from the last reported value.</summary>
     void OnRoom(long freeBytes);
 
-    /// <summary>After each step: so many entries are written and not synced.</summary>
+    /// <summary>Called after each step, with the number of entries that are written but not synced.</summary>
     void OnBuffered(int entries);
 
-    /// <summary>A step has synced, and has taken so long.</summary>
+    /// <summary>Called after a step that has synced, with the duration of the sync.</summary>
     void OnSynced(TimeSpan duration);
 
-    /// <summary>Everything up to this ticket may be acknowledged.</summary>
+    /// <summary>Called when everything up to this ticket may be acknowledged.</summary>
     void OnDurable(long ticket);
 
     void OnScrubbed(ScrubStep step);

@@ -14,8 +14,8 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Core.EventLoop;
 
 /// <summary>
-/// The body of a node's thread. A pass takes everything that has arrived (up to a limit), steps the node with it, pumps once, writes once to each peer, and
-/// waits for the next arrival or deadline. The <c>Post…</c> methods touch nothing but the inbox, and are for any thread.
+/// The body of a node's event loop thread. A pass takes everything that has arrived (up to a limit), steps the node with it, pumps once, writes once to each
+/// peer, and waits for the next arrival or deadline. The <c>Post…</c> methods access only the inbox, and are thread-safe.
 /// </summary>
 internal sealed class LoopBody : IPassPort, IStopView
 {
@@ -36,10 +36,10 @@ internal sealed class LoopBody : IPassPort, IStopView
     private int _arrivals;
     private int _stepped;
 
-    /// <param name="node">Which.</param>
-    /// <param name="replies">Where that node leaves its answers.</param>
-    /// <param name="ports">The world outside.</param>
-    /// <param name="passItemsMax">Most arrivals that one pass takes on.</param>
+    /// <param name="node">The node to run.</param>
+    /// <param name="replies">The table to which the node delivers its responses.</param>
+    /// <param name="ports">The loop's interfaces to the outside world.</param>
+    /// <param name="passItemsMax">The maximum number of items that one pass handles.</param>
     public LoopBody(Node node, ReplyTable replies, in LoopPorts ports, int passItemsMax)
     {
         _node = node;
@@ -50,7 +50,7 @@ internal sealed class LoopBody : IPassPort, IStopView
         Directory = node.Raft.Stamp;
     }
 
-    /// <summary>What the node said of its directory after the last pass.</summary>
+    /// <summary>The node's directory stamp as of the end of the last pass.</summary>
     public DirectoryStamp Directory { get; private set; }
 
     /// <summary>When the last pass began, or should have begun if its thread woke late.</summary>
@@ -65,7 +65,7 @@ internal sealed class LoopBody : IPassPort, IStopView
 
     bool IStopView.IsConnected(NodeId peer) => _network.IsConnected(peer);
 
-    /// <summary>One pass, and the wait before it. After an exception only <see cref="End"/> may be called.</summary>
+    /// <summary>Waits for input or a deadline, and runs one pass. After an exception, only <see cref="End"/> may be called.</summary>
     public void RunPass()
     {
         _pass.Run();
@@ -73,7 +73,7 @@ internal sealed class LoopBody : IPassPort, IStopView
         PublishDirectory();
     }
 
-    /// <summary>No pass follows: everything that was accepted is answered, with what is true of a node that is gone.</summary>
+    /// <summary>Ends the loop. Every request that was accepted gets the response that is appropriate for a node that has stopped. No pass may follow.</summary>
     public void End()
     {
         _node.Gate.Close();
@@ -88,23 +88,25 @@ internal sealed class LoopBody : IPassPort, IStopView
     /// <inheritdoc cref="ReplyTable.PeekReceivers"/>
     public IEnumerable<object?> PeekReceivers() => _replies.PeekReceivers().Concat(_items.Select(static item => item.Reference));
 
-    /// <summary>Has an accepted operation answered in the next pass, unless it has been answered.</summary>
+    /// <summary>Cancels an accepted operation, so that it gets its response in the next pass, unless it already has one.</summary>
     public void PostCancel(IOperationReceiver receiver) => _inbox.Post(InboxItem.Action((node, _) =>
     {
         if (node is not null && _replies.IsWaiting(receiver)) node.CancelOperation(receiver.Token);
     }));
 
-    /// <summary>Dropped when the inbox is full, for peers greet again.</summary>
+    /// <summary>Posts a peer's handshake. It is dropped if the inbox is full, because peers send their handshakes again.</summary>
     public void PostGreeting(NodeId from, DirectoryStamp sender) => _inbox.TryPost(InboxItem.Action((node, now) => node?.OnGreeting(from, sender, now)));
 
-    /// <summary>Dropped when the inbox is full, for the election timeout does the same a little later.</summary>
+    /// <summary>
+    /// Posts a suspicion that a peer has failed. It is dropped if the inbox is full, because the election timeout has the same effect a little later.
+    /// </summary>
     public void PostSuspicion(NodeId peer) => _inbox.TryPost(InboxItem.Action((node, now) => node?.Suspect(peer, now)));
 
     public void PostDurable(long ticket) => _inbox.Post(InboxItem.Persisted(ticket));
 
     public void PostSnapshot(SnapshotResult result) => _inbox.Post(InboxItem.Snapshot(result));
 
-    /// <summary>A piece of the log has been read again.</summary>
+    /// <summary>Posts the result of scrubbing a part of the log, if that has found corruption.</summary>
     public void PostScrubbed(ScrubStep step)
     {
         if (step.DropThrough > 0) _inbox.Post(InboxItem.Action((node, now) => node?.OnLogDamaged(step.DropThrough, now)));
@@ -123,8 +125,8 @@ internal sealed class LoopBody : IPassPort, IStopView
 
     void IPassPort.TakeArrivals()
     {
-        // Where processors are few, many callers run first: else the first of their next requests would wake the loop for a pass of its own. A single
-        // caller gains nothing, and would wait for a whole time slice of another program.
+        // With few processors, let many callers run first. Otherwise the first of their next requests would wake the loop for a pass of its own. A single
+        // caller gains nothing from this, and would wait for a whole time slice of another program.
         if (_hasManyCallers && _inbox.IsEmpty) _host.Yield();
         TimeSpan now = _host.Now;
         TimeSpan wait = Waits.Round(_node.NextDeadline - now, WaitMax);
@@ -141,7 +143,7 @@ internal sealed class LoopBody : IPassPort, IStopView
         PassBeganAt = now;
         if (now < PassDueAt) PassDueAt = now;
 
-        // Counted before it is handled: if one throws, the node may have taken it already, and not those behind it.
+        // An item is counted before it is handled. If handling it throws, the node may already have taken that item, but not the ones after it.
         for (_stepped = 0; _stepped < _arrivals;) Handle(_items[_stepped++], now);
         Array.Clear(_items, 0, _arrivals);
         _hasManyCallers = _replies.Count >= ManyCallers;
@@ -151,7 +153,7 @@ internal sealed class LoopBody : IPassPort, IStopView
 
     void IPassPort.WakeCallers() => _host.WakeCallers();
 
-    /// <summary>Greetings say which history the log belongs to by now.</summary>
+    /// <summary>Publishes the directory stamp if it has changed, so that handshakes report the lineage that the log now belongs to.</summary>
     private void PublishDirectory()
     {
         DirectoryStamp current = _node.Raft.Stamp;
@@ -240,7 +242,7 @@ internal sealed class LoopBody : IPassPort, IStopView
     }
 }
 
-/// <summary>The thread around a <see cref="LoopBody"/>. Called on it.</summary>
+/// <summary>The thread that hosts a <see cref="LoopBody"/>. Its members are called on that thread.</summary>
 internal interface ILoopHost
 {
     /// <summary>The node's monotonic clock.</summary>
@@ -249,23 +251,23 @@ internal interface ILoopHost
     /// <summary>Lets other threads run first.</summary>
     void Yield();
 
-    /// <summary>A command or an operation of a client goes to the node.</summary>
+    /// <summary>Called when a client's command or operation is passed to the node.</summary>
     void OnProposal();
 
-    /// <summary>The node says something else of its directory than before.</summary>
+    /// <summary>Called when the node's directory stamp has changed.</summary>
     void OnDirectory(in DirectoryStamp stamp);
 
     /// <inheritdoc cref="IPassPort.WakeCallers"/>
     void WakeCallers();
 
-    /// <summary>The loop ends; its last answers follow.</summary>
+    /// <summary>Called when the loop is ending, before its final responses.</summary>
     void OnEnding();
 }
 
-/// <summary>The world outside a <see cref="LoopBody"/>.</summary>
-/// <param name="Host">Its thread.</param>
-/// <param name="Inbox">Where everything arrives.</param>
-/// <param name="Network">The node's.</param>
-/// <param name="Observer">The node's.</param>
-/// <param name="Pool">Gets the arrays of peers' frames back.</param>
+/// <summary>A <see cref="LoopBody"/>'s interfaces to the outside world.</summary>
+/// <param name="Host">The thread that hosts the loop.</param>
+/// <param name="Inbox">The inbox in which all inputs arrive.</param>
+/// <param name="Network">The node's network.</param>
+/// <param name="Observer">The node's observer.</param>
+/// <param name="Pool">The pool to which the arrays of peers' frames are returned.</param>
 internal readonly record struct LoopPorts(ILoopHost Host, IInbox Inbox, INodeNetwork Network, INodeObserver Observer, ArrayPool<byte> Pool);

@@ -2,11 +2,11 @@ using System.ComponentModel;
 
 namespace DEngine.Core.EventLoop;
 
-/// <summary>Whether the loop has taken something on.</summary>
+/// <summary>Indicates whether the event loop has accepted a posted request.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum PostResult : byte
 {
-    /// <summary>It will be answered.</summary>
+    /// <summary>The request was accepted and will get a response.</summary>
     Accepted = 0,
 
     /// <summary>The inbox is full; nothing has happened.</summary>

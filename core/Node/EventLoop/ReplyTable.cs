@@ -7,14 +7,15 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.EventLoop;
 
 /// <summary>
-/// The callers that wait for an answer of the node. A token is a place in the table, so that nothing is hashed or allocated. Loop thread only.
+/// Tracks the callers that are waiting for a response from the node. A token is an index into the table, which avoids hashing and allocation. Use it only on
+/// the event loop.
 /// </summary>
 internal sealed class ReplyTable : IReplySink
 {
     private readonly List<Waiter> _waiters = [];
     private readonly Stack<int> _free = new();
 
-    /// <summary>How many wait.</summary>
+    /// <summary>The number of waiting callers.</summary>
     public int Count => _waiters.Count - _free.Count;
 
     public ulong Add(InboxKind kind, object receiver, ulong id)
@@ -31,7 +32,10 @@ internal sealed class ReplyTable : IReplySink
 
     public bool IsWaiting(IOperationReceiver receiver) => _waiters[(int)receiver.Token].Receiver == receiver;
 
-    /// <summary>For another thread while the loop is blocked. If the loop goes on meanwhile, the result may lack a receiver, which the loop then answers itself.</summary>
+    /// <summary>
+    /// Returns the waiting receivers, for use by another thread while the loop is blocked. If the loop resumes during the call, the result may miss a receiver,
+    /// and the loop then responds to that receiver itself.
+    /// </summary>
     public IEnumerable<object?> PeekReceivers() => CollectionsMarshal.AsSpan(_waiters).ToArray().Select(static waiter => waiter.Receiver);
 
     public void OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
@@ -45,7 +49,7 @@ internal sealed class ReplyTable : IReplySink
 
     public void OnReadResult(ulong token, ReadStatus status, long appliedIndex) => ((IReadReceiver)Remove(token).Receiver).OnReadResult(status);
 
-    /// <summary>The loop has ended, and no answer will come any more: each caller that waits is told what is true then.</summary>
+    /// <summary>Fails every waiting caller, because the loop has ended and no further response will arrive.</summary>
     public void FailAll()
     {
         foreach (ref Waiter waiter in CollectionsMarshal.AsSpan(_waiters))
@@ -58,7 +62,10 @@ internal sealed class ReplyTable : IReplySink
         _free.Clear();
     }
 
-    /// <summary>Answers for a node that is gone. What had reached it may have been applied; what had not, certainly was not.</summary>
+    /// <summary>
+    /// Fails a request on behalf of a node that has stopped. A request that was submitted may have been applied, and one that was not submitted certainly was
+    /// not.
+    /// </summary>
     public static void Fail(InboxKind kind, object receiver, ulong id, bool submitted)
     {
         switch (kind)

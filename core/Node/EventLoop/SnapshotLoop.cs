@@ -4,28 +4,28 @@ using DEngine.Core.Snapshots;
 namespace DEngine.Core.EventLoop;
 
 /// <summary>
-/// The body of the snapshots' thread: does what the node asks, one step at a time, and reports what has come of it. While the node applies entries it rests
-/// for as long as it works, because the writers need processor and disk. A save can always wait, and rests twice as long, until the log is outgrowing it.
-/// A transfer rests five times as long, because it also keeps the network and a peer's disk busy.
+/// The body of the snapshot thread, which executes the node's requests one step at a time and reports the results. While the node is applying entries, the
+/// thread rests for as long as it works, to leave CPU and disk to the writers. A save is not urgent, so it rests twice as long as it works, until the log grows
+/// too fast for it. A transfer rests five times as long, because it also loads the network and a peer's disk.
 /// </summary>
 internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
 {
     private const int TransferRest = 5;
 
-    /// <summary>Shorter rests are put together: a wait takes about a millisecond at least.</summary>
+    /// <summary>Shorter rests are accumulated, because a wait takes at least about a millisecond.</summary>
     private static readonly TimeSpan RestMin = TimeSpan.FromMilliseconds(2);
 
-    /// <summary>However long a step has taken.</summary>
+    /// <summary>The longest rest, regardless of how long a step took.</summary>
     private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A node that has applied nothing for so long has no writers to rest for.</summary>
+    /// <summary>If the node has applied nothing for this long, there are no writers to rest for.</summary>
     private static readonly TimeSpan IdleTime = TimeSpan.FromMilliseconds(250);
 
     private TimeSpan _owed;
     private long _appliedIndex;
     private TimeSpan _idleAt;
 
-    /// <summary>Returns after the step that a stop finds it at: a snapshot that is not whole is not needed.</summary>
+    /// <summary>Runs until a stop is requested, and then returns after the current step. An incomplete snapshot is not needed.</summary>
     /// <exception cref="IOException">The device failed.</exception>
     public void Run()
     {
@@ -40,7 +40,7 @@ internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
         }
     }
 
-    /// <summary>Until there is something to do without a request.</summary>
+    /// <summary>Returns the time until there is work to do even if no request arrives.</summary>
     private TimeSpan TimeToWait() => work.HasWork ? TimeSpan.Zero : work.NextScrubAt is { } next ? next - host.Now : TimeSpan.MaxValue;
 
     private bool HasWriters(TimeSpan now)
@@ -56,7 +56,10 @@ internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
         if (result is not null) host.OnResult(result);
     }
 
-    /// <summary>A transfer reads ahead in one long step, and then takes several short ones. Those rest for what the long one could not.</summary>
+    /// <summary>
+    /// Adds to the rest that is owed, and rests if enough has accumulated. A transfer reads ahead in one long step and then takes several short ones, so the
+    /// rest that exceeds <see cref="RestMax"/> is carried over to the short steps.
+    /// </summary>
     private void Rest(TimeSpan time, bool carriesOver)
     {
         _owed += time;
@@ -75,18 +78,18 @@ internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
     }
 }
 
-/// <summary>The thread around a <see cref="SnapshotLoop"/>.</summary>
+/// <summary>The thread that hosts a <see cref="SnapshotLoop"/>.</summary>
 internal interface ISnapshotLoopHost
 {
     TimeSpan Now { get; }
 
-    /// <summary>The node's, as of a recent pass.</summary>
+    /// <summary>The node's applied index, as of a recent pass.</summary>
     long AppliedIndex { get; }
 
     /// <inheritdoc cref="ILogLoopHost.Take"/>
     List<SnapshotRequest> Take(Func<TimeSpan> timeToWait, out bool isStopping);
 
-    /// <summary>Waits for so long, whatever is submitted, unless a stop begins.</summary>
+    /// <summary>Waits for the given time. Only a stop ends the wait early; a submitted request does not.</summary>
     void Rest(TimeSpan time);
 
     void OnResult(SnapshotResult result);

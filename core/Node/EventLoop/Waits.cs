@@ -1,9 +1,11 @@
 namespace DEngine.Core.EventLoop;
 
-/// <summary>How long a thread asks to sleep.</summary>
+/// <summary>Computes how long a thread asks to sleep.</summary>
 internal static class Waits
 {
-    /// <summary>Waits are in whole milliseconds: rounded up, or the last one would be spent spinning.</summary>
+    /// <summary>
+    /// Rounds a wait up to whole milliseconds, and limits it to <paramref name="longest"/>. Rounding down would make the thread spin for the last millisecond.
+    /// </summary>
     public static TimeSpan Round(TimeSpan time, TimeSpan longest)
     {
         if (time <= TimeSpan.Zero) return TimeSpan.Zero;

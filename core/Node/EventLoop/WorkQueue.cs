@@ -1,20 +1,21 @@
 namespace DEngine.Core.EventLoop;
 
 /// <summary>
-/// Work that the loop has submitted and a worker has not taken yet. Two lists change places, so that nothing is copied or allocated. One thread at a time.
+/// Holds the work that the loop has submitted and that a worker has not taken yet. It swaps two lists to avoid copying and allocation. Only one thread may use
+/// it at a time.
 /// </summary>
 internal sealed class WorkQueue<TWork>
 {
     private List<TWork> _submitted = [];
     private List<TWork> _taken = [];
 
-    /// <summary>Nothing more will be submitted.</summary>
+    /// <summary>Whether a stop has begun, after which no more work is accepted.</summary>
     public bool IsStopping { get; private set; }
 
-    /// <summary>There is nothing that the worker has to wake up for.</summary>
+    /// <summary>Whether the worker may sleep, because no work is submitted and no stop has begun.</summary>
     public bool LetsSleep => _submitted.Count == 0 && !IsStopping;
 
-    /// <summary>False: a stop has begun, and the work is dropped.</summary>
+    /// <summary>Queues work for the worker. Returns false, and drops the work, if a stop has begun.</summary>
     public bool TrySubmit(TWork work)
     {
         if (IsStopping) return false;
@@ -24,10 +25,10 @@ internal sealed class WorkQueue<TWork>
 
     public void Stop() => IsStopping = true;
 
-    /// <summary>The worker is done with what it took last. Touches nothing that other threads do.</summary>
+    /// <summary>Clears the work that the worker took last, once the worker has finished it. It touches no state that other threads use.</summary>
     public void Release() => _taken.Clear();
 
-    /// <summary>All that has gathered, in the order of submission; the worker's until <see cref="Release"/>.</summary>
+    /// <summary>Returns all submitted work, in the order of submission. The worker owns the list until it calls <see cref="Release"/>.</summary>
     public List<TWork> Take()
     {
         (_taken, _submitted) = (_submitted, _taken);

@@ -1,23 +1,23 @@
 namespace DEngine.Core.Nodes;
 
-/// <summary>What a node that is behind does at present.</summary>
+/// <summary>What a lagging node is currently doing to catch up.</summary>
 internal enum LagStage : byte
 {
-    /// <summary>The node keeps up, or knows of nothing that is on its way.</summary>
+    /// <summary>The node is keeping up, or does not know of any data that it is about to receive.</summary>
     None,
 
     /// <summary>The node knows no leader, and asks its peers for the entries of a gap in its log.</summary>
     FillsGap,
 
-    /// <summary>The leader's entries do not follow on this log. The leader sends earlier entries next, or prepares its state.</summary>
+    /// <summary>The leader's entries do not connect to this node's log. The leader will send earlier entries next, or is preparing its state.</summary>
     AwaitsLeader,
 
     ReceivesState,
 
-    /// <summary>The leader's state has come whole, and is read into memory and pages.</summary>
+    /// <summary>The leader's state has been received completely, and is being loaded into memory and pages.</summary>
     BuildsState,
 
-    /// <summary>The leader's state has come whole and was of no use. The leader sends it again and again.</summary>
+    /// <summary>The leader's state was received completely but could not be used. The leader keeps resending it.</summary>
     RefusesState,
 
     AppliesEntries,

@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes;
 
-/// <summary>Follows how this node catches up with its leader, so that people can be told the stage and the progress. It decides nothing.</summary>
+/// <summary>Tracks how this node catches up with its leader, so that the stage and the progress can be reported to operators. It makes no decisions.</summary>
 internal sealed class LagTracker(RaftNode raft)
 {
     /// <summary>A healthy node is a few entries behind too. A node lags when it takes longer than this to apply what it knows to be committed.</summary>
@@ -19,13 +19,13 @@ internal sealed class LagTracker(RaftNode raft)
     private (long Index, TimeSpan SetAt) _goal;
     private bool _isSlow;
 
-    /// <summary>The leader has found this log too short, and the node has not caught up since.</summary>
+    /// <summary>Whether the leader has found this node's log too short, and the node has not caught up since.</summary>
     private bool _wasFoundBehind;
 
-    /// <summary>As of the end of the last pass.</summary>
+    /// <summary>The stage as of the end of the last pass.</summary>
     public LagStage Stage { get; private set; }
 
-    /// <summary>How much of the leader's state has come.</summary>
+    /// <summary>The number of bytes of the leader's state that have been received.</summary>
     public long ReceivedBytes { get; private set; }
 
     public long StateBytes => _state.Bytes;
@@ -33,7 +33,7 @@ internal sealed class LagTracker(RaftNode raft)
     /// <summary>The highest index that is known to be committed, whether this node has the entry or not.</summary>
     public long TargetIndex => Math.Max(_leaderCommitIndex, raft.CommitIndex);
 
-    /// <summary>Call it after Raft has handled the request.</summary>
+    /// <summary>Updates the tracker for an append request. Call it after Raft has handled the request.</summary>
     public void OnAppendRequest(NodeId from, in AppendRequest request)
     {
         if (from != raft.Leader || request.Term != raft.Term) return;
@@ -45,7 +45,10 @@ internal sealed class LagTracker(RaftNode raft)
         else if (_stateStage == LagStage.None) _stateStage = LagStage.AwaitsLeader;
     }
 
-    /// <summary>A member has objected to this node's directory. The leader sends that directory nothing until it has made the directory a member's.</summary>
+    /// <summary>
+    /// Resets the tracker after a member has objected to this node's data directory. The leader sends the node nothing until it has admitted that directory as
+    /// a member.
+    /// </summary>
     public void OnIdentityNotice() => Forget();
 
     public void OnStored(SnapshotResult.Stored part)
@@ -57,7 +60,7 @@ internal sealed class LagTracker(RaftNode raft)
             : LagStage.ReceivesState;
     }
 
-    /// <summary>At the end of a pass.</summary>
+    /// <summary>Updates <see cref="Stage"/>. Called at the end of a pass.</summary>
     public void Tick(long appliedIndex, bool isFilling, TimeSpan now)
     {
         ForgetEarlierLeader();
@@ -68,7 +71,7 @@ internal sealed class LagTracker(RaftNode raft)
         if (appliedIndex >= _goal.Index) (_isSlow, _goal) = (isLate, (TargetIndex, now));
         else _isSlow |= isLate;
 
-        // A node that is being removed gets entries too, and must not take them for its admission.
+        // A node that is being removed also receives entries, and must not mistake them for its admission.
         bool lags = _wasFoundBehind || (_isSlow && raft.IsMember);
         if (_stateStage == LagStage.None && appliedIndex >= TargetIndex) _wasFoundBehind = false;
         Stage = !raft.ProtectsLeader() ? isFilling ? LagStage.FillsGap : LagStage.None

@@ -7,32 +7,35 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes.Machines;
 
 /// <summary>
-/// Finds a <see cref="LoneHalt"/>: another member has run a state machine without a break since before this node halted it. A halt of that member is a break, and
-/// so is its restart. So after a halt everywhere, the nodes that still wait for the mend stay ready beside those that have it.
+/// Detects a <see cref="LoneHalt"/>: another member has run a state machine without interruption since before this node halted it. A halt or a restart of that
+/// member counts as an interruption. So after a halt on all nodes, the nodes that are still waiting for the fix stay ready, along with those that have it.
 /// </summary>
 /// <remarks>
-/// A halt counts from the start of this process at the earliest, because each start may bring other code. If that code fails before it has run the state machine
-/// once, a peer's state does not end the halt here: it arrives within moments, and an orchestrator goes on at the first probe that succeeds.
+/// A halt counts from the start of this process at the earliest, because each restart may bring different code. If that code fails before it has run the state
+/// machine once, copying a peer's state does not end the halt for this purpose. The state arrives within moments, and an orchestrator continues its rollout at
+/// the first probe that succeeds.
 /// </remarks>
-/// <param name="set">Of this node.</param>
-/// <param name="patience">In this time the other members report a halt that has hit them too, and a node that has found its leader connects to them.</param>
+/// <param name="set">This node's state machines.</param>
+/// <param name="patience">
+/// The time within which other members report a halt that has also affected them, and within which a node that has found its leader connects to them.
+/// </param>
 internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
 {
     private readonly Dictionary<Replica, Trial> _trials = [];
 
-    /// <summary>The members' counts of starts before the log had the start of this node.</summary>
+    /// <summary>Each member's startup count from before the log recorded this node's startup.</summary>
     private (NodeId Member, uint Starts)[] _startsBefore = [];
     private TimeSpan? _connectedBy;
 
-    /// <summary>This node has applied the announcement of its start, so what it applies now is no replay of the past.</summary>
+    /// <summary>Whether this node has applied the announcement of its own startup, so that the entries it applies now are not a replay of the past.</summary>
     public bool IsAnnounced { get; set; }
 
-    /// <summary>Call it whenever a replica or the registry may have changed.</summary>
-    /// <param name="members">Of the cluster.</param>
-    /// <param name="hasLeader">This node knows a leader.</param>
-    /// <param name="isConnected">A member that is down reports no halt, and runs nothing.</param>
-    /// <param name="now">The instant of the pass.</param>
-    /// <returns>Null: no state machine keeps this node from being ready.</returns>
+    /// <summary>Looks for a state machine that keeps this node from being ready. Call it whenever a replica or the registry may have changed.</summary>
+    /// <param name="members">The cluster's membership.</param>
+    /// <param name="hasLeader">Whether this node knows a leader.</param>
+    /// <param name="isConnected">Tests whether a member is connected. A member that is down reports no halt, but does not run the state machine either.</param>
+    /// <param name="now">The time of the pass.</param>
+    /// <returns>The halt, or null if no state machine keeps this node from being ready.</returns>
     public LoneHalt? Judge(Membership members, bool hasLeader, Predicate<NodeId> isConnected, TimeSpan now)
     {
         if (!IsAnnounced) _startsBefore = [.. Others()];
@@ -53,7 +56,7 @@ internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
 
     private LoneHalt? Judge(Replica replica, Trial trial, Membership members, Predicate<NodeId> mayBeUp, TimeSpan now)
     {
-        // A replayed state is hashed beside the loop, and may still turn out to differ.
+        // A replayed state is hashed off the event loop, and may still turn out to differ.
         if (replica.IsRunning && (trial.HasRun || replica is { IsVerified: true, CodeFault: null }))
         {
             trial.Pass(IsAnnounced);
@@ -64,7 +67,7 @@ internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
         trial.Runners = [.. trial.CountsBreaks ? RunnersOf(replica).Intersect(trial.Runners!) : RunnersOf(replica)];
         trial.CountsBreaks = IsAnnounced;
 
-        // The log does not show a halt that a peer's state has covered. Any member that has started after this node may have one too.
+        // The log does not show a halt that was hidden by copying a peer's state. Any member that started after this node may have such a halt too.
         MachineFault? covered = replica.IsRunning ? replica.CodeFault : null;
         if (trial.Runners.Count == 0 || MayBeMajority(members, countsRestarts: covered is not null))
         {
@@ -72,13 +75,16 @@ internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
             return null;
         }
 
-        // A command may halt all replicas at once, and must not take all nodes out of service until their reports are in.
+        // A command may halt all replicas at the same time, and must not take all nodes out of service while their reports are still arriving.
         if (trial.HasRun && replica.Fault?.Kind != HaltKind.Differs && now - trial.HaltedAt < patience) return null;
         NodeId runner = trial.Runners.Find(runner => mayBeUp(runner.Member)).Member;
         return runner.IsNone ? null : new LoneHalt(replica.Name, runner, covered ?? replica.Fault, IsCovered: covered is not null);
     }
 
-    /// <summary>The member that still runs may only lag, or halt another state machine. Halts must never take a majority of the voters out of service.</summary>
+    /// <summary>
+    /// Returns true if a majority of the voters may be affected by halts, because halts must never take a majority out of service. The member that still runs
+    /// the state machine may only be lagging, or may halt another state machine.
+    /// </summary>
     private bool MayBeMajority(Membership members, bool countsRestarts) => members.IsQuorum(voter => voter == set.Node
         || set.Registry.Records.Values.Any(record => record.Halts.ContainsKey(voter.Value))
         || (countsRestarts && Others().Except(_startsBefore).Any(started => started.Member == voter)));
@@ -89,16 +95,20 @@ internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
     private IEnumerable<(NodeId Member, uint Starts)> Others() =>
         set.Registry.Programs.Where(program => program.Key != set.Node.Value).Select(program => (new NodeId(program.Key), program.Value.Starts));
 
-    /// <summary>How one replica has fared since the start of this process.</summary>
+    /// <summary>Tracks the halts of one replica since the start of this process.</summary>
     private sealed class Trial
     {
-        /// <summary>It has caught up with the present, and left the node ready.</summary>
+        /// <summary>Whether the replica has caught up with the present without making the node unready.</summary>
         public bool HasRun { get; private set; }
 
-        /// <summary>The members that have had no break during its halt, each with its count of starts; null: there is no halt.</summary>
+        /// <summary>
+        /// The members that have run without interruption during the replica's halt, each with its startup count, or null if there is no halt.
+        /// </summary>
         public List<(NodeId Member, uint Starts)>? Runners { get; set; }
 
-        /// <summary>False while the node replays the past, whose breaks came before this halt.</summary>
+        /// <summary>
+        /// Whether interruptions on other members count. It is false while the node replays old entries, because their interruptions came before this halt.
+        /// </summary>
         public bool CountsBreaks { get; set; }
 
         public TimeSpan HaltedAt { get; set; }

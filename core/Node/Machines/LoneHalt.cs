@@ -4,14 +4,19 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes.Machines;
 
-/// <summary>This node does not run a state machine that another member has run all along. The node is not ready then, so that a rollout stops here.</summary>
-/// <param name="Name">Of the state machine.</param>
-/// <param name="Runner">One such member.</param>
-/// <param name="Fault">Null: the replica is building or checking its state, and may still halt.</param>
-/// <param name="IsCovered">The replica runs with a peer's state, so its code has never got past the fault.</param>
+/// <summary>
+/// Describes a state machine that this node does not run, although another member has run it all along. The node is then not ready, so that a rollout stops at
+/// this node.
+/// </summary>
+/// <param name="Name">The name of the state machine.</param>
+/// <param name="Runner">One of the members that have kept running it.</param>
+/// <param name="Fault">The fault, or null if the replica is building or verifying its state and may still halt.</param>
+/// <param name="IsCovered">Whether the replica runs with a state copied from a peer, in which case its own code has never got past the fault.</param>
 internal sealed record LoneHalt(string Name, NodeId Runner, MachineFault? Fault, bool IsCovered)
 {
-    /// <summary>What has happened, and what to do. Probes need no login, so it quotes neither the application's exceptions nor its data.</summary>
+    /// <summary>
+    /// Describes what happened and what to do. Probes need no authentication, so the text quotes neither the application's exceptions nor its data.
+    /// </summary>
     public string Describe() => Fault is null
         ? $"This node is still building or verifying the state of \"{Name}\". No action is needed."
         : $"The state machine \"{Name}\" has halted on this node, but not on node {Runner.Value}: "
@@ -23,5 +28,5 @@ internal sealed record LoneHalt(string Name, NodeId Runner, MachineFault? Fault,
             + $" deploy the application release that node {Runner.Value} runs to this node.";
 }
 
-/// <summary>A state machine keeps this node from being ready; without a halt, none does any more.</summary>
+/// <summary>Reports that a state machine keeps this node from being ready or, if the halt is null, that none does any longer.</summary>
 internal sealed record LoneHaltChanged(LoneHalt? Halt) : NodeEvent;

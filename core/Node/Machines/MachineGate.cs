@@ -18,28 +18,28 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     /// <summary>What an error message calls the feature that a member lacks.</summary>
     private const string BatchFeature = "ProposeBatchAsync";
 
-    /// <summary>This program's words that the cluster's version or a member lacks, with the reason to refuse each.</summary>
+    /// <summary>The words of this application's vocabulary that the cluster's version or a member lacks, each with the reason for rejecting it.</summary>
     private readonly Dictionary<string, Refusal> _unknown = new(StringComparer.Ordinal);
     private readonly MachineRoom _room = new(set, replica, feeds, raft, network, options);
     private int _changes = -1;
     private int _version;
     private TimeSpan? _waitsUntil;
 
-    /// <summary>Up to here the log of that term has no announcement that <see cref="FindOlderMemberInLog"/> looks for.</summary>
+    /// <summary>The log of this term contains no announcement that <see cref="FindOlderMemberInLog"/> looks for, up to and including this index.</summary>
     private (long Term, long Index) _searched;
 
     private string Name => replica.Name;
 
     /// <param name="command">A command for this state machine.</param>
-    /// <param name="isOfHandler">A handler on this node sends it, of whichever state machine.</param>
-    /// <param name="now">The instant of the attempt.</param>
-    /// <param name="user">Who has sent it; null: no user.</param>
+    /// <param name="isOfHandler">Whether the command was sent by a handler on this node, of any state machine.</param>
+    /// <param name="now">The time of the attempt.</param>
+    /// <param name="user">The user who sent the command, or null if there is none.</param>
     public Refusal? RefusalOf(ClassifiedCommand command, bool isOfHandler, TimeSpan now, string? user)
     {
         if (replica.Code is not { } code) return Refuse(RefusalCause.MachineMissing, mayPass: replica.Record.IsUsed);
         if ((OfHalt(now) ?? OfMembers(now)) is { } refusal) return refusal;
 
-        // A handler's progress is what makes room, and it needs the handler's commands. So only callers' commands are held back (U14).
+        // Capacity is freed by a handler's progress, which needs the handler's commands. So only callers' commands are held back (U14).
         bool isOfNode = command.IsServiceBookkeeping;
         if (!isOfNode && raft.IsLeader && raft.Membership.Level >= FeatureLevel.Fourth && code.Service is { } service && !service.Applied.Events.Has(service.Setup))
             return Refuse(RefusalCause.HandlersUnregistered, mayPass: true);
@@ -65,16 +65,19 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     public bool MayBeDecided => replica.Record.Comparison is { DisputedIndex: > 0 } comparison
         && Array.Exists(set.Registry.Voters, voter => comparison.Awaits(voter) && Runs(voter));
 
-    /// <summary>Whether a member is in reach, and has not said that its replica is halted.</summary>
+    /// <summary>Returns true if a member is reachable and has not reported that its replica is halted.</summary>
     private bool Runs(NodeId member) => member == raft.Id ? replica.IsRunning : network.IsConnected(member) && !replica.Record.Halts.ContainsKey(member.Value);
 
-    /// <param name="cause">Of the refusal.</param>
-    /// <param name="mayPass">The obstacle may go without an operator, so the command is worth another attempt.</param>
+    /// <param name="cause">The cause of the rejection.</param>
+    /// <param name="mayPass">Whether the condition may clear without an operator, so that the command is worth retrying.</param>
     private Refusal Refuse(RefusalCause cause, bool mayPass = false) => new(mayPass ? CommandStatus.NoLeader : CommandStatus.Malformed, cause) { Machine = Name };
 
     private Refusal Halted(string reason, bool mayPass) => Refuse(RefusalCause.Halted, mayPass) with { Subject = reason };
 
-    /// <summary>An answer comes from the leader's handler, whose code may be newer than a member's, so its words are judged as a caller's are.</summary>
+    /// <summary>
+    /// Returns a word in the command that is in <see cref="_unknown"/>, or null if there is none. The response to an external call is checked like a caller's
+    /// command, because it comes from the leader's handler, whose code may be newer than a member's.
+    /// </summary>
     private string? UnknownWordIn(Vocabulary words, ClassifiedCommand command)
     {
         if (command.Kind == CommandKind.Custom) return words.FindIn(command.Body, _unknown.ContainsKey);
@@ -150,15 +153,16 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
             }
         }
 
-        // Members announce within a round trip of their start. One that is far behind must not hold the others up; at worst its replica halts.
+        // Members announce themselves within a round trip of their startup. A member that lags far behind must not delay the others; at worst its replica
+        // halts.
         if (silent.IsNone) return null;
         _waitsUntil ??= now + (2 * options.Raft.ElectionTimeoutMax);
         return now < _waitsUntil || !set.Registry.Programs.ContainsKey(raft.Id.Value) ? Refuse(RefusalCause.MachinesUnannounced, mayPass: true).At(silent) : null;
     }
 
     /// <summary>
-    /// The first command fixes the version: that of the oldest program announced before it. So it waits while the log has an unapplied announcement
-    /// of an older program, or of one without this state machine (U7).
+    /// Returns a member whose unapplied announcement in the log has an older version of this state machine or lacks it, or null if there is none. The first
+    /// command must wait for such an announcement, because it sets the version to the oldest one that was announced before it (U7).
     /// </summary>
     private NodeId? FindOlderMemberInLog()
     {
@@ -183,7 +187,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         {
             uint hash = Vocabulary.HashOf(word);
 
-            // A halted replica applies nothing, whatever it could read.
+            // A halted replica applies nothing, so it does not matter which words it can read.
             uint lacking = set.Registry.Programs.Keys.FirstOrDefault(node =>
                 node != raft.Id.Value && !replica.Record.Halts.ContainsKey(node) && set.Registry.CodeOf(new NodeId(node), Name)?.Knows(hash) == false);
             if (!cluster.Knows(hash))

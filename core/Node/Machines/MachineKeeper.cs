@@ -14,18 +14,18 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.Nodes.Machines;
 
 /// <summary>
-/// Looks after the application's state machines on one node. It tells the cluster through the log whatever the log does not say of this node yet, so a lost
-/// command is simply said again. As leader it has the replicas compared.
+/// Manages the application's state machines on one node, and reports them to the cluster through the log. A report is sent again until the log contains it, so
+/// a lost one needs no special handling. On the leader, it also starts the comparisons of the replicas.
 /// </summary>
 /// <param name="set">The node's state machines.</param>
 /// <param name="raft">The node's protocol state.</param>
-/// <param name="sender">For the transfer of states.</param>
-/// <param name="ports">The world outside.</param>
-/// <param name="options">Limits and times.</param>
-/// <param name="submit">Makes one attempt at a command, and waits for no answer.</param>
+/// <param name="sender">Sends the messages of state transfers.</param>
+/// <param name="ports">The node's interfaces to the outside.</param>
+/// <param name="options">The limits and timeouts.</param>
+/// <param name="submit">Submits a command once, without waiting for a response.</param>
 internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageSender sender, NodePorts ports, NodeOptions options, Action<byte[]> submit)
 {
-    /// <summary>Hashing a state takes at most this part of the snapshots' thread's time.</summary>
+    /// <summary>Hashing a state takes at most one part in this many of the snapshot thread's time.</summary>
     private const int StateCheckShare = 10;
 
     private readonly Dictionary<Replica, Care> _cares = [];
@@ -45,18 +45,18 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
 
     public StateMachineSet Set => set;
 
-    /// <summary>Whether a state machine of this program implements <see cref="IDeferredWrites"/>.</summary>
+    /// <summary>Whether any of the application's state machines implements <see cref="IDeferredWrites"/>.</summary>
     public bool HasDeferredWrites => Array.Exists(set.Replicas.ToArray(), static replica => replica.Code is { Durable: not null, Machine: IDeferredWrites });
 
     public ServiceFeeds Feeds { get; } = new();
 
-    /// <summary>See <see cref="RepairOf"/>, for the state machine that keeps this node from being ready.</summary>
+    /// <summary>The result of <see cref="RepairOf"/> for the state machine that keeps this node from being ready.</summary>
     public string? LoneRepair { get; private set; }
 
-    /// <summary>A state machine refuses its callers' new data, because a voter's heap or the queue of its events is full.</summary>
+    /// <summary>Whether a state machine is rejecting its callers' new data, because a voter's heap or its event queue is full.</summary>
     public bool RefusesGrowth { get; private set; }
 
-    /// <summary>The limit of the heap while that is nearly used up; else 0. The host measures it.</summary>
+    /// <summary>The heap limit while the heap is nearly full, and otherwise 0. The host measures it.</summary>
     public long FullHeapBytes
     {
         get;
@@ -114,10 +114,10 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         }
     }
 
-    /// <summary>Null: there is nothing to look after.</summary>
+    /// <summary>When the next tick is due, or null if there is nothing to manage.</summary>
     public TimeSpan? NextDeadline => !IsActive ? null : set.HasNews || NextToCatchUp is not null ? TimeSpan.Zero : _nextTickAt;
 
-    /// <summary>A replica with steps to take; null: there is none.</summary>
+    /// <summary>A replica that has catch-up steps to take, or null if there is none.</summary>
     public Replica? NextToCatchUp
     {
         get
@@ -159,7 +159,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         }
     }
 
-    /// <summary>Replicas of this node that have halted, or differ from others.</summary>
+    /// <summary>The number of replicas on this node that have halted or that differ from other replicas.</summary>
     public int HaltedCount
     {
         get
@@ -170,7 +170,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         }
     }
 
-    /// <summary>A replica asks for a snapshot.</summary>
+    /// <summary>Whether a replica has requested a snapshot.</summary>
     public bool WantsSnapshot
     {
         get
@@ -212,13 +212,13 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         }
     }
 
-    /// <summary>A cluster whose programs have no state machines writes nothing about them.</summary>
+    /// <summary>Whether there is anything to manage. A cluster whose applications have no state machines writes nothing about them.</summary>
     private bool IsActive => set.IsIsolating && !raft.LacksData && !raft.Membership.IsWitness(raft.Id)
         && (set.Replicas.Length > 0 || set.Registry.Programs.Count > 0);
 
     private TimeSpan Patience => options.Raft.ElectionTimeoutMax;
 
-    /// <summary>Counts the state machines that the log shows as halted on a member, or as in use but missing from its program.</summary>
+    /// <summary>Counts the state machines that the log shows as halted on a member, or as in use but missing from that member's application.</summary>
     public int CountUnavailableOn(NodeId member)
     {
         int count = 0;
@@ -248,7 +248,9 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         return false;
     }
 
-    /// <summary>Has the states measured that were not large when they were last seen. One of them may be why the heap has grown.</summary>
+    /// <summary>
+    /// Requests a measurement of the states that were not large when they were last measured, because one of them may be why the heap has grown.
+    /// </summary>
     public void MeasureSmallStates(long heapBytes)
     {
         foreach (Replica replica in set.Replicas)
@@ -257,11 +259,11 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         }
     }
 
-    /// <summary>Why the leader would not take a command; null: it would, as far as this node knows.</summary>
+    /// <summary>Returns the reason why the leader would reject a command, or null if it would accept it as far as this node knows.</summary>
     /// <param name="command">A command of any kind.</param>
-    /// <param name="now">The instant of the attempt.</param>
+    /// <param name="now">The time of the attempt.</param>
     /// <param name="sender">See <see cref="ServiceFeeds.SenderOf"/>.</param>
-    /// <param name="user">Who has sent it; null: no user.</param>
+    /// <param name="user">The user who sent the command, or null if there is none.</param>
     public Refusal? RefusalOf(ClassifiedCommand command, TimeSpan now, string? sender = null, string? user = null)
     {
         if (command.HasServiceEncoding && raft.Membership.Level < FeatureLevel.Fourth)
@@ -276,7 +278,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         return replica.Code is { } code && command.ReadServiceCommand() is ServiceCommand.Call call ? code.RefusalOfName(call) ?? refusal : refusal;
     }
 
-    /// <summary>Whether a command makes room in its state machine, so that a full disk still takes it (D7).</summary>
+    /// <summary>Whether a command frees space in its state machine, so that it is accepted even if the disk is full (D7).</summary>
     public bool MakesRoom(ClassifiedCommand command) =>
         set.Find(command.Named) is { Code: { } code } && (command.IsServiceBookkeeping || code.Shrinks(command));
 
@@ -290,7 +292,9 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     public bool MayRecover(Replica replica, TimeSpan now) =>
         replica.IsRunning ? replica.Outage is null || CareOf(replica).Gate.MayBeDecided : replica.IsRecovering || CareOf(replica).Transfer.IsPromising(now);
 
-    /// <summary>Says how far a replica that does not run has come on its way back; null: it runs, or nothing is under way.</summary>
+    /// <summary>
+    /// Describes the recovery progress of a replica that is not running. Returns null if the replica is running or no recovery is in progress.
+    /// </summary>
     public string? RepairOf(Replica replica) => replica switch
     {
         { IsRunning: true } => null,
@@ -304,13 +308,14 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         },
     };
 
-    /// <summary>Why a replica serves no reads, and how far it has come on its way back; null: it serves.</summary>
+    /// <summary>Describes why a replica serves no reads and how far it has recovered. Returns null if it serves reads.</summary>
     public string? ProblemOf(Replica replica) => RepairOf(replica) is { } repair ? $"{replica.Outage} {repair}" : replica.Outage;
 
-    /// <summary>At the end of a pass, when everything applied is published.</summary>
+    /// <summary>Does the periodic work for each replica. Called at the end of a pass, when everything that was applied has been published.</summary>
     public void Tick(LogPosition applied, TimeSpan now)
     {
-        // A node announces its program at once, or a first command or a raise would go by what it ran before its restart.
+        // A node announces its release immediately. Otherwise a first command or a version upgrade would be based on the release that the node ran before its
+        // restart.
         set.HasNews |= _appliedTerm != applied.Term && IsActive;
         _appliedTerm = applied.Term;
         if (raft.Snapshot.Last.Index <= applied.Index)
@@ -322,7 +327,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         if (!IsActive || (now < _nextTickAt && !set.HasNews)) return;
         (_nextTickAt, set.HasNews) = (now + options.Raft.HeartbeatInterval, false);
 
-        // A node that replays its log would answer what the cluster has long left behind.
+        // A node that is replaying its log would respond to events that the cluster has long moved past.
         bool maySpeak = !raft.Leader.IsNone && raft.IsMember && applied.Term == raft.Term && raft.CommitIndex - applied.Index < options.ApplyEntriesMax;
         if (maySpeak) Announce(now);
         RefusesGrowth = false;
@@ -338,7 +343,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
             BeginJob(replica, care, applied, now);
             if (maySpeak && NextWord(replica, care, now) is { } word && (word != care.Said || now >= care.SayAgainAt))
             {
-                // Each repeat is an entry, which a node that lags sees late. At a steady pace they could keep it from ever catching up.
+                // Each retry adds an entry, which a lagging node sees late. Retries at a constant rate could keep it from ever catching up.
                 care.Repeats = word == care.Said && !raft.IsLeader ? Math.Min(care.Repeats + 1, 6) : 0;
                 (care.Said, care.SayAgainAt) = (word, now + (Patience * (1 << care.Repeats)));
                 submit(word.ToBytes());
@@ -361,15 +366,15 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         set.HasNews = true;
     }
 
-    /// <summary>The node is about to capture its own snapshot.</summary>
+    /// <summary>Called just before the node captures its own snapshot.</summary>
     public void OnSaving()
     {
         _isSnapshotOwed = WantsSnapshot || HasUnsavedDefaults;
         foreach (Replica replica in set.Replicas) replica.WantsSnapshot = replica.HasUnsavedDefaults = replica.IsUnchecked = false;
     }
 
-    /// <summary>The node's own snapshot has been written, or given up.</summary>
-    /// <returns>A state machine has halted for that, so another attempt is worth it at once.</returns>
+    /// <summary>Called when the node's own snapshot has been written or abandoned.</summary>
+    /// <returns>True if a state machine has halted because of the save, so that an immediate retry is worthwhile.</returns>
     public bool OnSaveEnded(bool isSaved)
     {
         _isSnapshotOwed &= !isSaved;
@@ -392,7 +397,10 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         set.HasNews |= replica.IsRecovering;
     }
 
-    /// <summary>A smaller state is never refused for memory that the rest of the application takes.</summary>
+    /// <summary>
+    /// Returns true if a replica's state is large enough to fill the heap. Commands for a smaller state are never rejected because of memory that the rest of
+    /// the application uses.
+    /// </summary>
     private static bool IsLarge(Replica replica, long heapBytes) => replica.Code?.Bytes >= heapBytes / MachineRoom.LargeStateShare;
 
     private static bool MayBeLarge(Replica replica, long heapBytes) => replica.IsBeingSized || IsLarge(replica, heapBytes);
@@ -423,7 +431,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         return false;
     }
 
-    /// <summary>Does nothing if the job was another replica's, or is void.</summary>
+    /// <summary>Handles a finished job for one replica. Does nothing if the job belongs to another replica or is obsolete.</summary>
     private void OnJobDone(Replica replica, Care care, MachineJob job, TimeSpan now)
     {
         if (job is MachineJob.Load load) care.Source.OnLoaded(load, set.PublishedIndex, now);
@@ -443,7 +451,9 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         if (work is not null) set.Tell(MachineWarning.OfFailedRepair(replica.Name, work, failure));
     }
 
-    /// <summary>It is told before the reads of the pass are answered, so a probe that has caught up finds it.</summary>
+    /// <summary>
+    /// Reports a change of the <see cref="LoneHalt"/>. This happens before the reads of the pass get their responses, so a probe that has caught up sees it.
+    /// </summary>
     private void TellLoneHalt(TimeSpan now)
     {
         _halts.IsAnnounced = _halts.IsAnnounced || set.Registry.Programs.GetValueOrDefault(raft.Id.Value)?.IsSameAs(_program) == true;
@@ -452,7 +462,9 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         if (found != _loneHalt) set.Tell(new LoneHaltChanged(_loneHalt = found));
     }
 
-    /// <summary>Adds to this node's announcement what only programs of feature level 0.4 can read: its defaults, and which state machines lack memory.</summary>
+    /// <summary>
+    /// Adds to this node's announcement what only releases with feature level 0.4 can read: its defaults, and which state machines are short of memory.
+    /// </summary>
     private void RenewProgram()
     {
         foreach (Replica replica in set.Replicas)
@@ -492,7 +504,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         ports.Snapshots.Submit(new SnapshotRequest.ForMachine(job));
     }
 
-    /// <summary>The most urgent thing that the log lacks about a state machine.</summary>
+    /// <summary>Returns the most urgent control command that the log lacks for a state machine, or null if there is none.</summary>
     private MachineControl? NextWord(Replica replica, Care care, TimeSpan now)
     {
         Comparison comparison = replica.Record.Comparison;
@@ -504,7 +516,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         if (comparison.CheckIndex != care.CheckIndex) (care.CheckIndex, care.CheckSeenAt) = (comparison.CheckIndex, now);
         if (!raft.IsLeader || !replica.IsRunning || replica.IsBusy) return null;
 
-        // A new check voids the answers to the last one, which slower nodes may still be hashing.
+        // A new check invalidates the responses to the previous one, for which slower nodes may still be hashing.
         TimeSpan checkAt = care.CheckIndex == 0 ? now : care.CheckSeenAt + options.DigestInterval;
         if (!comparison.IsSettled) checkAt = Later(checkAt + (2 * options.DigestInterval), care.StateCheckAt);
         bool withState = replica.HasShape && comparison.IsStateUnchecked && now >= care.StateCheckAt;
@@ -513,17 +525,20 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
     }
 
-    /// <summary>The leader answers all commands, so one with a halted replica gives way to a voter on which more of them run.</summary>
+    /// <summary>
+    /// Transfers leadership, if this leader has a halted replica, to a voter on which more replicas run. The reason is that the leader responds to all
+    /// commands.
+    /// </summary>
     public void HandOverIfHalted(TimeSpan now)
     {
-        // Only committed entries tell which other nodes have halted. Without them, two halted nodes would hand over to each other without end.
+        // Only committed entries show which other nodes have halted. Without them, two halted nodes would transfer leadership back and forth forever.
         if (!raft.HasCommittedInTerm || !HasFault)
         {
             _handOverAt = TimeSpan.MaxValue;
             return;
         }
 
-        // If all replicas have halted on one command, their reports are in by then.
+        // If all replicas have halted on the same command, their reports will have arrived by then.
         if (_handOverAt == TimeSpan.MaxValue) _handOverAt = now + Patience;
         if (now >= _handOverAt) HandOver(now);
     }

@@ -9,17 +9,22 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes.Machines;
 
 /// <summary>
-/// Decides when the producers of one state machine's work are held back: first its callers, then its timers and calls (U14). What handlers send is
-/// never held back, because that works the backlog off.
+/// Applies backpressure to the producers of one state machine's work: first to its callers, then to its timers and external calls (U14). Commands from handlers
+/// are never held back, because they reduce the backlog.
 /// </summary>
 internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceFeeds feeds, RaftNode raft, INetwork network, NodeOptions options)
 {
-    /// <summary>A state of this part of the heap can fill it: a small number takes 2 bytes as JSON, and some 50 in an immutable collection.</summary>
+    /// <summary>
+    /// A state whose size is the heap limit divided by this number can fill the heap: a small number takes 2 bytes as JSON, and about 50 in an immutable
+    /// collection.
+    /// </summary>
     public const int LargeStateShare = 64;
 
     private (int Changes, bool IsAny) _shortages = (-1, false);
 
-    /// <summary>Whether its own events, or those of a service that it feeds, are so far behind that nothing may be added by time alone.</summary>
+    /// <summary>
+    /// Whether the event queue of this state machine, or of a service that it feeds, is so long that the passing of time alone must not add more work.
+    /// </summary>
     public bool HasLongQueue
     {
         get
@@ -33,7 +38,9 @@ internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceF
         }
     }
 
-    /// <summary>Whether any member has announced a full heap. Every command asks, so the announcements are searched only after they have changed.</summary>
+    /// <summary>
+    /// Whether any member has announced a full heap. This is checked for every command, so the announcements are searched only after they have changed.
+    /// </summary>
     private bool IsAnyHeapShort
     {
         get
@@ -44,7 +51,7 @@ internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceF
         }
     }
 
-    /// <summary>Why a caller may not add to the state machine; null: it may.</summary>
+    /// <summary>Returns the reason why a caller may not add data to the state machine, or null if it may.</summary>
     public Refusal? RefusalOfGrowth(TimeSpan now)
     {
         if (EventsOf(replica) is { Blocker: { } handler } events)
@@ -63,7 +70,10 @@ internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceF
         return null;
     }
 
-    /// <summary>Whether timers wait for memory. A heap that the state itself fills does not hold them, for they may be what shrinks it.</summary>
+    /// <summary>
+    /// Returns true if timers must wait for memory. A heap that is filled by the state itself does not hold timers back, because they may be what shrinks the
+    /// state.
+    /// </summary>
     public bool HoldsTimers(TimeSpan now)
     {
         foreach (Replica fed in feeds.FedBy(replica))
@@ -74,14 +84,20 @@ internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceF
         return HasLargeBacklog(replica, now);
     }
 
-    /// <summary>A member that is gone keeps nothing, and must not stop the others.</summary>
+    /// <summary>Returns true if a member is reachable. A member that is down accumulates nothing, and must not block the others.</summary>
     public bool IsHeard(NodeId member, TimeSpan now) =>
         raft.IsLeader ? now - raft.ProgressOf(member)?.HeardAt < 3 * options.Raft.ElectionTimeoutMax : network.IsConnected(member);
 
-    /// <summary>Null: it stores no events, or has halted. A halted service takes no command, so its feeders reach their own bounds.</summary>
+    /// <summary>
+    /// Returns the event log of a state machine, or null if it stores no events or has halted. A halted service accepts no commands, so the services that feed
+    /// it reach their own limits.
+    /// </summary>
     private static EventLog? EventsOf(Replica machine) => machine.IsRunning ? machine.Code?.Service?.Applied.Events : null;
 
-    /// <summary>What this state machine's handlers have passed on counts as if it still waited here, so a queue may hold both bounds.</summary>
+    /// <summary>
+    /// Returns true if the event queue of <paramref name="machine"/> exceeds the sum of its own limit and this state machine's limit. What this state machine's
+    /// handlers have passed on counts as if it were still queued here.
+    /// </summary>
     private bool IsQueueLong(Replica machine) => EventsOf(machine) is { Blocker: not null } events && events.Bytes - events.BytesMax > EventsOf(replica)?.BytesMax;
 
     private bool HasLargeBacklog(Replica machine, TimeSpan now) =>
@@ -89,7 +105,10 @@ internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceF
 
     private bool FillsHeap(Replica machine, TimeSpan now) => machine.IsRunning && FindShortage(machine, now) is (_, { IsCertain: true });
 
-    /// <summary>Members announce a full heap in the log, so every node knows the reason. As for the store, only the voters in reach count.</summary>
+    /// <summary>
+    /// Returns a voter that is short of memory for a state machine, or null if there is none. Members announce a full heap in the log, so every node knows the
+    /// reason. As for the store, only reachable voters count.
+    /// </summary>
     private (NodeId Voter, MemoryShortage Shortage)? FindShortage(Replica machine, TimeSpan now)
     {
         if (!IsAnyHeapShort) return null;

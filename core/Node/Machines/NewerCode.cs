@@ -7,12 +7,12 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.Nodes.Machines;
 
 /// <summary>
-/// During a rollout, a command that the leader cannot read may be right for the newer code of another member. Members announce their code in the log, so the
-/// leader can name the rollout as the cause, and not blame the caller.
+/// Explains rejections that are caused by a rollout. A command that the leader cannot read may be valid for the newer code of another member. Members announce
+/// their code in the log, so the leader can name the rollout as the cause instead of blaming the caller.
 /// </summary>
 internal static class NewerCode
 {
-    /// <param name="refusal">By the leader's own code. It stays unless newer code explains it.</param>
+    /// <param name="refusal">The rejection by the leader's own code. It is returned unchanged unless newer code explains it.</param>
     /// <param name="command">The rejected command.</param>
     /// <param name="registry">The announcements.</param>
     /// <param name="leader">This node.</param>

@@ -10,27 +10,28 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.Nodes.Machines;
 
 /// <summary>
-/// As leader it proposes one entry for each timer that is due (U10) and each call that is given up, and enters this program's event handlers into the log. It
-/// proposes in rounds, the next when the last is applied. A round passes the limits of waiting commands, or an overloaded cluster would fire no timers.
+/// On the leader, proposes one entry for each timer that is due (U10) and for each external call that is given up, and registers the application's event
+/// handlers in the log. It proposes in rounds, and starts a round only when the previous one has been applied. A round bypasses the limits on waiting commands,
+/// because an overloaded cluster would otherwise fire no timers.
 /// </summary>
 internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, MachineTimer timer, StepLimits limits)
 {
     private const int RoundEntriesMax = 1024;
 
-    /// <summary>Until the cost of a state machine's commands is known.</summary>
+    /// <summary>The size limit of a round until the cost of a state machine's commands is known.</summary>
     private const int FirstRoundEntriesMax = 16;
 
     private LogPosition _proposed;
     private (long Term, long OffsetMs) _date = (0, long.MinValue);
 
-    /// <summary>When the next entry is due; null: never, or this node does not propose it.</summary>
+    /// <summary>When the next entry is due, or null if none is scheduled or this node does not propose it.</summary>
     public TimeSpan? NextDeadline { get; private set; }
 
-    /// <summary>At the end of a pass.</summary>
-    /// <param name="applied">The newest entry that the state machines have.</param>
-    /// <param name="mayPropose">The node is not stopping, trusts its state, and has room for more.</param>
-    /// <param name="time">What state machines would be told of an entry that is proposed now; null: nothing is due.</param>
-    /// <param name="now">The instant of the pass.</param>
+    /// <summary>Proposes the entries that are due. Called at the end of a pass.</summary>
+    /// <param name="applied">The newest entry that the state machines have applied.</param>
+    /// <param name="mayPropose">Whether the node is not stopping, trusts its state, and has capacity for more entries.</param>
+    /// <param name="time">The time that state machines would see for an entry that is proposed now. If it is null, nothing is due.</param>
+    /// <param name="now">The time of the pass.</param>
     public void Tick(LogPosition applied, bool mayPropose, ServiceTime? time, TimeSpan now)
     {
         NextDeadline = null;
@@ -57,7 +58,7 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
             MachineGate gate = machines.GateOf(replica);
             if (!gate.IsOpen(now)) continue;
 
-            // Timers wait for the handlers, which would else miss their events.
+            // Timers wait until the handlers are registered, because the handlers would otherwise miss their events.
             if (!isSetUp) Propose(PayloadOf(replica, service.Setup), now);
             else if (time is { } next && !gate.Room.HasLongQueue) ProposeDue(replica, new DueEntries(service, next, WithTimers: !gate.Room.HoldsTimers(now)), now);
         }
@@ -70,7 +71,7 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
         if (due.Left is not { } left) return;
         if (left > TimeSpan.Zero)
         {
-            // A day is far enough, and keeps the sum in range.
+            // A day is far enough ahead, and keeps the sum from overflowing.
             TimeSpan dueAt = now + TimeSpan.FromTicks(Math.Min(left.Ticks, TimeSpan.TicksPerDay));
             if (!(NextDeadline < dueAt)) NextDeadline = dueAt;
             return;
@@ -82,7 +83,7 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
             Propose(entry is ServiceCommand.Fire ? fire : PayloadOf(replica, entry), now);
     }
 
-    /// <summary>A round takes about one slice to apply, so that other writes wait no longer behind it.</summary>
+    /// <summary>Returns the size limit of a round. A round takes about one time slice to apply, so that the writes after it wait no longer than that.</summary>
     private int RoundEntriesOf(MachineCost? cost) =>
         cost is not { IsKnown: true } ? FirstRoundEntriesMax : (int)Math.Clamp(timer.Slice.Ticks / Math.Max(1, cost.Mean.Ticks), 1, RoundEntriesMax);
 

@@ -8,10 +8,12 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes.Machines;
 
-/// <summary>Gives the state of a running replica to peers on which that state machine has halted. Each of them asks by a <see cref="StateTransfer"/>.</summary>
+/// <summary>
+/// Serves the state of a running replica to peers on which that state machine has halted. Each peer requests it through a <see cref="StateTransfer"/>.
+/// </summary>
 internal sealed class StateSource(Replica replica, RaftNode raft, MessageSender sender, ISnapshotPort port, NodeOptions options)
 {
-    /// <summary>Only a whole chunk is a sign of life, so it has to cross a thin link in time.</summary>
+    /// <summary>Only a complete chunk shows the peer that the source is alive, so a chunk must be small enough to cross a slow link in time.</summary>
     private const int ChunkBytesMax = 128 << 10;
 
     /// <summary>For each peer, the piece that was last read for it from the offer's file.</summary>
@@ -20,7 +22,7 @@ internal sealed class StateSource(Replica replica, RaftNode raft, MessageSender 
     private LogPosition _offered;
     private TimeSpan _offerEndsAt;
 
-    /// <summary>The disk had no room for an offer. A peer that gets no answer asks another member.</summary>
+    /// <summary>Requests are ignored until this time, because the disk had no space for an offer. A peer that gets no response asks another member.</summary>
     private TimeSpan _silentUntil;
 
     public void Tick(TimeSpan now)
@@ -29,7 +31,7 @@ internal sealed class StateSource(Replica replica, RaftNode raft, MessageSender 
         if (replica.Offer is null) _loadings.Clear();
     }
 
-    /// <summary>The replica is about to be written out as of this entry.</summary>
+    /// <summary>Called just before the replica's state is serialized as of the given entry.</summary>
     public void OnOffering(LogPosition applied) => _offered = applied;
 
     public void OnRequest(NodeId from, in StateRequest request, long appliedIndex, TimeSpan now)
@@ -53,13 +55,13 @@ internal sealed class StateSource(Replica replica, RaftNode raft, MessageSender 
         sender.Send(from, chunk, new(bytes));
     }
 
-    /// <summary>The replica's job that writes an offer has failed.</summary>
+    /// <summary>Called when the replica's job that writes an offer has failed.</summary>
     public void OnOfferFailed(Exception failure, TimeSpan now)
     {
         if (failure is DiskFullException) _silentUntil = now + _offerTime;
     }
 
-    /// <summary>Answers the request that has waited for a piece, if the job was for this replica.</summary>
+    /// <summary>Responds to the request that was waiting for a piece, if the job was for this replica.</summary>
     public void OnLoaded(MachineJob.Load job, long appliedIndex, TimeSpan now)
     {
         if (_loadings.Find(loading => loading.Job == job) is not { } loaded) return;
@@ -68,7 +70,7 @@ internal sealed class StateSource(Replica replica, RaftNode raft, MessageSender 
         else if (job.Image == replica.Offer) replica.DropOffer();
     }
 
-    /// <returns>Null: the piece is being read, and the request is answered then.</returns>
+    /// <returns>The piece, or null if a read is in progress. The request that started the read gets its response when the read completes.</returns>
     private byte[]? LoadFor(NodeId peer, in StateRequest request, CopiedImage offer, int number)
     {
         if (_loadings.Find(loading => loading.Peer == peer) is { } last)

@@ -8,7 +8,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes.Machines;
 
-/// <summary>Brings one state machine's state from a peer on which it runs to this node, where it has halted.</summary>
+/// <summary>Fetches the state of one state machine from a peer on which it runs, because it has halted on this node.</summary>
 internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode raft, MessageSender sender, NodePorts ports, NodeOptions options)
 {
     private const int PausesDoubledMax = 6;
@@ -20,10 +20,13 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
     private int _fetches;
     private int _slowSources;
 
-    /// <summary>The pieces that have come and their count, which is 0 while the source writes its state out. Null: no peer is being asked.</summary>
+    /// <summary>
+    /// The source, the number of pieces received, and the total number of pieces, which is 0 while the source is serializing its state. It is null if no fetch
+    /// is in progress.
+    /// </summary>
     public (NodeId Source, int Received, int Count)? Progress => _fetch is { } fetch ? (fetch.Source, fetch.Received, fetch.PieceCount) : null;
 
-    /// <summary>A peer that runs is giving its state, or can be asked for it soon.</summary>
+    /// <summary>Returns true if a peer with a running replica is sending its state, or can be asked for it soon.</summary>
     public bool IsPromising(TimeSpan now) => replica.WantsPeerState && (_fetch is not null || (_nextFetchAt <= now + _patience && !NextSource().IsNone));
 
     public bool Uses(MachineImage image) => image == _fetch?.Image;
@@ -32,12 +35,13 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
     {
         if (!replica.WantsPeerState || now - _fetch?.HeardAt > 3 * _patience) _fetch = null;
 
-        // A peer whose disk hangs answers for ever that it is writing its state out. So does one with a large state for a while, and the next gets twice the time.
+        // A peer whose disk hangs responds forever that it is serializing its state. A peer with a large state does the same for a while, so the next peer gets
+        // twice the time.
         if (_fetch is { Image: null } waiting && now - waiting.BegunAt > 10 * _patience * (1L << _slowSources) && NextSource() != waiting.Source)
             (_fetch, _slowSources) = (null, _slowSources + 1);
         if (replica.IsRunning) _slowSources = 0;
 
-        // Code that halts again and again must not keep a peer busy writing its state out.
+        // Code that halts repeatedly must not keep a peer busy serializing its state.
         if (replica.IsRunning && now - _nextFetchAt > _patience * (1 << PausesDoubledMax)) _fetches = 0;
         if (_fetch is null && replica.WantsPeerState && now >= _nextFetchAt && NextSource() is { IsNone: false } source)
         {
@@ -53,15 +57,15 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
         if (_fetch is not { Appending: null } fetch || from != fetch.Source) return;
         fetch.HeardAt = now;
 
-        // The source is still writing its state out.
+        // The source is still serializing its state.
         if (chunk.Last.Index == 0) fetch.AdvancedAt = now;
         if (chunk.Last.Index < fetch.MinIndex || chunk.Last.Index < fetch.Image?.Index) return;
 
-        // A state of entries that this log does not have, as after an accepted loss.
+        // The state includes entries that this log does not have, for example after an accepted data loss.
         if (chunk.Last.Index <= raft.CommitIndex && raft.Log.TryTermAt(chunk.Last.Index, out long term) && term != chunk.Last.Term) return;
         if (chunk.Last.Index != fetch.Image?.Index)
         {
-            // The protocol does not tell the size, so it is guessed: a transfer that cannot fit should not fill the disk first.
+            // The protocol does not carry the size, so it is estimated. A transfer that cannot fit should fail without filling the disk first.
             long expectedBytes = Math.Min(replica.Code!.Bytes, (long)chunk.Pieces * bytes.Length);
             fetch.Image = new CopiedImage(new ImageHeader(chunk.Last.Index, chunk.Replies, chunk.StateDigest), space, expectedBytes);
             (fetch.Received, fetch.PieceCount) = (0, chunk.Pieces);
@@ -81,8 +85,8 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
         if (fetch.Appending is null) GoOn(fetch, now);
     }
 
-    /// <summary>Goes on after a piece has reached the disk, if the job was for this transfer.</summary>
-    /// <returns>False: it was not.</returns>
+    /// <summary>Continues after a piece has been written to disk, if the job was for this transfer.</summary>
+    /// <returns>False if the job was not for this transfer.</returns>
     public bool OnAppended(MachineJob.Append job, TimeSpan now)
     {
         if (_fetch is not { } fetch || job != fetch.Appending) return false;
@@ -105,14 +109,17 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
         _fetch = null;
     }
 
-    /// <summary>Each request brings a chunk, so it is repeated only after twice the time that the last chunk has taken, or that this one has taken so far.</summary>
+    /// <summary>
+    /// Requests the next chunk. Every request causes a chunk to be sent, so a request is retried only after twice the time that the last chunk took, or that
+    /// this chunk has taken so far.
+    /// </summary>
     private void Ask(Fetch fetch, TimeSpan taken, TimeSpan now)
     {
         fetch.AskAgainAt = now + TimeSpan.FromTicks(Math.Clamp(2 * taken.Ticks, options.Raft.HeartbeatInterval.Ticks, _patience.Ticks));
         sender.Send(fetch.Source, new StateRequest(replica.Name, fetch.MinIndex, fetch.Image?.Index ?? 0, fetch.Received, fetch.Piece.WrittenCount));
     }
 
-    /// <summary>The peers that have not said that they are halted take turns.</summary>
+    /// <summary>Returns the next peer to ask, rotating among the connected peers that have not reported a halt.</summary>
     private NodeId NextSource()
     {
         if (replica.Record.Comparison.DisputedIndex > 0) return NodeId.None;
@@ -130,7 +137,7 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
 
         public CopiedImage? Image { get; set; }
 
-        /// <summary>The job that writes the last piece to the image's file. No further piece is asked for meanwhile (S3).</summary>
+        /// <summary>The job that is writing the latest piece to the image's file. No further piece is requested in the meantime (S3).</summary>
         public MachineJob.Append? Appending { get; set; }
 
         public int Received { get; set; }
@@ -143,7 +150,7 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
 
         public TimeSpan HeardAt { get; set; }
 
-        /// <summary>When the chunk that is awaited was first asked for.</summary>
+        /// <summary>When the awaited chunk was first requested.</summary>
         public TimeSpan AdvancedAt { get; set; }
 
         public TimeSpan AskAgainAt { get; set; }

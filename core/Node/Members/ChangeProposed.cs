@@ -6,25 +6,29 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Orders;
 
-/// <summary>This leader has proposed a change of the members.</summary>
-/// <param name="Changes">What becomes of which node.</param>
-/// <param name="Order">That asked for it; null: a learner has caught up or is stale, or a member is empty.</param>
-/// <param name="Before">The members until then.</param>
+/// <summary>Reports that this leader has proposed a membership change.</summary>
+/// <param name="Changes">The change for each affected node.</param>
+/// <param name="Order">
+/// The admin request that caused the change, or null if the cause is a learner that has caught up or stalled, or a member with an empty directory.
+/// </param>
+/// <param name="Before">The membership before the change.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChangeProposed(IReadOnlyList<MembershipChange> Changes, MemberOrder? Order, Membership Before) : NodeEvent
 {
-    /// <summary>It is a step in the replacement of an empty member (Z15).</summary>
+    /// <summary>Whether the change is a step in replacing a member whose directory is empty (Z15).</summary>
     internal bool IsReplacement { get; init; }
 }
 
-/// <summary>A promotable learner has made no progress for half of the time after which this leader removes it.</summary>
+/// <summary>Reports that a promotable learner has made no progress for half of the time after which this leader removes it.</summary>
 /// <param name="Learner">The node.</param>
 /// <param name="Lag">How many entries it lacks.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LearnerStalls(NodeId Learner, long Lag) : NodeEvent;
 
-/// <summary>A node has asked to join, and has not. Told there after each attempt, and at the leader that refuses.</summary>
-/// <param name="Order">What it asked for.</param>
-/// <param name="Answer">Why not.</param>
+/// <summary>
+/// Reports that a node has asked to join and has not joined. It is raised on that node after each failed attempt, and on the leader that rejects the request.
+/// </summary>
+/// <param name="Order">The join request.</param>
+/// <param name="Answer">The reason for the failure.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record JoinFailed(MemberOrder Order, OrderAnswer Answer) : NodeEvent;

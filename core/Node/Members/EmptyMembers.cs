@@ -8,19 +8,21 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Orders;
 
 /// <summary>
-/// Replaces a member whose node has long answered at its address with an empty directory (Z15). One change makes the member a learner on the new directory, and
-/// marks a voter as <see cref="MemberAttributes.Replacing"/>. Any leader that finds the mark gives the vote back when the learner has caught up, whatever its
-/// own setting is. Each leader counts the time anew.
+/// Replaces a member whose node has responded at its address with an empty directory for a long time (Z15). One membership change makes the member a learner on
+/// the new directory and, if it was a voter, marks it as <see cref="MemberAttributes.Replacing"/>. Any leader that finds this mark restores the vote once the
+/// learner has caught up, regardless of its own setting. Each new leader restarts the timer.
 /// </summary>
 internal sealed class EmptyMembers(RaftNode raft, RaftOptions options, INetwork network)
 {
     private readonly List<Sighting> _sightings = [];
 
-    /// <summary>A node has answered a heartbeat from a directory that does not count, be it only to name a later term.</summary>
+    /// <summary>
+    /// Called when a node responds to a heartbeat from a directory that does not count as the member's, even if the response only reports a later term.
+    /// </summary>
     /// <param name="from">The node.</param>
-    /// <param name="said">What it says of its directory.</param>
-    /// <param name="answering">The run of the process that is connected under that id at present.</param>
-    /// <param name="now">The instant of arrival.</param>
+    /// <param name="said">What the node reports about its directory.</param>
+    /// <param name="answering">The incarnation of the process that is currently connected with that ID.</param>
+    /// <param name="now">The time of arrival.</param>
     public void OnRefusedAnswer(NodeId from, in DirectoryStamp said, Incarnation answering, TimeSpan now)
     {
         if (options.ReplaceEmptyAfter == TimeSpan.Zero || !raft.IsLeader || raft.ProgressOf(from) is not { IsReplaced: true } peer) return;
@@ -39,9 +41,9 @@ internal sealed class EmptyMembers(RaftNode raft, RaftOptions options, INetwork 
         raft.Effects.Events.Add(new EmptyMemberFound(from, options.ReplaceEmptyAfter, raft.Membership.Level));
     }
 
-    /// <summary>Once in each pass.</summary>
-    /// <param name="mayBegin">False: this node is in no state to be the source of a copy.</param>
-    /// <param name="now">The instant.</param>
+    /// <summary>Starts and completes replacements. Called once in each pass.</summary>
+    /// <param name="mayBegin">False if this node is not in a condition to be the source of a state copy.</param>
+    /// <param name="now">The current time.</param>
     public void Tick(bool mayBegin, TimeSpan now)
     {
         if (raft.IsLeader && !raft.Membership.Replacing.IsNone) PromoteIfCaughtUp(raft.Membership.Replacing, now);
@@ -58,7 +60,10 @@ internal sealed class EmptyMembers(RaftNode raft, RaftOptions options, INetwork 
 
     private bool IsAtItsAddress(NodeId node) => network.ConnectedAt(node) == (raft.Membership.Named(node).Address ?? raft.Listed.Named(node).Address);
 
-    /// <summary>A silence, another leadership, or an answer from the member's own directory ends a sighting.</summary>
+    /// <summary>
+    /// Returns true if a sighting is still valid. It ends when the node falls silent, the leadership changes, or a response comes from the member's own
+    /// directory.
+    /// </summary>
     private bool IsCurrent(Sighting seen, TimeSpan now) =>
         raft.IsLeader && raft.ProgressOf(seen.Peer.Id) == seen.Peer && seen.Peer is { IsReplaced: true, LeavesAt: 0 }
         && now - seen.Latest < options.ElectionTimeoutMax;
@@ -77,7 +82,7 @@ internal sealed class EmptyMembers(RaftNode raft, RaftOptions options, INetwork 
 
     private void PromoteIfCaughtUp(NodeId learner, TimeSpan now)
     {
-        // A learner whose log is ahead of the voters' may lead.
+        // A learner whose log is ahead of the voters' logs may itself be the leader, and then has no progress record.
         if (raft.ProgressOf(learner) is not { } peer) return;
         if (peer.CountedMatch >= raft.MembershipIndex && now - peer.LastContact <= options.HeartbeatInterval)
             Propose(new MembershipChange(learner, MembershipTarget.Voter), now);

@@ -24,7 +24,7 @@ internal sealed class LeaderPreference(RaftNode raft, LeaderServices services, N
 
     private const int FrequentAttempts = 3;
 
-    /// <summary>The preferred nodes that are healthy in <see cref="_term"/>, and since when.</summary>
+    /// <summary>The preferred nodes that are healthy in <see cref="_term"/>, each with the time since which it has been healthy.</summary>
     private readonly Dictionary<NodeId, TimeSpan> _healthySince = [];
     private readonly HashSet<NodeId> _reportedUnknown = [];
     private long _term;
@@ -45,7 +45,7 @@ internal sealed class LeaderPreference(RaftNode raft, LeaderServices services, N
 
     private bool WantsToTransfer => raft.IsLeader && !Preferred.Contains(raft.Id);
 
-    /// <summary>Returns what the preference means for a member now, and the rest of a suspension or of the wait for a healthy member.</summary>
+    /// <summary>Returns a member's current preference status, and the time that remains of a suspension or of the wait for a healthy member.</summary>
     public (PreferenceStatus Status, TimeSpan? Delay) StatusOf(NodeId member, TimeSpan now)
     {
         if (!Preferred.Contains(member)) return (PreferenceStatus.NotPreferred, null);
@@ -58,8 +58,8 @@ internal sealed class LeaderPreference(RaftNode raft, LeaderServices services, N
     }
 
     /// <summary>
-    /// Called when this leader completes an order. A transfer order is repeated until the new leader completes it, which is how that leader learns that it was
-    /// chosen on purpose.
+    /// Called when this leader completes an admin request. A transfer request is retried until the new leader completes it, which is how that leader learns
+    /// that it was chosen on purpose.
     /// </summary>
     public void OnOrderDone(MemberOrder order, TimeSpan now)
     {
@@ -69,7 +69,7 @@ internal sealed class LeaderPreference(RaftNode raft, LeaderServices services, N
         if (WantsToTransfer) raft.Effects.Events.Add(new PreferenceSuspended(options.PreferenceSuspension));
     }
 
-    /// <summary>A peer that asks for values has corrupted pages, which no other message shows.</summary>
+    /// <summary>Marks a peer as unhealthy. A peer that requests values has corrupted pages, which no other message shows.</summary>
     public void OnValueRequest(NodeId from)
     {
         _healthySince.Remove(from);
@@ -77,7 +77,9 @@ internal sealed class LeaderPreference(RaftNode raft, LeaderServices services, N
     }
 
     /// <summary>Called once in each pass. A leader has a pass at least once per heartbeat, so the preference needs no deadline of its own.</summary>
-    /// <param name="isServing">False while the node is stopping or doubts its state.</param>
+    /// <param name="isServing">
+    /// False while the node is stopping, while its state may differ from the cluster's, or while it leads with a released store.
+    /// </param>
     /// <param name="applied">The last applied entry.</param>
     /// <param name="now">The time of the pass.</param>
     public void Tick(bool isServing, LogPosition applied, TimeSpan now)
@@ -85,7 +87,7 @@ internal sealed class LeaderPreference(RaftNode raft, LeaderServices services, N
         if (Preferred.Count == 0) return;
         ForgetEarlierTerm();
 
-        // Until then, the node may be looking at an old membership, or at old reports of halts.
+        // Until it has applied an entry of the current term, the node may see an old membership or old reports of halts.
         if (applied.Term != raft.Term || raft.Leader.IsNone) return;
         ReportUnknownNodes();
         if (!WantsToTransfer) return;
@@ -130,7 +132,10 @@ internal sealed class LeaderPreference(RaftNode raft, LeaderServices services, N
         }
     }
 
-    /// <summary>This transfer is optional, so its target must be a healthy successor, and must also have applied the log with the same result.</summary>
+    /// <summary>
+    /// Returns the reason why a node cannot be the target, or null if it can. This transfer is optional, so its target must be a healthy successor, and must
+    /// also have applied the log with the same result.
+    /// </summary>
     private PreferenceStatus? FindObstacle(NodeId node)
     {
         // Below this level a follower does not report a full disk.
@@ -143,7 +148,7 @@ internal sealed class LeaderPreference(RaftNode raft, LeaderServices services, N
         return fitness == SuccessorFitness.StateMachineUnavailable ? PreferenceStatus.StateMachineUnavailable : null;
     }
 
-    /// <summary>The backoff starts here, because an attempt that only stops the leader services has a cost too.</summary>
+    /// <summary>Starts an attempt if one is due. The backoff starts here, because even an attempt that only stops the leader services has a cost.</summary>
     private void BeginAttemptIfDue(TimeSpan now)
     {
         for (int i = 0; i < Preferred.Count && _target.IsNone; i++)

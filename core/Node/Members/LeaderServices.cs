@@ -2,17 +2,20 @@ using DEngine.Core.Raft;
 
 namespace DEngine.Core.Orders;
 
-/// <summary>The application's services that run on the leader only. An order that takes leadership away has them end first.</summary>
-/// <param name="raft">Knows for how long this node is certain to lead.</param>
-/// <param name="barredTime">So long no service may run after an order has asked them to end.</param>
+/// <summary>Tracks the application's services that run only on the leader. An admin request that takes leadership away stops them first.</summary>
+/// <param name="raft">Provides the time for which this node is certain to lead.</param>
+/// <param name="barredTime">How long no service may run after an admin request has asked them to stop.</param>
 internal sealed class LeaderServices(RaftNode raft, TimeSpan barredTime)
 {
     private readonly List<object> _running = [];
     private (long Term, TimeSpan Until) _barred;
 
-    /// <summary>Until when a service may run: within the tenure (E5), unless leadership is being handed over. Null: not now.</summary>
-    /// <param name="service">If it may run, it holds up orders from now on, until <see cref="OnEnded"/>.</param>
-    /// <param name="now">The instant of the question.</param>
+    /// <summary>
+    /// Returns the time until which a service may run, which is within the tenure (E5). Returns null if it may not run now, for example during a leadership
+    /// transfer.
+    /// </summary>
+    /// <param name="service">The service. If it may run, it delays admin requests that take leadership away until <see cref="OnEnded"/> is called.</param>
+    /// <param name="now">The current time.</param>
     public TimeSpan? Renew(object service, TimeSpan now)
     {
         bool isBarred = _barred.Term == raft.Term && now < _barred.Until;
@@ -22,11 +25,13 @@ internal sealed class LeaderServices(RaftNode raft, TimeSpan barredTime)
         return until;
     }
 
-    /// <summary>A service has ended, or its host no longer waits for that.</summary>
+    /// <summary>Called when a service has stopped, or when its host no longer waits for it to stop.</summary>
     public void OnEnded(object service) => _running.Remove(service);
 
-    /// <summary>Denies all services their renewal for a while. An order asks again and again. If the order is given up, the services start anew.</summary>
-    /// <returns>Whether all have ended.</returns>
+    /// <summary>
+    /// Denies renewal to all services for a while. An admin request calls this repeatedly, so the services start again if the request is abandoned.
+    /// </summary>
+    /// <returns>True if all services have stopped.</returns>
     public bool EndAll(TimeSpan now)
     {
         _barred = (raft.Term, now + barredTime);

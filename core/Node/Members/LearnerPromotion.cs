@@ -6,15 +6,15 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Orders;
 
 /// <summary>
-/// What a leader does about promotable learners without an order (thesis §4.2.1): it promotes all that have caught up, in one change, and removes one that has
-/// long made no progress (Z13). Each leader begins to count that time anew.
+/// Handles promotable learners on the leader without an admin request (thesis §4.2.1). It promotes all learners that have caught up in one change, and removes
+/// a learner that has made no progress for a long time (Z13). Each new leader restarts that timer.
 /// </summary>
 internal sealed class LearnerPromotion(RaftNode raft, RaftOptions options)
 {
     private readonly List<Learner> _learners = [];
     private readonly List<MembershipChange> _changes = [];
 
-    /// <summary>Once in each pass.</summary>
+    /// <summary>Promotes or removes learners. Called once in each pass.</summary>
     public void Tick(TimeSpan now)
     {
         if (raft.IsLeader && raft.Membership.HasPromotable) Decide(now);
@@ -32,7 +32,7 @@ internal sealed class LearnerPromotion(RaftNode raft, RaftOptions options)
 
         Membership before = raft.Membership;
 
-        // Witnesses wait until they would be fewer than the servers: before that they add no safety, and one more node that must not fail.
+        // Witnesses wait until they would be outnumbered by the other voters. Before that, a witness adds no safety, only one more node that must not fail.
         NodeId[] voters = [.. before.Voters, .. _changes.Where(change => change.Target == MembershipTarget.Voter).Select(change => change.Node)];
         if (2 * voters.Count(before.IsWitness) >= voters.Length)
             _changes.RemoveAll(change => change.Target == MembershipTarget.Voter && before.IsWitness(change.Node));
@@ -67,7 +67,10 @@ internal sealed class LearnerPromotion(RaftNode raft, RaftOptions options)
     {
         public PeerProgress Peer => peer;
 
-        /// <summary>The most that it has held: one that restarts again and again gets no further by acknowledging the same.</summary>
+        /// <summary>
+        /// The highest match index that the learner has reached. A learner that keeps restarting and acknowledges the same entries again is not making
+        /// progress.
+        /// </summary>
         public long MatchMax { get; set; } = -1;
 
         /// <inheritdoc cref="PeerProgress.SnapshotProgress"/>

@@ -8,14 +8,14 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Orders;
 
 /// <summary>
-/// Carries orders from this node to the leader, and to the next leader, until they end. Each has one request under way at a time. A node that its file lists
-/// as a learner gives itself the order to join, whenever it has no vote and hears no leader.
+/// Sends admin requests from this node to the leader, and to any later leader, until they complete. Each admin request has one message outstanding at a time. A
+/// node that its configuration file lists as a learner issues its own join request whenever it is not a voter and hears from no leader.
 /// </summary>
 internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBook addresses, Func<NodeId, OrderRequest, TimeSpan, OrderResponse> serve, MessageSender sender, ulong firstId)
 {
     private const int OrdersMax = 16;
 
-    /// <summary>How long one attempt to join lasts, in longest election timeouts.</summary>
+    /// <summary>How long one attempt to join lasts, as a multiple of the maximum election timeout.</summary>
     private const int JoinTimeouts = 4;
 
     private readonly List<PendingOrder> _orders = [];
@@ -27,7 +27,7 @@ internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBoo
     private ulong _nextId = firstId;
     private uint _turn;
 
-    /// <summary>When <see cref="Tick"/> next has something to do; null: not before an election timeout.</summary>
+    /// <summary>When <see cref="Tick"/> next has work to do, or null if it has none before an election timeout.</summary>
     public TimeSpan? NextDeadline => _orders.Count > 0 ? _orders.Min(static order => order.NextAt) : WantsToJoin ? _nextJoinAt : null;
 
     /// <inheritdoc cref="Nodes.NodeOptions.JoinsByItself"/>
@@ -57,11 +57,11 @@ internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBoo
         if (_orders.Find(order => order.RequestId == response.Id && order.Target == from) is not { } order) return;
         OrderAnswer answer = response.Answer;
 
-        // An answer without a look at the token says nothing of another copy of the request.
+        // A response that was sent without checking the token says nothing about another copy of the request.
         order.MayHaveActed |= order.Token != 0 && answer.Status is OrderStatus.Begun or OrderStatus.Expired or OrderStatus.NoLeader;
         (order.RequestId, order.Token, order.Answer, order.NextAt) = (null, response.Token, answer, now + (options.HeartbeatInterval / 2));
 
-        // An answer that has waited while this process stood still does not keep the order beyond its deadline.
+        // A response that was delayed while this process was paused does not keep the request alive beyond its deadline.
         if (now >= order.Deadline) order.NextAt = now;
         if (answer.IsFinal)
         {
@@ -80,7 +80,8 @@ internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBoo
 
     private void Advance(PendingOrder order, TimeSpan now)
     {
-        // The first frames each way are lost while the links are being opened. Without a token a request does nothing, so it may go twice.
+        // The first frames in each direction are lost while the connections are being opened. A request without a token has no effect, so it is safe to send
+        // twice.
         if (order is { RequestId: { } id, Token: 0 } && now < order.RepeatUntil)
         {
             order.NextAt = now + options.HeartbeatInterval < order.RepeatUntil ? now + options.HeartbeatInterval : order.RepeatUntil;
@@ -118,8 +119,8 @@ internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBoo
     }
 
     /// <summary>
-    /// A leader of 0.2 obeys whatever is marked as checked, so only a node that has caught up gives it that mark (A1). A request without a token may always
-    /// have the mark: it changes nothing, and its answer tells which program leads.
+    /// Builds the next message for an admin request. A 0.2 leader executes any request that is marked as checked, so only a node that has caught up sets that
+    /// mark (A1). A request without a token may always have the mark, because it changes nothing, and its response reveals which release the leader runs.
     /// </summary>
     private OrderRequest RequestFor(PendingOrder order, ulong id)
     {
@@ -131,7 +132,7 @@ internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBoo
         };
     }
 
-    /// <summary>Each node of log and file in turn: any of them may know the leader.</summary>
+    /// <summary>Returns the next node to ask, rotating through the nodes in the log and in the configuration file. Any of them may know the leader.</summary>
     private NodeId NextToAsk()
     {
         Member[] known = [.. raft.Membership.Members, .. raft.Listed.Members];

@@ -8,8 +8,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Orders;
 
 /// <summary>
-/// Answers requests for orders. A leader decides only when a quorum has confirmed it after the order came, as for a read. Each answer carries a token for the
-/// next request, which is good once, and only while term and members stay the same: a late or doubled request undoes nothing (Z12).
+/// Responds to admin requests. As for a read, a leader decides only after a quorum has confirmed its leadership since the request arrived. Each response
+/// carries a token for the next message. The token is valid once, and only while the term and the membership are unchanged, so a late or duplicated message
+/// cannot undo anything (Z12).
 /// </summary>
 internal sealed class OrderServer(RaftNode raft, AddressBook addresses, LeaderServices services, MessageSender sender, ulong firstToken)
 {
@@ -18,12 +19,12 @@ internal sealed class OrderServer(RaftNode raft, AddressBook addresses, LeaderSe
     private readonly List<ServedOrder> _orders = [];
     private ulong _lastToken = firstToken >> 1;
 
-    /// <summary>Called when this leader responds that an order is done.</summary>
+    /// <summary>Called when this leader responds that an admin request is done.</summary>
     public Action<MemberOrder, TimeSpan>? OnDone { private get; init; }
 
-    /// <param name="request">From any node.</param>
-    /// <param name="now">The instant of arrival.</param>
-    /// <param name="objection">What a confirmed leader answers because of the caller; null: the caller may give the order.</param>
+    /// <param name="request">The request, which may come from any node.</param>
+    /// <param name="now">The time of arrival.</param>
+    /// <param name="objection">The status with which a confirmed leader responds because of the caller, or null if the caller is authorized.</param>
     public OrderResponse Serve(OrderRequest request, TimeSpan now, OrderStatus? objection = null)
     {
         if (!raft.IsLeader)

@@ -5,30 +5,32 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Orders;
 
-/// <summary>How an order has ended.</summary>
-/// <param name="Answer">The last that was heard. Unless it is final, the time is over.</param>
-/// <param name="MayHaveActed">A leader has acted on the order, may have, or may still. False: the order has changed nothing, and never will (Z12).</param>
+/// <summary>The outcome of an admin request.</summary>
+/// <param name="Answer">The last response that was received. If it is not final, the request timed out.</param>
+/// <param name="MayHaveActed">
+/// Whether a leader has acted on the request, may have acted, or may still act. If false, the request has changed nothing, and never will (Z12).
+/// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OrderResult(OrderAnswer Answer, bool MayHaveActed);
 
-/// <summary>An order at the node that was given it. Loop thread only.</summary>
-/// <param name="order">Well-formed.</param>
-/// <param name="deadline">From then on no request for it leaves.</param>
+/// <summary>An admin request on the node that it was submitted to. Use it only on the event loop.</summary>
+/// <param name="order">The request, which must be well-formed.</param>
+/// <param name="deadline">The time from which no more messages are sent for the request.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PendingOrder(MemberOrder order, TimeSpan deadline)
 {
-    /// <summary>How it has ended; null: it goes on.</summary>
+    /// <summary>The outcome, or null while the request is in progress.</summary>
     public OrderResult? Result { get; internal set; }
 
     internal MemberOrder Order { get; set; } = order;
 
-    /// <summary>Who has given it; <c>default</c>: this node knows of no logins.</summary>
+    /// <summary>The caller who submitted the request, or <c>default</c> if authentication is not enabled as far as this node knows.</summary>
     internal CallerMark Caller { get; init; }
 
-    /// <summary>This node has caught up since the order was given, so it has judged the caller by the present users.</summary>
+    /// <summary>Whether this node has caught up since the request was submitted, and has therefore authorized the caller against the current users.</summary>
     internal bool HasCaughtUp { get; init; }
 
-    /// <summary>The order is for this node to step down, and is done once another node leads. That leader is never told of it.</summary>
+    /// <summary>Whether the request is for this node to step down, and is done once another node leads. The new leader is never notified of it.</summary>
     internal bool IsLocal { get; set; }
 
     internal TimeSpan Deadline { get; } = deadline;
@@ -36,15 +38,15 @@ public sealed class PendingOrder(MemberOrder order, TimeSpan deadline)
     /// <summary>The node that was asked last, or is asked next.</summary>
     internal NodeId Target { get; set; }
 
-    /// <summary>The id of the request that waits for its answer; null: none does.</summary>
+    /// <summary>The ID of the message that is waiting for its response, or null if there is none.</summary>
     internal ulong? RequestId { get; set; }
 
     internal ulong Token { get; set; }
 
-    /// <summary>When the next request leaves, or the one that waits is given up.</summary>
+    /// <summary>When the next message is sent, or the outstanding one is abandoned.</summary>
     internal TimeSpan NextAt { get; set; }
 
-    /// <summary>Until then a request without a token is repeated.</summary>
+    /// <summary>The time until which a message without a token is retried.</summary>
     internal TimeSpan RepeatUntil { get; set; }
 
     internal OrderAnswer Answer { get; set; }

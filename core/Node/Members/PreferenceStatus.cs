@@ -11,10 +11,13 @@ internal enum PreferenceStatus : byte
     /// <summary>The member is preferred, and no transfer is due from this node, because it does not lead or is preferred itself.</summary>
     Preferred,
 
-    /// <summary>The member is healthy. The leader waits until it has been so for long enough, for the backoff, or for a change or a snapshot transfer.</summary>
+    /// <summary>
+    /// The member is healthy. The leader is waiting until it has been healthy for long enough, or for the end of the backoff, a membership change or a snapshot
+    /// transfer.
+    /// </summary>
     Waiting,
 
-    /// <summary>This leader was chosen by a transfer order.</summary>
+    /// <summary>This leader was chosen by an admin request to transfer leadership.</summary>
     Suspended,
 
     FeatureLevelTooLow,
@@ -34,7 +37,7 @@ internal enum PreferenceStatus : byte
 /// <param name="IsFrequent">Whether this node has already made several attempts since its backoff was last reset.</param>
 internal sealed record MovingToPreferredLeader(NodeId Target, bool IsFrequent = false) : NodeEvent;
 
-/// <summary>Reports that a leader that is not preferred keeps leadership for a time, because a transfer order has chosen it.</summary>
+/// <summary>Reports that a leader that is not preferred keeps leadership for a time, because an admin request transferred leadership to it.</summary>
 internal sealed record PreferenceSuspended(TimeSpan Duration) : NodeEvent;
 
 /// <summary>Reports that a preferred leader is not a member, or is a witness.</summary>

@@ -8,11 +8,11 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Orders;
 
-/// <summary>An order at the leader: whether it is done, is refused, must wait, or which step is taken for it.</summary>
-/// <param name="raft">Leads.</param>
-/// <param name="addresses">Its links.</param>
-/// <param name="services">They end before an order takes leadership away.</param>
-/// <param name="probeId">For the <see cref="JoinProbe"/> of this order.</param>
+/// <summary>The leader's state for one admin request. It decides whether the request is done, is rejected or must wait, or which step to take next.</summary>
+/// <param name="raft">The Raft node, which is the leader.</param>
+/// <param name="addresses">The addresses of the leader's connections.</param>
+/// <param name="services">The leader services, which stop before a request takes leadership away.</param>
+/// <param name="probeId">The ID of this request's <see cref="JoinProbe"/>.</param>
 internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, LeaderServices services, ulong probeId)
 {
     private JoinProbe _reached;
@@ -20,17 +20,17 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, LeaderSe
 
     public long Term { get; } = raft.Term;
 
-    /// <summary>The first confirmation round that starts after the order came. A node that answers it is alive.</summary>
+    /// <summary>The first confirmation round that starts after the request arrived. A node that responds to it is alive.</summary>
     public long Round { get; } = raft.Round + 1;
 
     public ulong ProbeId => probeId;
 
-    /// <summary>What the next request must bring.</summary>
+    /// <summary>The token that the next message must carry.</summary>
     public ulong Token { get; set; }
 
     public OrderStatus LastStatus { get; set; } = OrderStatus.Confirming;
 
-    /// <summary>Of the members when the token was given.</summary>
+    /// <summary>The log index of the membership when the token was issued.</summary>
     public long MembershipIndex { get; set; }
 
     private OrderAnswer Done => new(OrderStatus.Done, raft.Id);
@@ -39,7 +39,9 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, LeaderSe
 
     public void OnReached(in JoinProbe probe, NodeIdentity directory) => (_reached, _reachedDirectory) = (probe, directory);
 
-    /// <summary>The leader is confirmed, its members are committed, and nothing else is under way.</summary>
+    /// <summary>
+    /// Takes the next step for the request, and returns the response. The leader must be confirmed, its membership committed, and no other change in progress.
+    /// </summary>
     public OrderAnswer Decide(MemberOrder order, TimeSpan now) => order.Kind switch
     {
         OrderKind.Join or OrderKind.JoinSelf => Join(order, now),
@@ -56,7 +58,7 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, LeaderSe
         if (known is not null && order.Address is null) return IsHeard(node) ? Done : new OrderAnswer(OrderStatus.NotHeard, node);
         if (known is { Address: var present } && order.Address == present) return Done;
 
-        // A migrated log has no addresses, so the directory tells a learner that starts again from another node with its number.
+        // A migrated log has no addresses, so the directory distinguishes a restarting learner from another node with the same ID.
         bool isMigratedLearner = raft.History.Root == Applier.MigratedBranch && known is { Address: null, Identity: var directory }
             && (directory.IsNone || directory == raft.SaidBy(node).Directory);
         if (order.Kind == OrderKind.JoinSelf && isMigratedLearner) return Done;
@@ -74,7 +76,7 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, LeaderSe
         if (known is not null && (_reached.Address != address || _reachedDirectory != known.Value.Identity)) return taken;
         if (_reached.Address != address) return new OrderAnswer(OrderStatus.OtherAddress, node, _reached.Address);
 
-        // The answer may have come over another address. A leader cannot try its own: the next one does.
+        // The response may have come through a different address. A leader cannot test its own address, so it leaves that to the next leader.
         if (node == raft.Id && !IsOnlyServer) return StepDown(now);
         if (node != raft.Id && !addresses.Try(node, address)) return new OrderAnswer(OrderStatus.NotHeard, node, address);
         if (known is { IsVoter: var isVoter }) return Propose(order, [new(node, isVoter ? MembershipTarget.Voter : MembershipTarget.Learner, address)], now);
@@ -108,7 +110,7 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, LeaderSe
             return new OrderAnswer(OrderStatus.LastVoter);
         if (!next.IsQuorum(IsHeard)) return new OrderAnswer(OrderStatus.NoQuorum);
 
-        // The next leader goes on with the order. If no voter stays, this one leads through the change and hands over then.
+        // The next leader continues the request. If no current voter remains, this node leads through the change and then transfers leadership.
         if (!order.Removed.Contains(raft.Id)) return Propose(order, [.. changes], now);
         if (!services.EndAll(now)) return new OrderAnswer(OrderStatus.Busy);
         return HandOver(voter => !order.Removed.Contains(voter), now) is { } status ? new OrderAnswer(status) : Propose(order, [.. changes], now);

@@ -5,20 +5,21 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.Pacing;
 
 /// <summary>
-/// Has another thread read the JSON of services' commands before they enter the log, which needs no state and costs as much as applying them. The commands
-/// wait in the leader's line, so they keep their order. The loop checks a command itself if it is unfit, or if that thread is late: so the thread decides nothing.
+/// Validates the JSON of services' commands on another thread before they enter the log. This needs no state, and costs as much as applying them. The commands
+/// wait in the leader's queue, so they keep their order. The loop checks a command itself if the other thread finds it invalid or is late, so that thread makes
+/// no decisions.
 /// </summary>
-/// <param name="machines">Null: the node has none.</param>
-/// <param name="submit">Runs a job on another thread, which gives it to <see cref="OnDone"/> on the loop; null: there is no such thread.</param>
+/// <param name="machines">The state machines, or null if the node has none.</param>
+/// <param name="submit">Runs a job on another thread, which then passes it to <see cref="OnDone"/> on the loop. It is null if there is no such thread.</param>
 /// <param name="patience">How long the loop waits for a job.</param>
 internal sealed class CommandChecks(IMachineSetHolder? machines, Action<CheckJob>? submit, TimeSpan patience)
 {
-    /// <summary>Submitted, the oldest first. That one is not done.</summary>
+    /// <summary>The submitted jobs, oldest first. The oldest one is not done.</summary>
     private readonly Queue<CheckJob> _running = new();
 
     private CheckJob? _gathering;
 
-    /// <summary>The next pass has a job to submit.</summary>
+    /// <summary>Whether the next pass has a job to submit.</summary>
     public bool IsGathering => _gathering is not null;
 
     /// <returns>Null if the loop checks this command itself.</returns>
@@ -46,15 +47,15 @@ internal sealed class CommandChecks(IMachineSetHolder? machines, Action<CheckJob
     }
 }
 
-/// <summary>The commands that one pass hands to another thread.</summary>
-/// <param name="dueAt">From then on the loop does not wait for it.</param>
+/// <summary>The commands that one pass hands to another thread for validation.</summary>
+/// <param name="dueAt">The time from which the loop no longer waits for the job.</param>
 internal sealed class CheckJob(TimeSpan dueAt)
 {
     private readonly List<CommandCheck> _checks = [];
 
     public TimeSpan DueAt => dueAt;
 
-    /// <summary>The job is back on the loop.</summary>
+    /// <summary>Whether the job has been returned to the loop.</summary>
     public bool IsDone { get; set; }
 
     public bool IsAwaited(TimeSpan now) => !IsDone && now < dueAt;
@@ -65,7 +66,7 @@ internal sealed class CheckJob(TimeSpan dueAt)
         return _checks[^1];
     }
 
-    /// <summary>On the other thread. It runs the constructors of the application's messages.</summary>
+    /// <summary>Runs the checks on the other thread. This runs the constructors of the application's messages.</summary>
     public void Run() => _checks.ForEach(static check => check.Run());
 }
 
@@ -76,7 +77,7 @@ internal sealed class CommandCheck(CheckJob job, NamedStateMachine service, Read
 
     public CheckJob Job => job;
 
-    /// <summary>The loop need not read the command again before it is applied.</summary>
+    /// <summary>Whether the command is valid, so that the loop does not have to parse it again before it is applied.</summary>
     public bool HasPassed => job.IsDone && _isFit;
 
     public void Run()
@@ -87,7 +88,7 @@ internal sealed class CommandCheck(CheckJob job, NamedStateMachine service, Read
         }
         catch (OutOfMemoryException)
         {
-            // The loop tries again, and knows what to do without memory.
+            // The loop repeats the check, and handles a lack of memory itself.
         }
     }
 }

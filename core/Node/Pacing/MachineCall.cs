@@ -1,12 +1,14 @@
 namespace DEngine.Core.Pacing;
 
-/// <summary>A call of a state machine on the loop.</summary>
+/// <summary>Describes a call into a state machine on the loop.</summary>
 /// <param name="Member">The name of the member of <see cref="StateMachine.IVersionedStateMachine"/>.</param>
-/// <param name="Machine">The state machine's name; null: all of them are called, one after the other.</param>
-/// <param name="Index">The entry that the call is about; 0: none.</param>
+/// <param name="Machine">The state machine's name, or null if all state machines are called in turn.</param>
+/// <param name="Index">The index of the entry that the call is for, or 0 if there is none.</param>
 internal readonly record struct MachineCall(string Member, string? Machine, long Index);
 
-/// <summary>Is told when the loop enters and leaves a state machine, so that it can say what holds the loop up. Called on the loop.</summary>
+/// <summary>
+/// Receives notifications when the loop enters and leaves a state machine, so that it can report what is blocking the loop. It is called on the loop.
+/// </summary>
 internal interface IMachineCallWatcher
 {
     void OnCall(in MachineCall call);

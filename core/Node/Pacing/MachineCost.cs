@@ -3,14 +3,14 @@ using DEngine.Core.Nodes;
 namespace DEngine.Core.Pacing;
 
 /// <summary>How long the last commands of one state machine took to apply on this node. A batch adds one sample: its time per command.</summary>
-/// <param name="name">Empty: the state machine that gets the commands without a name.</param>
-/// <param name="prefix">What its commands begin with.</param>
+/// <param name="name">The state machine's name. It is empty for the state machine that receives the commands without a name.</param>
+/// <param name="prefix">The prefix of its commands.</param>
 /// <param name="options">The node's timeouts.</param>
 internal sealed class MachineCost(string name, byte[] prefix, NodeOptions options)
 {
     private const int SamplesMax = 16;
 
-    /// <summary>With fewer, the median may be the call that compiled the code.</summary>
+    /// <summary>With fewer samples, the median may be the call that JIT-compiled the code.</summary>
     private const int SamplesMin = 3;
 
     private readonly long[] _ticks = new long[SamplesMax];
@@ -30,10 +30,13 @@ internal sealed class MachineCost(string name, byte[] prefix, NodeOptions option
 
     public bool IsKnown => _count >= SamplesMin;
 
-    /// <summary>Rises with a single slow command, so it decides what has to wait.</summary>
+    /// <summary>The mean time per command. A single slow command raises it, so it is used to decide which commands have to wait.</summary>
     public TimeSpan Mean => new(_sum / Math.Max(1, Samples));
 
-    /// <summary>Ignores a garbage collection or a first call, so it decides what is refused. Zero until <see cref="IsKnown"/>.</summary>
+    /// <summary>
+    /// The median time per command, or zero until <see cref="IsKnown"/> is true. A garbage collection or a first call does not affect it, so it is used to
+    /// decide which commands are rejected.
+    /// </summary>
     public TimeSpan Median => _median ??= ComputeMedian();
 
     private int Samples => (int)Math.Min(_count, SamplesMax);

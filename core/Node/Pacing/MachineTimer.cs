@@ -10,12 +10,12 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.Pacing;
 
 /// <summary>
-/// Times the application's code on the loop. A pass spends one slice, a quarter of the heartbeat interval, in <c>Apply</c> and one in <c>CanApply</c>; the rest
-/// waits for the next pass. A command of the store reads no clock. Without a clock nothing is timed, and nothing waits.
+/// Times the application's code on the loop. A pass spends one slice, a quarter of the heartbeat interval, in <c>Apply</c> and one in <c>CanApply</c>; the
+/// remaining work waits for the next pass. The clock is not read for store commands. Without a clock, nothing is timed and nothing waits.
 /// </summary>
 internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, IMachineCallWatcher? watcher)
 {
-    /// <summary>A peer can forward commands under any name. Further names are not timed.</summary>
+    /// <summary>Limits the number of names that are timed, because a peer can forward commands under any name.</summary>
     private const int MachinesMax = 256;
 
     private readonly List<MachineCost> _named = [];
@@ -26,7 +26,7 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     /// <summary>The latest reading of the clock.</summary>
     private TimeSpan _readAt;
 
-    /// <summary>The loop has just applied a timed command. Its end is the start of the next one, which saves a reading of the clock.</summary>
+    /// <summary>Whether the loop has just applied a timed command. Its end is then the start of the next command, which saves reading the clock.</summary>
     private bool _followsCommand;
 
     public TimeSpan Slice { get; } = options.Raft.HeartbeatInterval / 4;
@@ -53,10 +53,10 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
         return _named[^1];
     }
 
-    /// <summary>Both slices begin anew.</summary>
+    /// <summary>Restarts both time slices.</summary>
     public void Renew() => (_applying, _checking, _followsCommand) = (TimeSpan.Zero, TimeSpan.Zero, false);
 
-    /// <summary><see cref="Applier.Apply"/>, timed.</summary>
+    /// <summary>Calls <see cref="Applier.Apply"/> and times it.</summary>
     public ApplyStatus Apply(Applier applier, in Entry entry, out ReadOnlySpan<byte> reply)
     {
         var command = new UnwrappedCommand(entry);
@@ -66,7 +66,7 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
             return applier.Apply(entry, out reply);
         }
 
-        // A control command, such as a raise, has the name of its state machine inside.
+        // A control command, such as a version upgrade, carries the name of its state machine in its body.
         var control = MachineControl.TryRead(command.Marked) as MachineControl.OfMachine;
         string member = control is MachineControl.Raise ? nameof(IVersionedStateMachine.OnVersionRaised) : nameof(IStateMachine.Apply);
         Begin(member, entry.Index, control?.Name ?? NameOf(cost), readsClock: !_followsCommand);
@@ -80,7 +80,7 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
         return status;
     }
 
-    /// <summary><see cref="Applier.RefusalOf"/>, timed.</summary>
+    /// <summary>Calls <see cref="Applier.RefusalOf"/> and times it.</summary>
     public Refusal? RefusalOf(Applier applier, in UnwrappedCommand command, MachineCost? cost)
     {
         if (cost is null) return applier.RefusalOf(command);
@@ -90,7 +90,7 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
         return refusal;
     }
 
-    /// <summary>Has a replica that catches up take steps for one slice, and at most as many as a pass applies.</summary>
+    /// <summary>Lets a replica that is catching up take steps for one slice, but no more steps than a pass applies entries.</summary>
     public void CatchUp(Replica replica, long appliedIndex)
     {
         TimeSpan spent = TimeSpan.Zero;

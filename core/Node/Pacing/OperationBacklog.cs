@@ -75,7 +75,7 @@ internal sealed class OperationBacklog(
         var operation = new Operation(token, command, commands, now, deadline, fence);
         cost.Use.Tick(now);
 
-        // Beyond its share, a state machine must not take the room that others are waiting for.
+        // Beyond its share, a state machine must not take capacity that others are waiting for.
         bool isNext = _waitingCount == 0 || (lane.Waiting.Count == 0 && lane.InFlight.Count < Share);
         if (isNext && HasRoom(lane, operation))
         {

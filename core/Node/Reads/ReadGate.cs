@@ -8,29 +8,29 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Reads;
 
 /// <summary>
-/// Decides what a caller's thread may read of the published state without asking the loop, and publishes it as one number (R7). The loop sets the gate at two
-/// steps of each pass; any thread asks it. Ask first, read the value after.
+/// Decides which reads a caller's thread may serve from the published state without asking the loop, and publishes the decision as one number (R7). The loop
+/// updates the gate at two steps of each pass, and any thread may check it. Check the gate first, and then read the value.
 /// </summary>
 /// <remarks>
-/// An acknowledged write, or a linearizable read anywhere, rests on a commit index that this leader has sent. So before anything leaves in a pass, the permit
-/// of lease reads is withdrawn if something is committed and not published here yet; it is granted again when everything committed is published. A thread that
-/// finds the permit valid reads a state that holds everything which had been acknowledged anywhere before it asked. A permit ends by itself at the lease's end:
-/// a later leader may acknowledge what this node has never heard of.
+/// An acknowledged write, or a linearizable read on any node, depends on a commit index that this leader has sent. So before a pass sends anything, the permit
+/// for lease reads is withdrawn if an entry is committed but not yet published on this node. It is granted again when everything committed has been published.
+/// A thread that finds the permit valid therefore reads a state that contains everything that any node had acknowledged before the check. A permit expires with
+/// the lease, because a later leader may acknowledge writes that this node has never seen.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReadGate(IPublishedPermit permit)
 {
-    /// <summary>The state may be wrong, or older than one that was shown: it is not shown at all.</summary>
+    /// <summary>No read is served, because the state may be wrong, or older than a state that readers have already seen.</summary>
     private const long Nothing = long.MinValue;
 
-    /// <summary>The state may be old: only eventual reads are served.</summary>
+    /// <summary>Only eventual reads are served, because the state may be stale.</summary>
     private const long EventualOnly = long.MinValue + 1;
 
     private long _published = EventualOnly;
 
-    /// <summary>Whether a read may be served from the published state at once. Any thread.</summary>
-    /// <param name="consistency">What the caller is promised.</param>
-    /// <param name="now">The clock of the loop, read before this is called.</param>
+    /// <summary>Returns true if a read may be served from the published state immediately. Thread-safe.</summary>
+    /// <param name="consistency">The consistency that the caller is promised.</param>
+    /// <param name="now">The time on the loop's clock, read before this call.</param>
     public bool Admits(ReadConsistency consistency, TimeSpan now) => consistency switch
     {
         ReadConsistency.Eventual => permit.Read() != Nothing,
@@ -40,10 +40,10 @@ public sealed class ReadGate(IPublishedPermit permit)
     };
 
     /// <summary>
-    /// Reads a value from the published state without asking the loop: the gate first, the value second. The other way round a value could be served that was
-    /// replaced, and acknowledged, before the gate was asked. Any thread.
+    /// Reads a value from the published state without asking the loop. Thread-safe. It checks the gate before it reads the value: in the opposite order, it
+    /// could return a value that was overwritten by a write acknowledged before the check.
     /// </summary>
-    /// <returns>Whether this could be done; if not, the loop has to be asked.</returns>
+    /// <returns>False if the gate does not admit the read, which must then go through the loop.</returns>
     public bool TryGet(IKeyValueReader store, ReadConsistency consistency, TimeSpan now, ReadOnlySpan<byte> key, out KeyValueRecord? record)
     {
         record = null;
@@ -53,8 +53,8 @@ public sealed class ReadGate(IPublishedPermit permit)
     }
 
     /// <summary>
-    /// Before the messages of a pass leave: the lease's permit stays as it is, or goes. A transfer's message lets another node be elected at once, and any
-    /// message may carry a commit index that is not applied here.
+    /// Keeps or withdraws the permit for lease reads before the messages of a pass are sent. A leadership transfer message lets another node be elected
+    /// immediately, and any message may carry a commit index that this node has not applied.
     /// </summary>
     internal void BeforeSending(RaftNode raft, long appliedIndex, bool isHidden, TimeSpan now)
     {
@@ -62,7 +62,7 @@ public sealed class ReadGate(IPublishedPermit permit)
         else if (!MayServeByLease(raft, appliedIndex, now) || _published == Nothing) Publish(EventualOnly);
     }
 
-    /// <summary>After a run of entries has been applied and published.</summary>
+    /// <summary>Updates the gate after a run of entries has been applied and published.</summary>
     internal void AfterApplying(RaftNode raft, long appliedIndex, bool isHidden, TimeSpan now)
     {
         if (isHidden) Publish(Nothing);
@@ -70,10 +70,13 @@ public sealed class ReadGate(IPublishedPermit permit)
         else Publish(raft.IsAlone ? long.MaxValue : raft.LeaseUntil!.Value.Ticks);
     }
 
-    /// <summary>The state may be wrong, or older than one that was shown: from this instant on no read is served.</summary>
+    /// <summary>Stops all reads immediately, because the state may be wrong, or older than a state that readers have already seen.</summary>
     internal void Hide() => Publish(Nothing);
 
-    /// <summary>The loop has ended: what has been published may still be looked at, with no promise. Loop thread.</summary>
+    /// <summary>
+    /// Withdraws the permit for lease reads after the loop has ended. Eventual reads of the published state remain possible unless it is hidden. Call it only
+    /// on the loop's thread.
+    /// </summary>
     public void Close()
     {
         if (_published != Nothing) Publish(EventualOnly);
@@ -91,21 +94,21 @@ public sealed class ReadGate(IPublishedPermit permit)
 }
 
 /// <summary>
-/// One number that the loop writes and any thread reads: the only place of the gate where memory ordering counts. A reader that reads the state after
-/// <see cref="Read"/> must see everything that the loop had written before it published the number which the reader has got; and no reader may get a number
-/// that was replaced before the loop's next write to anything that others see.
+/// A number that the loop writes and any thread reads. It is the only part of the gate where memory ordering matters. A reader that reads the state after
+/// <see cref="Read"/> must see everything that the loop wrote before it published the number that the reader got. No reader may get a number that was replaced
+/// before the loop's next write to anything that other threads can see.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPublishedPermit
 {
-    /// <summary>Any thread.</summary>
+    /// <summary>Returns the published number. Thread-safe.</summary>
     long Read();
 
-    /// <summary>Loop thread.</summary>
+    /// <summary>Publishes a number. Call it only on the event loop.</summary>
     void Publish(long value);
 }
 
-/// <summary>A permit where there is one thread only: in simulations and tests.</summary>
+/// <summary>A permit for single-threaded use in simulations and tests.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PlainPermit : IPublishedPermit
 {

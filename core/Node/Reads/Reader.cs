@@ -13,7 +13,7 @@ namespace DEngine.Core.Reads;
 /// </summary>
 internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition condition, MessageSender sender, IReplySink replies, NodeOptions options, ulong firstId)
 {
-    /// <summary>In place of a read index: the batch cannot be served.</summary>
+    /// <summary>Takes the place of a read index if the batch cannot be served.</summary>
     private const long Failed = -1;
 
     private readonly WaitingTable<ReadBatch> _askedOfLeader = new(firstId);
@@ -23,10 +23,10 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
     /// <summary>The tokens of this pass's reads.</summary>
     private List<ulong> _linearizable = [], _lease = [];
 
-    /// <summary>How many reads wait; never more than may (S3).</summary>
+    /// <summary>The number of waiting reads, which never exceeds the limit (S3).</summary>
     public int Count { get; private set; }
 
-    /// <summary>When <see cref="Expire"/> next has something to do; null: no read waits.</summary>
+    /// <summary>When <see cref="Expire"/> next has work to do, or null if no read is waiting.</summary>
     public TimeSpan? NextDeadline => Deadline.Earlier(
         Deadline.Earlier(_askedOfLeader.NextDeadline, raft.NextReadDeadline), _waitingForApply.TryPeek(out ConfirmedBatch oldest) ? oldest.Deadline : null);
 
@@ -44,7 +44,7 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
         (consistency == ReadConsistency.Lease ? _lease : _linearizable).Add(token);
     }
 
-    /// <summary>Asks for the read index of the reads that have come in this pass.</summary>
+    /// <summary>Requests the read index for the reads that arrived in this pass.</summary>
     public void BeginBatches(TimeSpan now)
     {
         if (_lease.Count > 0) Begin(ref _lease, ReadConsistency.Lease, now);
@@ -71,7 +71,10 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
         if (_askedOfLeader.TryRemove(response.Id, out ReadBatch batch)) Finish(batch, response.Index, now);
     }
 
-    /// <summary>After entries have been applied: lets the reads go that have waited for them, and those that a quorum has confirmed in this pass.</summary>
+    /// <summary>
+    /// Releases the reads that were waiting for the entries just applied, and handles those that a quorum has confirmed in this pass. Called after entries have
+    /// been applied.
+    /// </summary>
     public void Answer(TimeSpan now)
     {
         // The indexes of later batches are almost always higher, so a batch loses little by waiting for the one before it.
@@ -88,7 +91,9 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
         }
     }
 
-    /// <summary>The node that was asked may no longer lead, so its answer may never come. A caller can always ask again.</summary>
+    /// <summary>
+    /// Fails the batches that were sent to the leader. That node may no longer lead, so its response may never arrive. A caller can always retry.
+    /// </summary>
     public void OnTermEnded(TimeSpan now)
     {
         while (_askedOfLeader.TryRemoveOldest(out ReadBatch batch)) Finish(batch, Failed, now);
@@ -99,7 +104,7 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
         while (raft.TryTakeExpiredRead(now, out ReadBatch batch)) Finish(batch, Failed, now);
         while (_askedOfLeader.TryRemoveExpired(now, out ReadBatch batch)) Finish(batch, Failed, now);
 
-        // A node that is cut off after the confirmation never gets the entries. All batches wait equally long, so the oldest expires first.
+        // A node that is cut off after the confirmation never gets the entries. All batches have the same timeout, so the oldest expires first.
         while (_waitingForApply.TryPeek(out ConfirmedBatch oldest) && oldest.Deadline <= now)
         {
             _waitingForApply.Dequeue();
@@ -107,12 +112,12 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
         }
     }
 
-    /// <summary>Null: the read has to be confirmed.</summary>
+    /// <summary>Returns the status with which a read completes immediately, or null if the read has to be confirmed.</summary>
     private ReadStatus? StatusAtOnce(ReadConsistency consistency)
     {
         if (condition.IsStopping) return ReadStatus.Stopping;
 
-        // A node that is no member may have an old state, which is good enough for an eventual read.
+        // A non-member may have a stale state, which is good enough for an eventual read.
         bool isEventual = consistency == ReadConsistency.Eventual;
         if (isEventual ? !condition.MayShow : !condition.ServesAsMember) return ReadStatus.NoLeader;
         if (Count >= options.PendingReadsMax) return ReadStatus.Overloaded;
@@ -150,7 +155,10 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
         Invariant.Holds(asked, "a leader takes reads");
     }
 
-    /// <summary>The read index of a batch is known. A follower's batch gets it as its answer, and this node's own waits until the index is applied.</summary>
+    /// <summary>
+    /// Handles a batch whose read index is known. A follower's batch gets the index as its response, and this node's own batch waits until the index is
+    /// applied.
+    /// </summary>
     private void Finish(ReadBatch batch, long index, TimeSpan now)
     {
         if (batch.Tokens is null) sender.Send(batch.Peer, new ReadIndexResponse(batch.RemoteId, index));

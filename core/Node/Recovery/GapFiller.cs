@@ -11,10 +11,12 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Recovery;
 
 /// <summary>
-/// Asks peers for the entries of a gap that damage has left in the log, with a leader or without one (Y5). The node is recovering meanwhile. If a leader is
-/// quicker, its entries take the place of those behind the gap.
-/// <para>If the end of the log may be missing too, a filled gap does not end the recovery. It still saves entries when no node has that end and an operator
-/// accepts the loss. So earlier gaps are asked for as well, in case no node can fill the last one.</para>
+/// Requests from peers the entries of a gap that corruption has left in the log, whether or not there is a leader (Y5). The node is recovering in the meantime.
+/// If a leader is quicker, its entries replace those after the gap.
+/// <para>
+/// If the end of the log may also be missing, filling the gap does not end the recovery. It still saves entries if no node has that end and an operator accepts
+/// the data loss. Earlier gaps are therefore requested too, in case no node can fill the last one.
+/// </para>
 /// </summary>
 internal sealed class GapFiller
 {
@@ -24,15 +26,18 @@ internal sealed class GapFiller
     private readonly List<Entry> _fillEntries = [];
     private readonly List<LogFill> _earlierFills = [];
 
-    /// <summary>Nothing is missing but the gaps, so filling them ends the recovery.</summary>
+    /// <summary>Whether only the gaps are missing, so that filling them ends the recovery.</summary>
     private readonly bool _mayBeFilled;
     private readonly LogPosition _lastAtStart;
 
-    /// <summary>The entries that this node can read behind its first gap. It gives them to peers for as long as it is recovering.</summary>
+    /// <summary>The entries that this node can read after its first gap. It serves them to peers for as long as it is recovering.</summary>
     private IReadOnlyList<LogPiece> _pieces;
     private LogFill? _fill;
 
-    /// <summary>The furthest entries that follow on the log and are not in it. They wait for an accepted loss: written, they would end the filling.</summary>
+    /// <summary>
+    /// The furthest-reaching entries that continue the log but are not in it yet. They wait for an accepted data loss, because writing them would end the gap
+    /// repair.
+    /// </summary>
     private List<Entry>? _joined;
     private TimeSpan _nextFillAt;
 
@@ -47,28 +52,31 @@ internal sealed class GapFiller
         _earlierFills.AddRange(_pieces.Where(piece => piece != end && piece.Last > raft.Log.Last).Select(piece => new LogFill(_pieces, piece)));
     }
 
-    /// <summary>When <see cref="AskIfDue"/> next has something to do; null: never.</summary>
+    /// <summary>When <see cref="AskIfDue"/> next has work to do, or null if it has none.</summary>
     public TimeSpan? NextDeadline => IsFilling ? _nextFillAt : null;
 
-    /// <summary>A gap in the log may be filled by peers.</summary>
+    /// <summary>Whether the log has a gap that peers may still fill.</summary>
     public bool IsFilling => _fill is not null;
 
-    /// <summary>The last entry that can be read behind a gap; 0: there is none.</summary>
+    /// <summary>The index of the last entry that can be read after a gap, or 0 if there is none.</summary>
     public long ReadableIndex => _pieces.Count > 0 ? _pieces.Max(piece => piece.Last.Index) : 0;
 
     /// <summary>
-    /// The directory may hold the last copy of what this node cannot use: a checkpoint that was set aside, its pages, and the log that was cut. So the node
-    /// writes no snapshot and deletes no file until a leader gives it something better, or an operator accepts the loss.
+    /// Whether the node must write no snapshot and delete no file, because the directory may hold the last copy of data that this node cannot use: a checkpoint
+    /// that was set aside, its pages, and the truncated log. This lasts until a leader sends better data, or an operator accepts the data loss.
     /// </summary>
     public bool KeepsAllFiles => _raft.Recovery == RecoveryReason.Damaged && !_mayBeFilled && !_raft.Counts && !IsLeaderRepairing;
 
     /// <summary>
-    /// A heartbeat is not enough, because its sender may fail before it has sent any data. But a node that is short of disk space has to delete files before
-    /// it can take that data.
+    /// Whether a leader has started to repair this node. A heartbeat is not enough, because its sender may fail before it sends any data. But a node that is
+    /// short of disk space has to delete files before it can accept that data.
     /// </summary>
     private bool IsLeaderRepairing => !_raft.Leader.IsNone && (_raft.Log.Last != _lastAtStart || _raft.IsRoomShort);
 
-    /// <summary>Passes an operator's order on to Raft. The entries that peers have filled in join the log first, so they are not lost.</summary>
+    /// <summary>
+    /// Passes an operator's request to accept a data loss on to Raft. The entries that peers have supplied are added to the log first, so that they are not
+    /// lost.
+    /// </summary>
     public LossAnswer AcceptLoss(ReadOnlySpan<NodeId> givenUp, TimeSpan now)
     {
         StopIfReplaced();
@@ -76,9 +84,9 @@ internal sealed class GapFiller
         return _raft.AcceptLoss(now, givenUp);
     }
 
-    /// <summary>What <see cref="AcceptLoss"/> would answer now, and what it would cost.</summary>
-    /// <param name="givenUp">As in the order.</param>
-    /// <param name="holdsData">The node has a key, an application's state, or a command that may make one.</param>
+    /// <summary>Returns what <see cref="AcceptLoss"/> would return now, and what it would cost.</summary>
+    /// <param name="givenUp">The nodes that the admin request gives up.</param>
+    /// <param name="holdsData">Whether the node has a key, an application's state, or a command that may create one.</param>
     public (LossAnswer Answer, LossCost Cost) PreviewLoss(ReadOnlySpan<NodeId> givenUp, bool holdsData)
     {
         StopIfReplaced();
@@ -91,7 +99,9 @@ internal sealed class GapFiller
         return (answer, new LossCost(own.Index, ReadableIndex, emptiesStore));
     }
 
-    /// <summary>Asks all peers, again and again: one that has the missing entries may come back later, and any message may be lost.</summary>
+    /// <summary>
+    /// Requests the missing entries from all peers, repeatedly, because a peer that has them may come back later, and any message may be lost.
+    /// </summary>
     public void AskIfDue(TimeSpan now)
     {
         if (!_raft.IsRecovering) (_pieces, _joined) = ([], null);
@@ -107,7 +117,7 @@ internal sealed class GapFiller
 
     private void AskForFill(NodeId peer, LogFill fill) => _sender.Send(peer, fill.Ask(_raft.Log));
 
-    /// <summary>Gives the gap up if this pass has changed the log: the new entries take the place of those behind the gap.</summary>
+    /// <summary>Abandons the gap repair if this pass has changed the log, because the new entries replace those after the gap.</summary>
     public void StopIfReplaced()
     {
         PersistBatch batch = _raft.Effects.Persist;

@@ -19,7 +19,7 @@ namespace DEngine.Core.Nodes;
 /// </summary>
 internal sealed class InstallScheduler(RaftNode raft, Applier applier, IStore store, MemoryKeeper memory, SaveScheduler saves, ISnapshotPort port)
 {
-    /// <summary>The snapshot that has arrived completely and has not been built yet, or none.</summary>
+    /// <summary>The snapshot that has been received completely and has not been built yet, if any.</summary>
     private SnapshotId _arrived;
 
     /// <summary>The node's own snapshot when the last build began.</summary>
@@ -49,7 +49,10 @@ internal sealed class InstallScheduler(RaftNode raft, Applier applier, IStore st
 
     private bool IsSaved => !saves.IsSaving && raft.Snapshot.Last == applier.Applied;
 
-    /// <summary>Returns a request to store a chunk that leaves the start of the build to this scheduler. A witness has no store to release.</summary>
+    /// <summary>
+    /// Returns a request to store a chunk, modified so that this scheduler decides when the build starts. A witness's request is unchanged, because a witness
+    /// has no store to release.
+    /// </summary>
     public SnapshotRequest.Store DeferBuild(SnapshotRequest.Store chunk) =>
         KeptStoreBytes is null || chunk.MayLackData ? chunk : chunk with { DefersBuild = true };
 

@@ -8,15 +8,15 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Begins an offer when a peer needs the whole state. A checkpoint cannot be sent, because pages differ from node to node. An offer pins the present state
-/// instead, and produces the bytes of a whole snapshot from it. A node without checkpoints saves a snapshot: see <see cref="SaveReason.PeerNeedsState"/>.
+/// Begins an offer when a peer needs the complete state. A checkpoint cannot be sent, because pages differ from node to node. An offer pins the current state
+/// instead, and produces the bytes of a full snapshot from it. A node without checkpoints saves a snapshot: see <see cref="SaveReason.PeerNeedsState"/>.
 /// </summary>
 internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageKeeper pages, OfferSpace space, MachineTimer timer, TimeSpan retryInterval)
 {
-    /// <summary>No offer begins before this instant, because the last one has failed.</summary>
+    /// <summary>No offer begins before this time, because the last one failed.</summary>
     private TimeSpan _retryAt;
 
-    /// <summary>A peer waits for a state that this node has reached, and there is no offer yet.</summary>
+    /// <summary>Whether a peer is waiting for a state that this node has reached, and there is no offer yet.</summary>
     private bool IsWanted => raft.Offers.WantedIndex > 0 && applier.AppliedIndex >= raft.Offers.WantedIndex && raft.Offers.Current is null;
 
     public void Tick(TimeSpan now)
@@ -28,7 +28,7 @@ internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageKeeper 
         raft.Offers.Begin(offer);
     }
 
-    /// <summary>The snapshot thread has read the offer once to learn its length and checksum. If that has failed, the offer has no id.</summary>
+    /// <summary>Called when the snapshot thread has read the offer once to compute its length and checksum. If that failed, the offer has no ID.</summary>
     public void OnMeasured(StateOffer offer, TimeSpan now)
     {
         raft.OnReadEnded(now);
@@ -43,7 +43,7 @@ internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageKeeper 
         Membership members = raft.MembershipAt(applier.AppliedIndex);
         if (!members.IsInitial || raft.History.Backup == 0 || applier.Level < FeatureLevel.Fifth) return applier.CaptureFor(new CapturePurpose.Offer(), members);
 
-        // The state is still that of a backup, which was restored into pages. A peer that restarts with it has to find the same history (Z6).
+        // The state is still that of a backup, which was restored into pages. A peer that restarts with it has to find the same lineage (Z6).
         SnapshotCapture capture = applier.CaptureFor(new CapturePurpose.Offer(), level: applier.Level);
         capture.Origin = raft.History;
         return capture;

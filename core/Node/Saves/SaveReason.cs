@@ -1,15 +1,17 @@
 namespace DEngine.Core.Nodes;
 
-/// <summary>Why a node saves its state, as a whole snapshot or as a checkpoint. <see cref="SaveScheduler"/> tests the reasons in this order.</summary>
+/// <summary>Why a node saves its state, as a full snapshot or as a checkpoint. <see cref="SaveScheduler"/> tests the reasons in this order.</summary>
 internal enum SaveReason
 {
-    /// <summary>The snapshot on which the log rests is damaged. The state is still in memory, so a new snapshot replaces it (Y4).</summary>
+    /// <summary>The snapshot on which the log is based is corrupted. The state is still in memory, so a new snapshot replaces it (Y4).</summary>
     DamagedSnapshot,
 
-    /// <summary>A part of the log is damaged on disk. Its entries have been applied, so that part can be dropped after a save (Y4).</summary>
+    /// <summary>A part of the log is corrupted on disk. Its entries have been applied, so that part can be dropped after a save (Y4).</summary>
     DamagedLog,
 
-    /// <summary>The paged store asks for a checkpoint: for example, many of its pages are dead, or its state has come from a whole snapshot.</summary>
+    /// <summary>
+    /// The paged store requests a checkpoint, for example because many of its pages are dead, or because its state came from a full snapshot.
+    /// </summary>
     PageCleaning,
 
     /// <summary>The newest snapshot is a checkpoint, but this node writes none: for example, its store no longer has pages.</summary>
@@ -30,7 +32,7 @@ internal enum SaveReason
     /// <summary>One of the application's state machines asks for a snapshot, for example because it has halted.</summary>
     StateMachine,
 
-    /// <summary>A witness's snapshot costs next to nothing, so the witness keeps its log short.</summary>
+    /// <summary>A witness's snapshot costs almost nothing, so the witness keeps its log short.</summary>
     WitnessLog,
 
     /// <summary>Free space is low, and dropping the log frees enough of it to pay for the save.</summary>

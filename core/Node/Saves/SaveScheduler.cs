@@ -12,15 +12,15 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Owns the node's saves: it decides when one is due (<see cref="SaveReason"/>), captures the state, hands it to the snapshot thread, and takes the result.
-/// A save is a checkpoint if the store has pages and the feature level allows it, and else a whole snapshot. One save runs at a time.
+/// Schedules the node's saves. It decides when one is due (<see cref="SaveReason"/>), captures the state, hands it to the snapshot thread, and handles the
+/// result. A save is a checkpoint if the store has pages and the feature level allows it, and otherwise a full snapshot. Only one save runs at a time.
 /// </summary>
 internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions options, FreeSpace freeSpace, ISnapshotPort port, MachineTimer timer)
 {
-    /// <summary>A save for <see cref="SaveReason.LongLog"/> has to cover one part in so many of the log's limit.</summary>
+    /// <summary>A save for <see cref="SaveReason.LongLog"/> has to cover at least the log's limit divided by this number.</summary>
     private const int LongLogShare = 4;
 
-    /// <summary>A save is hurried when one part in so many of the log's limit has been applied since its capture.</summary>
+    /// <summary>A save is sped up when the bytes applied since its capture exceed the log's limit divided by this number.</summary>
     private const int HurryShare = 8;
 
     private const int WitnessEntriesMax = 256;
@@ -30,35 +30,35 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
 
     private readonly SnapshotPolicy _policy = options.Snapshots;
 
-    /// <summary>The reason of the save that is running; null: none is.</summary>
+    /// <summary>The reason for the running save, or null if none is running.</summary>
     private SaveReason? _running;
     private bool _isHurried;
 
-    /// <summary>Counts the bytes applied since the start. The two fields below are earlier readings of this counter.</summary>
+    /// <summary>Counts the bytes applied since startup. The two fields below are earlier readings of this counter.</summary>
     private long _appliedBytes;
     private long _appliedBytesAtCapture;
     private long _appliedBytesAtSnapshot;
 
-    /// <summary>No save begins before this instant, because the last one has failed.</summary>
+    /// <summary>No save begins before this time, because the last one failed.</summary>
     private TimeSpan _retryAt;
     private TimeSpan _nextFullDiskAttemptAt;
 
     /// <summary>The end of the <see cref="RollbackWindow"/>, or null if no save is being postponed.</summary>
     private TimeSpan? _postponedUntil;
 
-    /// <summary>The last index of the snapshot that is damaged and not yet replaced; null: there is none.</summary>
+    /// <summary>The last index of the snapshot that is corrupted and not yet replaced, or null if there is none.</summary>
     private long? _damagedSnapshotIndex;
 
-    /// <summary>The paged store has asked for a checkpoint, and none has succeeded since. The store asks only once (K8).</summary>
+    /// <summary>Whether the paged store has requested a checkpoint, and none has succeeded since. The store requests it only once (K8).</summary>
     private bool _isCleaningOwed;
 
-    /// <summary>Null: the node has no key-value store.</summary>
+    /// <summary>The store's maintenance component, or null if the node has no key-value store.</summary>
     public required StoreKeeper? Store { private get; init; }
 
-    /// <summary>Null: the store has no pages.</summary>
+    /// <summary>The manager of the store's pages, or null if the store has no pages.</summary>
     public required PageKeeper? Pages { private get; init; }
 
-    /// <summary>Null: the node has no named state machines.</summary>
+    /// <summary>The manager of the state machines, or null if the node has no named state machines.</summary>
     public required MachineKeeper? Machines { private get; init; }
 
     public bool IsSaving => _running is not null;
@@ -69,7 +69,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
 
     private long EntriesSinceSnapshot => applier.AppliedIndex - raft.Snapshot.Last.Index;
 
-    /// <summary>What a checkpoint writes beside its pages, judged by the last one.</summary>
+    /// <summary>The bytes that a checkpoint writes in addition to its pages, estimated from the last checkpoint.</summary>
     private long CheckpointBytes => raft.HasCheckpoint ? raft.Snapshot.Bytes : 0;
 
     private bool WritesCheckpoints => Pages is { WritesCheckpoints: true };
@@ -83,7 +83,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
     private bool CanBegin => !IsSaving && IsClusterNamed && !applier.IsStoreReleased;
 
     /// <summary>
-    /// Whether the applied entries name the members and the history of the cluster. A snapshot without these is a backup: a node that starts with one waits to
+    /// Whether the applied entries name the members and the lineage of the cluster. A snapshot without these is a backup: a node that starts with one waits to
     /// form a cluster of its own (Z6).
     /// </summary>
     private bool IsClusterNamed => raft.Identity.IsNone || !raft.MembershipAt(applier.AppliedIndex).IsInitial;
@@ -92,19 +92,21 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
     /// Whether writers have outrun the running save. A save keeps the log and all overwritten versions in memory until it ends, and the budget allows for only
     /// so many bytes of them.
     /// </summary>
-    /// <param name="budget">Null: memory has no limit.</param>
+    /// <param name="budget">The memory budget, or null if memory is unlimited.</param>
     /// <param name="times">How many times that allowance has to be exceeded.</param>
     public bool IsOutgrown(MemoryBudget? budget, int times = 1) => IsSaving && BytesSinceCapture / times > budget?.BurstBytesOfSave(CheckpointBytes);
 
     public void OnApplied(in Entry entry) => _appliedBytes += entry.Size;
 
-    /// <summary>The store has kept so many bytes beyond those of the applied entries. They count only if the next save has to write them to pages.</summary>
+    /// <summary>
+    /// Records bytes that the store has kept in addition to those of the applied entries. They count only if the next save has to write them to pages.
+    /// </summary>
     public void OnValuesKept(long bytes)
     {
         if (Pages is not null) _appliedBytes += bytes;
     }
 
-    /// <summary>Begins a save if one is due. Every pass tests the reasons anew, so a reason that arises during a save is not lost (BUGS S11).</summary>
+    /// <summary>Begins a save if one is due. Every pass tests the reasons again, so a reason that arises during a save is not lost (BUGS S11).</summary>
     public void Tick(TimeSpan now)
     {
         if (IsSaving) HurryIfLogGrows();
@@ -124,7 +126,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
         return true;
     }
 
-    /// <summary>Hurries the running save, or begins one, because <see cref="InstallScheduler"/> needs a snapshot at the applied index.</summary>
+    /// <summary>Speeds up the running save, or begins one, because <see cref="InstallScheduler"/> needs a snapshot at the applied index.</summary>
     /// <returns>False if no save is running and none can begin now.</returns>
     public bool TrySaveBeforeInstall(TimeSpan now)
     {
@@ -140,7 +142,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
         _appliedBytesAtSnapshot = _appliedBytesAtCapture;
         freeSpace.OnSaved(now);
 
-        // On a full disk the older snapshot is deleted at once, because it takes the space that is reserved for deletions.
+        // On a full disk the older snapshot is deleted immediately, because it takes the space that is reserved for deletions.
         _nextFullDiskAttemptAt = now;
         if (saved.Snapshot.Last.Index >= _damagedSnapshotIndex) _damagedSnapshotIndex = null;
         raft.OnSaved(saved.Snapshot, saved.IsCheckpoint, now);
@@ -151,26 +153,31 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
         _running = null;
         freeSpace.OnNotSaved();
 
-        // If the state machine that caused the failure has halted, the next save does without it and can succeed at once.
+        // If the state machine that caused the failure has halted, the next save does not depend on it and can succeed immediately.
         _retryAt = Machines?.OnSaveEnded(isSaved: false) == true ? now : now + _policy.RetryInterval;
     }
 
-    /// <summary>Only the snapshot on which the log rests has to be replaced. An older one is not needed, nor is one that was refused.</summary>
+    /// <summary>
+    /// Records that a snapshot is corrupted. Only the snapshot on which the log is based has to be replaced, because older and rejected snapshots are not
+    /// needed.
+    /// </summary>
     public void OnSnapshotDamaged(SnapshotId snapshot)
     {
         if (snapshot.Last.Index == raft.Snapshot.Last.Index) _damagedSnapshotIndex = snapshot.Last.Index;
     }
 
-    /// <summary>A snapshot has come from the leader, and Raft has taken or refused it. A refused one does not replace a damaged one (Y4).</summary>
-    /// <param name="snapshot">The snapshot that has come.</param>
-    /// <param name="replacesState">The node's state is now that of the snapshot.</param>
+    /// <summary>Called when Raft has accepted or rejected a snapshot from the leader. A rejected snapshot does not replace a corrupted one (Y4).</summary>
+    /// <param name="snapshot">The snapshot that was received.</param>
+    /// <param name="replacesState">Whether the snapshot has replaced the node's state.</param>
     public void OnSnapshotReceived(SnapshotId snapshot, bool replacesState)
     {
         if (replacesState) _appliedBytesAtSnapshot = _appliedBytes;
         if (raft.Snapshot.Last == snapshot.Last) _damagedSnapshotIndex = null;
     }
 
-    /// <summary>The reasons that hold even if the policy is disabled, and even if no entry has been applied since the last save.</summary>
+    /// <summary>
+    /// Returns a reason that applies even if the policy is disabled, and even if no entry has been applied since the last save, or null if there is none.
+    /// </summary>
     private SaveReason? UrgentReason()
     {
         long applied = applier.AppliedIndex, saved = raft.Snapshot.Last.Index;
@@ -186,7 +193,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
         if (!_policy.IsEnabled) return null;
         if (EntriesSinceSnapshot > 0)
         {
-            // Only this reason can wait for a peer that is sent a snapshot's file. The others keep the node within its bounds.
+            // Only this reason can wait for a peer that is receiving a snapshot's file. The others keep the node within its limits.
             bool waitsForPeer = !WritesCheckpoints && raft.Pin.IsAdvancing;
             if (!waitsForPeer && _policy.IsDueAfter(EntriesSinceSnapshot, BytesSinceSnapshot, raft.Snapshot.Bytes)) return SaveReason.ManyEntries;
 
@@ -202,8 +209,9 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
     }
 
     /// <summary>
-    /// A release with new defaults asks for a snapshot at startup. If its replay was wrong, a rollback needs the log that the snapshot would replace. So the
-    /// snapshot waits for the comparison, and longer if that was inconclusive. Meanwhile, a changed default still halts when the log is replayed.
+    /// Returns true if the state machines need a snapshot now. A release with new defaults requests a snapshot at startup. If its replay was wrong, a rollback
+    /// needs the log that the snapshot would replace. So the snapshot waits for the comparison, and longer if that was inconclusive. Meanwhile, a changed
+    /// default still halts when the log is replayed.
     /// </summary>
     private bool IsDueForMachines(TimeSpan now)
     {

@@ -13,11 +13,13 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Recovery;
 
-/// <summary>What a node finds in its storage when it starts: the newest sound snapshot, the log behind it, term and vote.</summary>
+/// <summary>What a node finds in its storage at startup: the newest intact snapshot, the log after it, and the term and vote.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeRecovery
 {
-    /// <summary>The ways out for a data directory that no peer can repair, the one that loses least first. It continues a sentence.</summary>
+    /// <summary>
+    /// The options for a data directory that no peer can repair, starting with the one that loses the least data. The text continues a sentence.
+    /// </summary>
     internal const string WaysOut =
         "keep the data directory, and restore into a new one. If the cluster has an archive (backup.to), 'dengine snapshot restore --from ARCHIVE' "
         + "loses the least data: usually only the last few seconds. Otherwise, 'dengine snapshot restore FILE' restores a backup. As a last resort, "
@@ -31,19 +33,19 @@ public sealed record NodeRecovery
 
     public required RaftLog Log { get; init; }
 
-    /// <summary>None: there is no snapshot.</summary>
+    /// <summary>The snapshot's ID, which is none if there is no snapshot.</summary>
     public required SnapshotId Snapshot { get; init; }
 
-    /// <summary>What the snapshot holds; null without one.</summary>
+    /// <summary>The contents of the snapshot, or null if there is no snapshot.</summary>
     public required SnapshotRestore? Restore { get; init; }
 
     /// <summary>
-    /// The history that storage belongs to before a cluster is formed with it: that of the backup which it was restored from. None: it is empty, or the
-    /// configuration of its members says which.
+    /// The lineage that the storage belongs to before a cluster is formed with it, which is that of the backup it was restored from. It is none if the storage
+    /// is empty, or if its membership configuration determines the lineage.
     /// </summary>
     public HistoryId History => Restore is not { Membership: null } ? HistoryId.None : Restore.Origin.IsNone ? HistoryId.OfBackup(Snapshot) : Restore.Origin;
 
-    /// <summary>The members, as storage knows them; null: it belongs to no cluster yet.</summary>
+    /// <summary>The membership that is recorded in storage, or null if the storage belongs to no cluster yet.</summary>
     public Membership? Members
     {
         get
@@ -57,21 +59,21 @@ public sealed record NodeRecovery
         }
     }
 
-    /// <summary>The feature level that a program must know to go on with this.</summary>
+    /// <summary>The feature level that a release must support to continue with this data.</summary>
     internal FeatureLevel Level => Members?.Level ?? Restore?.BackupLevel ?? FeatureLevel.None;
 
-    /// <summary>What the log's storage has to say; with what a damaged snapshot adds to it.</summary>
+    /// <summary>What the log storage found at startup, combined with the effects of a corrupted snapshot.</summary>
     public required LogRecovery Storage { get; init; }
 
     private IImageFiles? ImageFiles { get; init; }
 
-    /// <summary>What a node starts from that goes on with this.</summary>
+    /// <summary>Creates the <see cref="NodeStart"/> for a node that continues with this data.</summary>
     /// <param name="id">The node.</param>
     /// <param name="members">The nodes that form the cluster, where neither the log nor the snapshot names the members.</param>
-    /// <param name="options">As everything was read with.</param>
-    /// <param name="stateMachine">As everything was read with.</param>
-    /// <param name="directory">The directory in its present life, whatever history it belongs to.</param>
-    /// <exception cref="InvalidDataException">The data is of a feature level above the one that the options know (Z14).</exception>
+    /// <param name="options">The options with which the data was read.</param>
+    /// <param name="stateMachine">The state machine with which the data was read.</param>
+    /// <param name="directory">The stamp of the directory in its current incarnation. Its lineage is ignored.</param>
+    /// <exception cref="InvalidDataException">The data has a feature level above the one that the options support (Z14).</exception>
     public NodeStart Begin(NodeId id, Membership members, NodeOptions options, IStateMachine stateMachine, in DirectoryStamp directory)
     {
         FeatureLevel needed = (Storage.Pieces ?? []).SelectMany(piece => piece).Select(entry => entry.Stamp.Level).Append(Level).Max();
@@ -83,24 +85,28 @@ public sealed record NodeRecovery
     }
 
     /// <summary>
-    /// Reads everything; blocks. A log that a snapshot has overtaken is cut, and a damaged snapshot is set aside, durably, before this returns. A snapshot that
-    /// an earlier start has set aside is taken back if it can be read again, and the node has got nothing better since.
+    /// Reads the snapshots and the log, blocking until it is done. Before it returns, it durably truncates a log that a snapshot has superseded, and sets a
+    /// corrupted snapshot aside. A snapshot that an earlier startup set aside is reinstated if it can be read again and the node has received nothing better
+    /// since.
     /// </summary>
-    /// <param name="log">Not opened yet.</param>
-    /// <param name="snapshots">Not opened yet.</param>
-    /// <param name="stateMachine">What the node is to be started with.</param>
-    /// <param name="sessions">What the node is to be started with.</param>
-    /// <param name="isOnlyVoter">No other node can give back what is cut, so a start that would cut its log for a lost snapshot is refused.</param>
+    /// <param name="log">The log storage, which must not be open yet.</param>
+    /// <param name="snapshots">The snapshot storage, which must not be open yet.</param>
+    /// <param name="stateMachine">The state machine that the node will be started with.</param>
+    /// <param name="sessions">The session options that the node will be started with.</param>
+    /// <param name="isOnlyVoter">
+    /// Whether this node is the only voter. No other node can then restore truncated entries, so startup fails instead of truncating the log because of a lost
+    /// snapshot.
+    /// </param>
     /// <exception cref="StorageDamagedException">
-    /// Something that was durable once cannot be read, and the node cannot know what it has promised; or the only voter misses its snapshot.
+    /// Data that was once durable cannot be read, so the node cannot know what it has promised, or the only voter has lost its snapshot.
     /// </exception>
-    /// <exception cref="InvalidDataException">The snapshot is of another version, or of a cluster with other session options.</exception>
+    /// <exception cref="InvalidDataException">The snapshot has a different version, or comes from a cluster with different session options.</exception>
     /// <exception cref="IOException">The device failed.</exception>
     public static NodeRecovery Read(
         ILogStorage log, ISnapshotStorage snapshots, IStateMachine stateMachine, SessionOptions sessions, bool isOnlyVoter = false) =>
         Read(new StartReader(log, snapshots, stateMachine, sessions), log, snapshots, isOnlyVoter);
 
-    /// <summary>The same, with a reader that the caller has made for this log and these snapshots.</summary>
+    /// <summary>Reads the snapshots and the log with a reader that the caller has created for them.</summary>
     internal static NodeRecovery Read(StartReader reader, ILogStorage log, ISnapshotStorage snapshots, bool isOnlyVoter)
     {
         try
@@ -135,7 +141,10 @@ public sealed record NodeRecovery
         };
     }
 
-    /// <summary>There may be a sound copy of the file, and a start that went on would cut the log for good (D10).</summary>
+    /// <summary>
+    /// Creates the exception that stops the only voter from starting without its snapshot. An intact copy of the file may exist, and continuing would truncate
+    /// the log permanently (D10).
+    /// </summary>
     private static StorageDamagedException Refusal(string damage, SnapshotRestore? older)
     {
         older?.Dispose();

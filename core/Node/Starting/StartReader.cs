@@ -7,8 +7,8 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.Recovery;
 
 /// <summary>
-/// Reads a node's snapshots and log at a start, once, and builds the state of the snapshot that the node starts with. It gives nothing up. Its only write
-/// puts back entries that an earlier start has cut.
+/// Reads a node's snapshots and log once at startup, and builds the state of the snapshot that the node starts with. It discards nothing. Its only write
+/// restores entries that an earlier startup truncated.
 /// </summary>
 internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, IStateMachine stateMachine, SessionOptions sessions)
 {
@@ -16,10 +16,12 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
     private readonly List<string> _problems = [];
     private SnapshotId _snapshot;
 
-    /// <summary>What the facts' snapshot holds; null without one. The caller owns it.</summary>
+    /// <summary>The contents of the snapshot in the returned facts, or null if there is no snapshot. The caller owns it.</summary>
     public SnapshotRestore? Restore { get; private set; }
 
-    /// <summary>Told the stage, how much of the stage is done, and its total. It may end the start by an <see cref="OperationCanceledException"/>.</summary>
+    /// <summary>
+    /// Receives the stage, the amount of the stage that is done, and its total. It may abort startup by throwing an <see cref="OperationCanceledException"/>.
+    /// </summary>
     public Action<StartStage, long, long>? OnProgress { get; init; }
 
     public StartFacts Read()
@@ -31,7 +33,7 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
         bool isSetAside = snapshots is ISetAsideSnapshots aside
             && TryLoadSetAside(aside, [.. aside.ListSetAside().Where(other => ReturnedSnapshot.IsWanted(other.Last, _snapshot.Last, restsOn, entries, found))]);
 
-        // This write cannot wait for the verdict, because the verdict depends on how many entries the disk has room for.
+        // This write cannot wait for the startup decision, because that decision depends on how many entries fit on the disk.
         if (isSetAside || found.WholeBeforeCut > 0) found = ReturnedSnapshot.Rejoin(log, _snapshot.Last, entries, found, isSetAside);
         var facts = new StartFacts
         {
@@ -85,7 +87,7 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
     {
         if (wanted.Length == 0) return false;
 
-        // Memory may not hold two states, so the older one is loaded again if it is needed after all.
+        // Two states may not fit in memory, so the older one is released, and loaded again if it is needed after all.
         Restore?.Dispose();
         List<string> problems = [];
         if (wanted.Any(other => TryLoad(other, aside.LoadSetAside, problems))) return true;
@@ -94,7 +96,9 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
         return false;
     }
 
-    /// <summary>Loads an older snapshot, or none, in place of the loaded one. If the older one is damaged, the loaded one stays, and nothing is lost.</summary>
+    /// <summary>
+    /// Replaces the loaded snapshot with an older one, or with none. If the older one is corrupted, the loaded one stays, and nothing is lost.
+    /// </summary>
     private bool TryLoadOlder(SnapshotId older)
     {
         SnapshotRestore? newer = Restore;
@@ -104,7 +108,7 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
         return true;
     }
 
-    /// <summary>Makes a snapshot the loaded one, unless it is damaged. A read that the system refuses is no damage, and ends the start.</summary>
+    /// <summary>Loads a snapshot, and returns false if it is corrupted. A read error from the operating system is not corruption, and aborts startup.</summary>
     private bool TryLoad(SnapshotId snapshot, Func<SnapshotId, SnapshotRestore, SnapshotId> load, List<string>? problems)
     {
         SnapshotRestore restore = BeginRestore(snapshot);

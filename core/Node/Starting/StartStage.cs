@@ -1,21 +1,21 @@
 namespace DEngine.Core.Recovery;
 
-/// <summary>What a start does at present. Each stage says in which unit it counts its progress.</summary>
+/// <summary>The current stage of startup. Each stage documents the unit in which it counts its progress.</summary>
 internal enum StartStage : byte
 {
     Opens,
 
-    /// <summary>In bytes.</summary>
+    /// <summary>Progress is counted in bytes.</summary>
     ReadsSnapshot,
 
-    /// <summary>In pages of a checkpoint.</summary>
+    /// <summary>Progress is counted in pages of a checkpoint.</summary>
     ReadsPages,
 
-    /// <summary>In entries, whose total is not known.</summary>
+    /// <summary>Progress is counted in entries, whose total is not known.</summary>
     ReadsLog,
 
     InstallsState,
 
-    /// <summary>In committed entries after the snapshot.</summary>
+    /// <summary>Progress is counted in committed entries after the snapshot.</summary>
     AppliesLog,
 }

@@ -3,13 +3,13 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Stopping;
 
-/// <summary>What a stop asks of the world around its node.</summary>
+/// <summary>Provides the information that a stop sequence needs from the node's host.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IStopView
 {
-    /// <summary>Every request that was accepted has been answered.</summary>
+    /// <summary>Whether every accepted request has received its response.</summary>
     bool IsIdle { get; }
 
-    /// <summary>Whether a peer can be reached, as far as its connection knows: that is known long before the protocol knows it.</summary>
+    /// <summary>Returns true if the connection to a peer is up. The connection detects an unreachable peer long before the protocol does.</summary>
     bool IsConnected(NodeId peer);
 }

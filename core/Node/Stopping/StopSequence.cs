@@ -6,13 +6,13 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Stopping;
 
 /// <summary>
-/// Stops a node in the order that costs clients least: what is under way is finished, leadership is handed over, the disk is waited for. Each part has a limit,
-/// so that a stop always ends. The caller refuses new work from the beginning, and ends the log's work (<see cref="LogWork.BeginStop"/>) when this is over.
-/// Called between passes of the node.
+/// Stops a node in the order that affects clients least: it finishes the requests in progress, transfers leadership, and waits for the disk. Each stage has a
+/// time limit, so a stop always ends. The caller rejects new work from the beginning, and stops the log's work (<see cref="LogWork.BeginStop"/>) when the
+/// sequence is complete. Call it between the node's passes.
 /// </summary>
-/// <param name="node">Which.</param>
+/// <param name="node">The node to stop.</param>
 /// <param name="limits">How long each part may take.</param>
-/// <param name="view">The world around it.</param>
+/// <param name="view">The information from the node's host.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StopSequence(Node node, StopLimits limits, IStopView view)
 {
@@ -29,8 +29,8 @@ public sealed class StopSequence(Node node, StopLimits limits, IStopView view)
         Over,
     }
 
-    /// <summary>Does what is due. Call it again and again, every few milliseconds.</summary>
-    /// <returns>It is over: nothing of the node is needed any more but its log's work.</returns>
+    /// <summary>Advances the sequence as far as possible. Call it repeatedly, every few milliseconds.</summary>
+    /// <returns>True if the sequence is complete, so that only the log's work is still needed.</returns>
     public bool Step(TimeSpan now)
     {
         while (_stage != Stage.Over && IsDone(now)) Advance(now);
@@ -43,8 +43,8 @@ public sealed class StopSequence(Node node, StopLimits limits, IStopView view)
     private bool IsDone(TimeSpan now) => _stage == Stage.New || now >= _deadline || _stage switch
     {
         Stage.Draining => view.IsIdle,
-        // Until the successor has been heard of, not only until this node no longer leads: its vote may be the one that is needed. A successor that stops as
-        // well is not waited for.
+        // Wait until a successor is known, not only until this node has stepped down, because the successor may need this node's vote. Do not wait for a
+        // successor that is stopping too.
         Stage.HandingOver => (!node.Raft.IsLeader && !node.Raft.Leader.IsNone) || !view.IsConnected(_successor),
         _ => node.Raft.DurableTicket == node.Raft.LastTicket,
     };

@@ -4,8 +4,8 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// How old the store's revisions are, by the cluster's time. A start learns that again from its checkpoint and from the entries behind it. What comes in a
-/// whole snapshot counts as made at its end, so nothing is taken for older than it is.
+/// Tracks the age of the store's revisions in cluster time. At startup, the ages are recovered from the checkpoint and the entries after it. Revisions that
+/// arrive in a full snapshot count as created at the snapshot's end, so no revision is considered older than it is.
 /// </summary>
 internal sealed class HistoryAges(TimeSpan ageMax, TimeSpan spacing)
 {
@@ -14,19 +14,22 @@ internal sealed class HistoryAges(TimeSpan ageMax, TimeSpan spacing)
 
     private readonly TimeSpan _spacing = TimeSpan.FromTicks(Math.Max(spacing.Ticks, ageMax.Ticks / MarksMax));
 
-    /// <summary>By each time the store had reached the revision; oldest first. Those of one spacing share a mark, with the latest time.</summary>
+    /// <summary>
+    /// Pairs of a time and the revision that the store had reached by then, oldest first. The revisions within one spacing interval share a mark, which has the
+    /// latest time.
+    /// </summary>
     private readonly Queue<(TimeSpan At, long Revision)> _marks = new();
     private (TimeSpan At, long Revision) _open;
     private TimeSpan _openedAt;
     private long _agedRevision;
 
-    /// <summary>For a checkpoint that is made from a whole snapshot, or by a tool.</summary>
+    /// <summary>The encoding of unknown ages, for a checkpoint that is created from a full snapshot or by a tool.</summary>
     public static byte[] Unknown => new HistoryAges(TimeSpan.Zero, TimeSpan.Zero).ToBytes();
 
-    /// <summary>Some change is still to come of age.</summary>
+    /// <summary>Whether some change has not reached the maximum age yet.</summary>
     public bool IsAging => _open.Revision > _agedRevision;
 
-    /// <summary>After an entry or a snapshot.</summary>
+    /// <summary>Records the store's revision after an entry or a snapshot has been applied.</summary>
     public void OnApplied(long revision, TimeSpan time)
     {
         if (revision <= _open.Revision || ageMax == TimeSpan.Zero) return;
@@ -39,7 +42,7 @@ internal sealed class HistoryAges(TimeSpan ageMax, TimeSpan spacing)
         _open = (time, revision);
     }
 
-    /// <summary>The newest revision that has come of age, or is compacted anyway.</summary>
+    /// <summary>Returns the newest revision that has reached the maximum age, or is already compacted.</summary>
     public long AgedRevision(long compactRevision, TimeSpan time)
     {
         while (_marks.TryPeek(out (TimeSpan At, long Revision) oldest) && HasAged(oldest)) _agedRevision = _marks.Dequeue().Revision;
@@ -49,7 +52,7 @@ internal sealed class HistoryAges(TimeSpan ageMax, TimeSpan spacing)
         bool HasAged((TimeSpan At, long Revision) mark) => time - mark.At >= ageMax || mark.Revision <= compactRevision;
     }
 
-    /// <summary>For a checkpoint.</summary>
+    /// <summary>Serializes the ages for a checkpoint.</summary>
     public byte[] ToBytes()
     {
         var bytes = new ArrayBufferWriter<byte>();

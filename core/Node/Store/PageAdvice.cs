@@ -2,7 +2,7 @@ using DEngine.Core.Recovery;
 
 namespace DEngine.Core.Nodes;
 
-/// <summary>What an operator does about a damaged page.</summary>
+/// <summary>Message fragments that tell an operator what to do about a corrupted page.</summary>
 internal static class PageAdvice
 {
     public const string ToGiveUpValue = "put or delete the key, run 'dengine compact' with the revision of that write, and then run 'dengine defrag'";

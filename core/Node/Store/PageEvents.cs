@@ -2,27 +2,31 @@ using DEngine.Core.Output;
 
 namespace DEngine.Core.Nodes;
 
-/// <summary>A value of this node's state cannot be read any more, or, with a null, all can again.</summary>
-/// <param name="Damage">With file and offset, for people.</param>
-/// <param name="HasPeers">Another voter has the data.</param>
+/// <summary>Reports that a value in this node's state can no longer be read or, if the description is null, that all values are readable again.</summary>
+/// <param name="Damage">A human-readable description that includes the file and the offset.</param>
+/// <param name="HasPeers">Whether another voter has the data.</param>
 internal sealed record PagesDamaged(string? Damage, bool HasPeers) : NodeEvent
 {
-    /// <summary>Of one such value.</summary>
+    /// <summary>The key of one unreadable value.</summary>
     public ReadOnlyMemory<byte> Key { get; init; }
 
-    /// <summary>The system refuses to read it, and its bytes may be sound.</summary>
+    /// <summary>Whether the error may be transient: the operating system fails the read, but the bytes may be intact.</summary>
     public bool MayPass { get; init; }
 }
 
-/// <summary>The system has refused to read a value that the next entry needs. The node applies nothing, and tries again until the read succeeds.</summary>
+/// <summary>
+/// Reports that the operating system has failed to read a value that the next entry needs. The node applies nothing, and retries until the read succeeds.
+/// </summary>
 /// <param name="Failure">Names the file and the error.</param>
 internal sealed record PageUnreadable(string Failure) : NodeEvent
 {
-    /// <summary>No entry needs the value, but a peer that is to get the whole state.</summary>
+    /// <summary>Whether the value is needed for sending the complete state to a peer, rather than for an entry.</summary>
     public bool IsForPeer { get; init; }
 }
 
-/// <summary>The system keeps refusing to read a part of a page. Memory has that part, so the page is written again without a peer.</summary>
+/// <summary>
+/// Reports that the operating system keeps failing to read a part of a page. That part is still in memory, so the page is rewritten without help from a peer.
+/// </summary>
 /// <param name="Failure">Names the file and the error.</param>
 internal sealed record PageRewritten(string Failure) : NodeEvent;
 
@@ -33,9 +37,9 @@ internal enum ValueWait
 {
     None,
 
-    /// <summary>The error may pass, or a peer may give the value back.</summary>
+    /// <summary>The error may be transient, or a peer may supply the value.</summary>
     ForRepair,
 
-    /// <summary>The error stays, and no other voter has the data. The node still goes on if the value can be read again.</summary>
+    /// <summary>The error persists, and no other voter has the data. The node still continues if the value becomes readable again.</summary>
     ForOperator,
 }

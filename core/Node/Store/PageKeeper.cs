@@ -12,16 +12,22 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes;
 
-/// <summary>Stands between the loop and a paged store: it has values read before they are needed, and gets what is damaged or stays unreadable from its peers (K6).</summary>
+/// <summary>
+/// Connects the event loop to a paged store. It has values read before they are needed, and fetches values that are corrupted or stay unreadable from peers
+/// (K6).
+/// </summary>
 internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier applier, NodePorts ports, MessageSender sender, RaftOptions options)
 {
-    /// <summary>In election timeouts. If all members are damaged, none can help, and they do not keep handing over.</summary>
+    /// <summary>
+    /// The minimum interval between leadership transfers, in election timeouts. If all members are corrupted, none can help, and they must not keep
+    /// transferring leadership.
+    /// </summary>
     private const int HandOverInterval = 30;
 
-    /// <summary>In election timeouts: so long the damaged values may come back one by one, before the whole state is asked for.</summary>
+    /// <summary>The time, in election timeouts, for which corrupted values may be repaired one by one before the complete state is requested.</summary>
     private const int RepairTimeouts = 2;
 
-    /// <summary>In election timeouts: so long a volume may refuse reads, before the node pays for a whole transfer or a restart.</summary>
+    /// <summary>The time, in election timeouts, for which a volume may fail reads before the node resorts to a full state transfer or a restart.</summary>
     private const int OutageTimeouts = 30;
 
     private readonly ValueRepair _repair = new(store, raft, sender, options.ElectionTimeoutMin);
@@ -30,10 +36,10 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     private Func<Row, ReadOnlyMemory<byte>?>? _inMemory;
     private ValueFetch? _fetch;
 
-    /// <summary>The state in which the next entry needs a damaged value; null: there is none.</summary>
+    /// <summary>The value store in which the next entry needs a corrupted value, or null if there is none.</summary>
     private IValueStore? _stuckIn;
 
-    /// <summary>The system has refused a read for the next entry, and the node waits until then; null: it does not wait.</summary>
+    /// <summary>When to retry a read for the next entry that the operating system has failed, or null if no retry is pending.</summary>
     private TimeSpan? _fetchAgainAt;
     private int _failedFetches;
     private int _failedOffers;
@@ -42,7 +48,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     private long _failedIndex;
     private ValueWait _toldWait;
 
-    /// <summary>The last damage that was logged; null: none, or its end was logged.</summary>
+    /// <summary>The last corruption that was logged, or null if there was none or its end has been logged.</summary>
     private string? _toldDamage;
     private TimeSpan _nextTellAt;
     private bool _hasMendedDuringFetch;
@@ -54,22 +60,25 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
 
     public IPagedStore Store => store;
 
-    /// <summary>Commands pass it while the node leads and has no peers.</summary>
+    /// <summary>The gate that commands pass while the node is the leader and has no peers.</summary>
     public ValueGate Gate { get; } = new(store, raft, ports.Snapshots);
 
-    /// <summary>Below feature level 0.3 every save is a whole snapshot and pages are scratch files, so that release 0.2.0 can open the directory.</summary>
+    /// <summary>
+    /// Whether saves are checkpoints. Below feature level 0.3, every save is a full snapshot and pages are scratch files, so that release 0.2.0 can open the
+    /// directory.
+    /// </summary>
     public bool WritesCheckpoints => applier.Level >= FeatureLevel.Third;
 
-    /// <summary>A value in the pages could not be read at the end of the last pass.</summary>
+    /// <summary>Whether a value in the pages was unreadable at the end of the last pass.</summary>
     public bool IsDamaged { get; private set; }
 
-    /// <summary>The next entry cannot be applied before values have been read, or the state has been replaced.</summary>
+    /// <summary>Whether the next entry cannot be applied until values have been read or the state has been replaced.</summary>
     public bool IsWaiting => _fetch is not null || _fetchAgainAt is not null || _stuckIn == store.Engine.Keys.Values;
 
-    /// <summary>A value that the next entry needs could not be read. Unlike <see cref="IsWaiting"/>, this also holds between two attempts.</summary>
+    /// <summary>Whether a value that the next entry needs could not be read. Unlike <see cref="IsWaiting"/>, this is also true between two attempts.</summary>
     public bool LacksValueForEntry => applier.AppliedIndex < _failedIndex;
 
-    /// <summary>Another member could lead, and give this one its state.</summary>
+    /// <summary>Whether another member could become the leader and send its state to this node.</summary>
     public bool HasPeers
     {
         get
@@ -90,10 +99,13 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         return !IsWaiting && store.Engine.Held.TryGather(entry, _live, _inMemory ??= row => store.Engine.Keys.Values.FindInMemory(row) ?? Gate.FindHeld(row));
     }
 
-    /// <summary>After a run that has ended before an entry that <see cref="MayApply"/> has refused, and has been published.</summary>
-    /// <param name="index">Of that entry.</param>
-    /// <param name="mayBlock">The node is starting, and has no other thread yet.</param>
-    /// <param name="now">The instant of the pass.</param>
+    /// <summary>
+    /// Starts to read the values for an entry that <see cref="MayApply"/> has blocked, and for the entries after it. Call it after the entries before it have
+    /// been applied and published.
+    /// </summary>
+    /// <param name="index">The index of the blocked entry.</param>
+    /// <param name="mayBlock">Whether to read on the calling thread, because the node is starting and has no other thread yet.</param>
+    /// <param name="now">The time of the pass.</param>
     public void Fetch(long index, bool mayBlock, TimeSpan now)
     {
         if (IsWaiting) return;
@@ -116,7 +128,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         OnFetched(fetch, now);
     }
 
-    /// <exception cref="StorageDamagedException">The entry needs a value that no peer can give back.</exception>
+    /// <exception cref="StorageDamagedException">The entry needs a value that no peer can supply.</exception>
     public void OnFetched(ValueFetch fetch, TimeSpan now)
     {
         raft.OnReadEnded(now);
@@ -144,7 +156,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         if (recheck.Rewritten is { } failure) ports.Observer.OnEvent(new PageRewritten(failure));
     }
 
-    /// <summary>Has the pages deleted that nothing needs.</summary>
+    /// <summary>Schedules the deletion of pages that are no longer needed.</summary>
     public void SweepIfDue(TimeSpan now)
     {
         if (now < _nextSweepAt) return;
@@ -152,8 +164,8 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         if (store.BeginSweep() is { } sweep) ports.Snapshots.Submit(new SnapshotRequest.ForStore(sweep));
     }
 
-    /// <summary>At the end of a pass.</summary>
-    /// <exception cref="StorageDamagedException">The pages are scratch files, so a start mends them.</exception>
+    /// <summary>Reports unreadable values and drives their repair. Called at the end of a pass.</summary>
+    /// <exception cref="StorageDamagedException">A value is unreadable and the pages are scratch files, so a restart repairs them.</exception>
     public void Tick(TimeSpan now)
     {
         if (now >= _fetchAgainAt) _fetchAgainAt = null;
@@ -170,7 +182,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         bool hasChanged = _toldDamage is not null != IsDamaged;
         if (hasChanged) OnDamageChanged(damage, now);
 
-        // When one damaged value has gone, the log names the next, so that an operator can give them up one by one.
+        // When one corrupted value is gone, the next one is logged, so that an operator can give them up one by one.
         if (hasChanged || (damage != _toldDamage && now >= _nextTellAt))
         {
             (_toldDamage, _nextTellAt) = (damage, now + options.ElectionTimeoutMin);
@@ -185,14 +197,20 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         if (!raft.IsLeader && !waits) AskLeader(now);
     }
 
-    /// <summary>A peer waits for this state. If it stays unreadable here, another member has to lead and send its own.</summary>
+    /// <summary>
+    /// Counts the offers that failed with a read error. A peer is waiting for this state, so if it stays unreadable on this node, another member has to lead
+    /// and send its own.
+    /// </summary>
     public void OnOfferMeasured(StateOffer offer)
     {
         _failedOffers = offer.ReadFailure is null ? 0 : _failedOffers + 1;
         if (_failedOffers == 1) ports.Observer.OnEvent(new PageUnreadable(offer.ReadFailure!) { IsForPeer = true });
     }
 
-    /// <summary>Before the messages of a pass leave, and with them the lease.</summary>
+    /// <summary>
+    /// Transfers leadership if the state is corrupted or stays unreadable. Call it before the messages of a pass are sent, because the lease is given up with
+    /// them.
+    /// </summary>
     public void HandOverIfDamaged(TimeSpan now)
     {
         if (!raft.IsLeader) _failedOffers = 0;
@@ -206,14 +224,14 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     {
         ValueWait wait = !LacksValueForEntry ? ValueWait.None : IsDamaged && !HasPeers ? ValueWait.ForOperator : ValueWait.ForRepair;
 
-        // A value that a peer has given back needs no further fetch, which would end the count.
+        // A value that a peer has supplied needs no further fetch, which would otherwise reset the count.
         if (wait == ValueWait.None) _failedFetches = 0;
         if (wait != _toldWait) ports.Observer.OnEvent(new ValueWaitChanged(_toldWait = wait));
     }
 
     private void OnDamageChanged(string? damage, TimeSpan now)
     {
-        // Damage that returns at once has not been mended.
+        // Corruption that reappears immediately was not repaired.
         if (damage is not null && now >= _damageEndedAt + (options.ElectionTimeoutMax * RepairTimeouts)) _nextWantAt = now + (options.ElectionTimeoutMax * RepairTimeouts);
         if (damage is null) _damageEndedAt = now;
         else _damagedSince = now;

@@ -3,13 +3,15 @@ using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Core.Nodes;
 
-/// <summary>Has the reads of pages repeated that the system has refused, so that an error that stays is found although no reader comes back (K6).</summary>
-/// <param name="store">Knows those reads.</param>
+/// <summary>
+/// Schedules retries of the page reads that the operating system has failed, so that a persistent error is detected even if no reader tries again (K6).
+/// </summary>
+/// <param name="store">The store, which tracks the failed reads.</param>
 /// <param name="jobs">Runs the rechecks, one at a time.</param>
-/// <param name="pause">Between two of them, while it is not known whether an error passes.</param>
+/// <param name="pause">The pause between two rechecks while it is not known whether an error is transient.</param>
 internal sealed class RecheckSchedule(IPagedStore store, ISnapshotPort jobs, TimeSpan pause)
 {
-    /// <summary>A value that counts as lost is tried so many times more seldom, because a worn disk is slow to refuse.</summary>
+    /// <summary>A value that counts as lost is retried this many times less often, because a worn disk takes long to fail a read.</summary>
     private const int LostPauses = 10;
 
     private TimeSpan _endedAt = TimeSpan.MinValue;

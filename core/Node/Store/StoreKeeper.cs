@@ -8,41 +8,46 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Makes time pass for the store. As leader it proposes the entries that end leases, compact history and set the quota, one round at a time. They pass the limits of
-/// waiting commands, or an overloaded cluster would expire and compact nothing (V3).
+/// Drives the store's time-based maintenance. On the leader, it proposes the entries that expire leases, compact history and set the quota, one round at a
+/// time. These entries bypass the limits on waiting commands, because an overloaded cluster would otherwise expire and compact nothing (V3).
 /// </summary>
 internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bounds)
 {
     /// <summary>
-    /// A leader that fails takes the time since its last entry along. So it writes one after a twentieth of what the first lease has left, within these bounds.
+    /// When a leader fails, the time since its last entry is lost. So it writes an entry after a twentieth of the earliest lease's remaining time, within these
+    /// limits.
     /// </summary>
     private const long ClockIntervalMsMin = 250, ClockIntervalMsMax = 2000, ClockIntervalShare = 20;
 
-    /// <summary>Leases that end within so long share an entry.</summary>
+    /// <summary>Leases that expire within this interval share an entry.</summary>
     private const long ExpiryIntervalMs = 10;
 
-    /// <summary>Between the entries that end a burst of leases, so that it leaves most of the processor to other writes.</summary>
+    /// <summary>The pause between the entries that expire a burst of leases, which leaves most of the CPU to other writes.</summary>
     private const long BurstIntervalMs = 3;
 
-    /// <summary>A burst that is so late gets no pauses.</summary>
+    /// <summary>A burst that is this late is expired without pauses.</summary>
     private const long BurstLatenessMsMax = 5000;
 
-    /// <summary>A compaction frees at least this share of a bound, so that not every write causes one.</summary>
+    /// <summary>A compaction frees at least the limit divided by this number, so that not every write causes a compaction.</summary>
     private const int SlackShare = 32;
 
-    /// <summary>But it drops no more changes than this beyond the bound: every writer waits while a node applies a compaction.</summary>
+    /// <summary>
+    /// The most changes that a compaction drops beyond what the limit requires, because every writer waits while a node applies a compaction.
+    /// </summary>
     private const int SlackChangesMax = 1024;
 
-    /// <summary>Expiry that is so late has fallen behind the writers.</summary>
+    /// <summary>Lease expiry that is later than this has fallen behind the writers.</summary>
     private const long LatenessMsMax = 1000;
 
-    /// <summary>So many entries end and drop more than all waiting writes can add.</summary>
+    /// <summary>This many entries expire and drop more than all waiting writes can add.</summary>
     private const int RoundEntriesMax = 8192;
 
-    /// <summary>The cluster's time is durable only in entries. So while history ages, an idle leader writes one after this share of its age.</summary>
+    /// <summary>
+    /// Cluster time is durable only in entries. So while history is aging, an idle leader writes an entry after the maximum age divided by this number.
+    /// </summary>
     private const int IdleClockShare = 16;
 
-    /// <summary>When this node last looked at the store's revision.</summary>
+    /// <summary>When this node last sampled the store's revision, and that revision.</summary>
     private (TimeSpan At, long Revision) _newestMark;
     private long _settledRevision;
     private long _agedRevision;
@@ -54,35 +59,40 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     private TimeSpan _proposedAt;
     private TimeSpan? _revisionsCountedAt;
 
-    /// <summary>When a lease next needs an entry; null: never. Compaction is looked at in every pass, and a leader has one each second at least.</summary>
+    /// <summary>
+    /// When a lease next needs an entry, or null if none does. Compaction needs no deadline, because it is checked in every pass, and a leader runs at least
+    /// one pass per second.
+    /// </summary>
     public TimeSpan? NextDeadline { get; private set; }
 
     public IStore Store => store;
 
     public StoreEngine Engine => store.Engine;
 
-    /// <summary>About what the keys and their history take in a whole snapshot.</summary>
+    /// <summary>The approximate size of the keys and their history in a full snapshot.</summary>
     public long StateBytes => Engine.Keys.LiveBytes + Engine.Keys.HistoryBytes;
 
-    /// <summary>Followers keep them too, for when they lead.</summary>
+    /// <summary>The ages of the store's revisions. Followers track them too, in case they become the leader.</summary>
     public HistoryAges Ages { get; } = new(bounds.HistoryAgeMax, bounds.HistoryAgeMin);
 
-    /// <summary>The state is that of a snapshot, which ends at this time.</summary>
+    /// <summary>Called when the state has been restored from a snapshot that ends at the given time.</summary>
     public void OnRestored(ReadOnlyMemory<byte> ages, TimeSpan time)
     {
         Ages.Restore(ages);
         Ages.OnApplied(Engine.Header.Revision, time);
     }
 
-    /// <summary>Whether the entries of earlier leaders are applied, and all that this keeper has proposed.</summary>
+    /// <summary>Whether the entries of earlier leaders, and all entries that this component has proposed, have been applied.</summary>
     public bool HasCaughtUp(LogPosition applied) => applied.Term == raft.Term && (_proposed.Term != raft.Term || _proposed.Index <= applied.Index);
 
-    /// <summary>At the end of a pass.</summary>
-    /// <param name="applied">The newest entry that the store has.</param>
-    /// <param name="mayPropose">The node is not stopping, and trusts its state. A full disk stops nothing here, for these entries are what frees it.</param>
-    /// <param name="historyBytesMax">Takes the place of the setting, for which memory may have no room; 0: no bound.</param>
-    /// <param name="historyBytesOnDisk">What the disk has room for; <see cref="long.MaxValue"/>: no bound.</param>
-    /// <param name="now">The instant of the pass.</param>
+    /// <summary>Proposes the maintenance entries that are due. Called at the end of a pass.</summary>
+    /// <param name="applied">The newest entry that the store has applied.</param>
+    /// <param name="mayPropose">
+    /// Whether the node is not stopping and trusts its state. A full disk does not prevent these entries, because they are what frees space.
+    /// </param>
+    /// <param name="historyBytesMax">The history limit to use instead of the setting, which may not fit in memory, or 0 for no limit.</param>
+    /// <param name="historyBytesOnDisk">The bytes of history that fit on the disk, or <see cref="long.MaxValue"/> for no limit.</param>
+    /// <param name="now">The time of the pass.</param>
     public void Tick(LogPosition applied, bool mayPropose, long historyBytesMax, long historyBytesOnDisk, TimeSpan now)
     {
         NextDeadline = null;
@@ -107,8 +117,8 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     }
 
     /// <summary>
-    /// Each entry does a bounded amount, so that other writes get their turn. Writers can add more than that in one round trip: so a round has twice the entries
-    /// of the last while the backlog grows, and half as many when there is none.
+    /// Proposes one round of maintenance entries. Each entry does a bounded amount of work, so that other writes get their turn. Writers can add more than that
+    /// in one round trip, so a round has twice as many entries as the previous one while the backlog grows, and half as many when there is no backlog.
     /// </summary>
     private void ProposeRound(StoreEngine engine, StoreCommand.Maintain command, TimeSpan now)
     {
@@ -128,7 +138,10 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         Invariant.Holds(isProposed, "a leader that takes proposals takes its own");
     }
 
-    /// <summary>All that is left of history is one revision, too large for the disk. A marker is tried once for it, since the quota may refuse the marker.</summary>
+    /// <summary>
+    /// Returns true if the only revision that is left in the history is too large for the disk. A marker is proposed only once for that revision, because the
+    /// quota may reject the marker.
+    /// </summary>
     private bool IsNewestRevisionInTheWay(StoreEngine engine, long historyBytesOnDisk) =>
         engine.Keys is { HistoryRevisions: 1 } keys && keys.HistoryBytes > historyBytesOnDisk && engine.Header.Revision <= _settledRevision
         && _marked != (raft.Term, engine.Header.Revision) && !keys.Changes[keys.Changes.Count - 1].Record.KeyBytes.SequenceEqual(RevisionMarker.Key);
@@ -140,7 +153,7 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     {
         if (engine.Leases.Count == 0) return null;
 
-        // The clock stands still until the term has an entry for the store.
+        // The lease clock does not advance until the term has an entry for the store.
         LeaseClock clock = engine.Header.Clock;
         if (clock.Term != raft.Term) return now;
         long leftMs = engine.Leases.Earliest!.DeadlineMs + 1 - clock.NowMs;
@@ -159,13 +172,13 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         _agedRevision = Ages.AgedRevision(header.CompactRevision, raft.ClusterTimeAt(now));
     }
 
-    /// <summary>The revision to compact to now; the store's compact revision if the bounds hold.</summary>
+    /// <summary>Returns the revision to compact to now, which is the store's compact revision if no limit is exceeded.</summary>
     private long CompactionTarget(StoreEngine engine, long historyBytesMax, TimeSpan now)
     {
         VersionedKeys keys = engine.Keys;
         long target = Math.Max(engine.Header.CompactRevision, Math.Min(_agedRevision, engine.Header.Revision));
 
-        // What is compacted already goes first, so that no change is looked at twice here.
+        // Changes that are already compacted are dropped first, so that no change is examined twice here.
         if (engine.HasChangesToDrop) return target;
         (long excessBytes, long slackBytes) = ExcessOf(keys.HistoryBytes, historyBytesMax);
         (long excessRevisions, long slackRevisions) = ExcessOfRevisions(keys.HistoryRevisions, now);
@@ -175,7 +188,7 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         {
             if (i >= slackChanges && excessBytes <= slackBytes && excessRevisions <= slackRevisions) break;
 
-            // The newest revision stays, for the store's own must always be readable.
+            // The newest revision is kept, because the store's current revision must always be readable.
             long revision = changes[i].Revision;
             if (revision > _settledRevision || revision == engine.Header.Revision) break;
             if (excessBytes > 0) excessBytes -= VersionedKeys.BytesOf(changes[i]);
@@ -186,7 +199,9 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         return target;
     }
 
-    /// <summary>With an interval there is no slack, because the interval already keeps compactions rare.</summary>
+    /// <summary>
+    /// Returns the excess and the slack for the revision limit. With an interval there is no slack, because the interval already keeps compactions rare.
+    /// </summary>
     private (long Excess, long Slack) ExcessOfRevisions(long revisions, TimeSpan now)
     {
         (long excess, long slack) = ExcessOf(revisions, bounds.HistoryRevisionsMax);
@@ -196,6 +211,6 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         return (excess - slack, 0);
     }
 
-    /// <returns>What to drop, and the part of it that is beyond what the bound demands.</returns>
+    /// <returns>The amount to drop, and the part of that amount that goes beyond what the limit requires.</returns>
     private static (long Excess, long Slack) ExcessOf(long amount, long bound) => bound > 0 && amount > bound ? (amount - bound + (bound / SlackShare), bound / SlackShare) : default;
 }

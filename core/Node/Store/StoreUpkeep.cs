@@ -3,9 +3,12 @@ using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Core.Nodes;
 
-/// <summary>Keeps what a store holds beside its state within the node's memory: dead rows, the results of gets, and what views retain. Nothing here is replicated.</summary>
-/// <param name="store">The node's.</param>
-/// <param name="memory">Has the budget, if there is one.</param>
+/// <summary>
+/// Keeps the data that a store holds in addition to its state within the node's memory budget: dead rows, the results of gets, and what views retain. Nothing
+/// here is replicated.
+/// </summary>
+/// <param name="store">The node's store.</param>
+/// <param name="memory">Provides the memory budget, if there is one.</param>
 internal sealed class StoreUpkeep(IStore store, MemoryKeeper memory)
 {
     /// <summary>Tidying may copy the table of slabs for a small gain, so it must not happen in every pass.</summary>
@@ -15,9 +18,9 @@ internal sealed class StoreUpkeep(IStore store, MemoryKeeper memory)
 
     public ViewBudget ViewBudget { get; } = new();
 
-    /// <summary>At the end of a pass.</summary>
-    /// <param name="isDiskFull">Then views may retain nothing on the disk, for a slow client must not keep it from being emptied.</param>
-    /// <param name="now">The instant of the pass.</param>
+    /// <summary>Enforces the limits. Called at the end of a pass.</summary>
+    /// <param name="isDiskFull">If true, views may retain nothing on disk, because a slow client must not prevent space from being freed.</param>
+    /// <param name="now">The time of the pass.</param>
     public void Tick(bool isDiskFull, TimeSpan now)
     {
         MemoryBudget? full = memory.Configured;

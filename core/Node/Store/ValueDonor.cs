@@ -9,10 +9,10 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Nodes;
 
-/// <summary>Answers a peer's <see cref="ValueRepair"/> from any kind of store. The values are read off the loop (K6).</summary>
+/// <summary>Responds to the requests of a peer's <see cref="ValueRepair"/>, for any kind of store. The values are read off the event loop (K6).</summary>
 internal sealed class ValueDonor(IStore store, ISnapshotPort jobs, MessageSender sender)
 {
-    /// <summary>Beyond two windows a request is dropped, and its sender repeats it.</summary>
+    /// <summary>Requests beyond two windows are dropped, and their sender retries them.</summary>
     private const int PendingMax = 2 * ValueRepair.WindowValuesMax, PendingBytesMax = 2 * ValueRepair.WindowBytes;
 
     private int _pending;
@@ -33,7 +33,7 @@ internal sealed class ValueDonor(IStore store, ISnapshotPort jobs, MessageSender
     }
 }
 
-/// <summary>Looks for the version that a peer has lost, in the newest state and its history.</summary>
+/// <summary>Searches the newest state and its history for a version that a peer has lost.</summary>
 internal sealed class VersionRead(IStore store, NodeId peer, ValueRequest request, byte[] key) : StoreJob
 {
     public NodeId Peer => peer;
@@ -42,7 +42,7 @@ internal sealed class VersionRead(IStore store, NodeId peer, ValueRequest reques
 
     public long Bytes => (long)key.Length + request.Length;
 
-    /// <summary>The value; null: this node has not got it yet, has compacted it, or has lost it too.</summary>
+    /// <summary>The value, or null if this node does not have it yet, has compacted it, or has lost it too.</summary>
     public ReadOnlyMemory<byte>? Found { get; private set; }
 
     public override bool Step()
@@ -53,11 +53,11 @@ internal sealed class VersionRead(IStore store, NodeId peer, ValueRequest reques
         }
         catch (StorageDamagedException)
         {
-            // The store knows of it now.
+            // The store has now recorded the corruption.
         }
         catch (StoreReleasedException)
         {
-            // The peer asks again.
+            // The peer will retry.
         }
 
         return false;

@@ -9,43 +9,45 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Keeps a command out of a lone node's log until the values that it reads are in memory, and holds them there until it is applied (K6). A committed entry
-/// must be applied, and no peer could give back a value that it needs.
+/// On a node without peers, keeps a command out of the log until the values that it reads are in memory, and holds them there until the command is applied
+/// (K6). A committed entry must be applied, and no peer could supply a value that it needs.
 /// </summary>
 internal sealed class ValueGate(IPagedStore store, RaftNode raft, ISnapshotPort jobs)
 {
-    /// <summary>The loop looks at so many values that a command may read. Beyond that it finds out which of them the command does read.</summary>
+    /// <summary>
+    /// The most values that the loop examines among those that a command may read. Beyond that, it determines which of them the command actually reads.
+    /// </summary>
     private const int CandidatesMax = 1024;
 
-    /// <summary>The values of the entries that are not applied yet, in the order of the log.</summary>
+    /// <summary>The values held for entries that are not applied yet, in log order.</summary>
     private readonly Queue<(long Index, HeldValues Values)> _held = new();
     private long _heldBytes;
 
-    /// <summary>Reads for the first command in line.</summary>
+    /// <summary>The fetch that reads values for the first command in the queue.</summary>
     private ValueFetch? _fetch;
     private HeldValues? _fetched;
 
-    /// <summary>What the first command in line was last found to wait for.</summary>
+    /// <summary>What the first command in the queue was waiting for when it was last checked.</summary>
     public GateWait Wait { get; private set; }
 
     private IValueStore State => store.Engine.Keys.Values;
 
     private int HeldBytesMax => store.Engine.Limits.Of(StepLimit.GateBytes, StoreLimits.StoredBytesMax);
 
-    /// <summary>Whether another look at the first command in line would be in vain.</summary>
+    /// <summary>Returns true if checking the first command in the queue again would have no effect.</summary>
     /// <param name="isSettled">As for <see cref="Judge"/>.</param>
     public bool IsClosed(bool isSettled) => Wait == GateWait.ForRead ? _fetch is not null : Wait == GateWait.ForLog && !isSettled;
 
-    /// <summary>Says whether a command may enter the log now. It reads no page.</summary>
-    /// <param name="payload">Of the command.</param>
-    /// <param name="isSettled">No entry in the log will change a key, so the command would meet the present state.</param>
+    /// <summary>Decides whether a command may enter the log now. It reads no page.</summary>
+    /// <param name="payload">The command's payload.</param>
+    /// <param name="isSettled">Whether no entry in the log will change a key, so that the command would be applied to the current state.</param>
     public GateVerdict Judge(ReadOnlySpan<byte> payload, bool isSettled)
     {
         if (HeldValues.KeysReadBy(payload, store.Engine.Parser) is not [_, ..] keys) return default;
         if (!isSettled && _heldBytes > HeldBytesMax) return new(GateWait.ForLog);
         if (HoldAll(keys) is { } all) return new(GateWait.None, all);
 
-        // Earlier entries may change which branch a transaction takes, so only the verdict on a settled state is final.
+        // Earlier entries may change which branch a transaction takes, so only the result for a settled state is final.
         var needed = new HeldValues(State, store.Engine.Parser);
         _ = needed.TryGather(payload, () => store.Engine.Keys.Live.Present, FindInMemory);
         if (needed.FirstMissed is { } missed && !store.IsUnreadable(missed)) return new(GateWait.ForRead);
@@ -54,10 +56,10 @@ internal sealed class ValueGate(IPagedStore store, RaftNode raft, ISnapshotPort 
             : new(GateWait.None, Refusal: new(CommandStatus.NoLeader, RefusalCause.LostValue) { Subject = ShownKey.Of(lost.KeyBytes) });
     }
 
-    /// <summary>The first command in line waits.</summary>
-    /// <param name="wait">From its verdict.</param>
-    /// <param name="line">That command and those behind it, whose values go into the cache.</param>
-    /// <param name="now">The instant of the pass.</param>
+    /// <summary>Makes the first command in the queue wait, and starts to read its values if it waits for them.</summary>
+    /// <param name="wait">What the command waits for, as returned by <see cref="Judge"/>.</param>
+    /// <param name="line">That command and the commands after it, whose values are read into the cache.</param>
+    /// <param name="now">The time of the pass.</param>
     public void Close(GateWait wait, IEnumerable<Entry> line, TimeSpan now)
     {
         Wait = wait;
@@ -67,14 +69,16 @@ internal sealed class ValueGate(IPagedStore store, RaftNode raft, ISnapshotPort 
         jobs.Submit(new SnapshotRequest.ForStore(_fetch));
     }
 
-    /// <summary>The first command has left the line.</summary>
+    /// <summary>Called when the first command has left the queue.</summary>
     public void Open()
     {
         if (Wait != GateWait.None) (Wait, _fetched) = (GateWait.None, null);
     }
 
-    /// <summary>Takes what a fetch has read. The store has noted a value that it could not read, so the next verdict refuses the command.</summary>
-    /// <returns>False: the fetch is not this gate's.</returns>
+    /// <summary>
+    /// Takes the values that a fetch has read. If a value could not be read, the store has recorded that, so the next check rejects the command.
+    /// </summary>
+    /// <returns>False if the fetch does not belong to this gate.</returns>
     public bool TryTake(ValueFetch fetch)
     {
         if (fetch != _fetch) return false;
@@ -82,24 +86,26 @@ internal sealed class ValueGate(IPagedStore store, RaftNode raft, ISnapshotPort 
         return true;
     }
 
-    /// <summary>A command has entered the log at this index, and the values are those of its verdict.</summary>
+    /// <summary>Holds the values that <see cref="Judge"/> returned for a command that has entered the log at this index.</summary>
     public void Hold(long index, HeldValues values)
     {
         _held.Enqueue((index, values));
         _heldBytes += values.Bytes;
     }
 
-    /// <summary>Lets go of the values of the entries up to this one.</summary>
+    /// <summary>Releases the values of the entries up to and including the given index.</summary>
     public void Release(long appliedIndex)
     {
         while (_held.TryPeek(out (long Index, HeldValues Values) oldest) && oldest.Index <= appliedIndex) _heldBytes -= _held.Dequeue().Values.Bytes;
     }
 
-    /// <summary>A value that is held for the oldest entry; null: it is not.</summary>
+    /// <summary>Returns a row's value if it is held for the oldest entry, and otherwise null.</summary>
     public ReadOnlyMemory<byte>? FindHeld(in Row row) => _held.TryPeek(out (long Index, HeldValues Values) oldest) ? oldest.Values.Find(State, row) : null;
 
-    /// <summary>Holds every value of these keys. Whatever earlier entries do, the command then reads one of them, or a value that those entries put.</summary>
-    /// <returns>Null: one is not in memory, or they are too many.</returns>
+    /// <summary>
+    /// Holds every value in these key ranges. Whatever earlier entries do, the command then reads one of these values, or a value that those entries put.
+    /// </summary>
+    /// <returns>The values, or null if one of them is not in memory or there are too many.</returns>
     private HeldValues? HoldAll(List<KeyRange> keys)
     {
         var all = new HeldValues(State);
@@ -131,8 +137,8 @@ internal enum GateWait
     ForLog,
 }
 
-/// <summary>What the <see cref="ValueGate"/> says of a command. The default lets it pass.</summary>
-/// <param name="Wait">None: it is proposed or refused now.</param>
-/// <param name="Values">To be held until it is applied; null: it reads none.</param>
-/// <param name="Refusal">It needs a value that cannot be read; null: it does not.</param>
+/// <summary>The decision of the <see cref="ValueGate"/> about a command. The default value lets the command pass.</summary>
+/// <param name="Wait">What the command waits for, or none if it is proposed or rejected now.</param>
+/// <param name="Values">The values to hold until the command is applied, or null if it reads none.</param>
+/// <param name="Refusal">The rejection if the command needs a value that cannot be read, and otherwise null.</param>
 internal readonly record struct GateVerdict(GateWait Wait, HeldValues? Values = null, Refusal? Refusal = null);

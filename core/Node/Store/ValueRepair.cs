@@ -9,27 +9,27 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Asks the other members for the values that are damaged in this node's pages, a window at a time (K6). A version's digest proves its value, so any member will
-/// do, whoever leads, and whatever else that member has lost.
+/// Requests the values that are corrupted in this node's pages from the other members, one window at a time (K6). A version's digest verifies its value, so any
+/// member can supply it, regardless of which node leads and of what else that member has lost.
 /// </summary>
-/// <param name="store">Takes the values.</param>
-/// <param name="raft">Knows the members.</param>
-/// <param name="sender">For the requests.</param>
-/// <param name="patience">How long a window waits for its next answer. A member that lacks a version says nothing.</param>
+/// <param name="store">Receives the repaired values.</param>
+/// <param name="raft">Provides the membership.</param>
+/// <param name="sender">Sends the requests.</param>
+/// <param name="patience">How long a window waits for its next response. A member that lacks a version does not respond.</param>
 internal sealed class ValueRepair(IPagedStore store, RaftNode raft, MessageSender sender, TimeSpan patience)
 {
     public const int WindowValuesMax = 64, WindowBytes = 4 << 20;
 
-    /// <summary>In order of address, so that one page after the other is whole again, and leaves memory.</summary>
+    /// <summary>The lost rows in address order, so that pages become complete one after another and can leave memory.</summary>
     private readonly Queue<Row> _round = [];
     private readonly Dictionary<ulong, Row> _window = [];
     private TimeSpan _windowEndsAt;
     private bool _hasHeardAnswer;
 
-    /// <summary>At the end of a pass of a node that has lost a value.</summary>
+    /// <summary>Requests the next window of values if one is due. Called at the end of a pass on a node that has lost a value.</summary>
     public void Ask(TimeSpan now)
     {
-        // On a thin link the other answers are still on their way, and asking again would only add copies.
+        // On a slow link the other responses are still in transit, and asking again would only add duplicates.
         if (_hasHeardAnswer) (_windowEndsAt, _hasHeardAnswer) = (now + patience, false);
         if (_window.Count > 0 && now < _windowEndsAt) return;
         _window.Clear();
@@ -60,7 +60,7 @@ internal sealed class ValueRepair(IPagedStore store, RaftNode raft, MessageSende
             && _window.Remove(answer.Digest) && store.TryMend(lost, value);
     }
 
-    /// <summary>Forgets what was asked.</summary>
+    /// <summary>Discards the outstanding requests.</summary>
     public void End()
     {
         _round.Clear();

@@ -7,7 +7,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Writes;
 
-/// <summary>Hands a follower's writes to its leader, and brings the answers back. A write that cannot reach the leader is refused while that is certain.</summary>
+/// <summary>
+/// Forwards a follower's writes to its leader, and returns the responses to the callers. A write that cannot reach the leader is rejected before it is sent,
+/// while its outcome is still certain.
+/// </summary>
 internal sealed class Forwarder(
     RaftNode raft, ServingCondition condition, WriteLedger ledger, WriteAnswers answers, MessageSender sender, INetwork network, TimeSpan timeout, ulong firstId)
 {
@@ -15,7 +18,7 @@ internal sealed class Forwarder(
 
     public int Count => _waiting.Count;
 
-    /// <summary>When <see cref="Expire"/> next has something to do; null: no write waits.</summary>
+    /// <summary>When <see cref="Expire"/> next has work to do, or null if no write is waiting.</summary>
     public TimeSpan? NextDeadline => _waiting.NextDeadline;
 
     public void Forward(in Write write, TimeSpan now)
@@ -48,8 +51,8 @@ internal sealed class Forwarder(
         _waiting.TryRemove(result.Id, out _);
         ledger.Remove(forwarded.Bytes);
 
-        // A frame may arrive twice, and the session speaks of one copy only. Another copy may have been applied before the session expired, or may come when
-        // the session's window has moved on (X4).
+        // A frame may arrive twice, and the session's status describes only one copy. Another copy may have been applied before the session expired, or may
+        // arrive after the session's window has advanced (X4).
         bool isOfOneCopy = result.Status == CommandStatus.SessionWindowExceeded
             || (result.Status == CommandStatus.SessionExpired && !IsRefusedInEveryCopy(forwarded, reply));
         answers.Answer(forwarded.Target, isOfOneCopy ? CommandStatus.Unknown : result.Status, reply, now);
@@ -66,8 +69,8 @@ internal sealed class Forwarder(
     }
 
     /// <summary>
-    /// Whether no copy of a command can have been applied before its session expired. An applied copy would lie behind the index that was committed when the
-    /// command left this node, and the refusal names an index below which all uses of the session lie. A node that is no member knows no such commit index.
+    /// Whether no copy of a command can have been applied before its session expired. An applied copy would come after the index that was committed when the
+    /// command left this node, and the rejection names an index that is above every use of the session. A non-member knows no such commit index.
     /// </summary>
     private bool IsRefusedInEveryCopy(in Forwarded forwarded, ReadOnlySpan<byte> reply) =>
         raft.IsMember && SessionReply.TryReadLastUseBefore(reply, out long index) && index <= forwarded.CommitIndex + 1;
@@ -78,6 +81,6 @@ internal sealed class Forwarder(
         answers.AnswerUnknown(forwarded.Target, now);
     }
 
-    /// <summary>A write on its way to the leader, and what was committed here when it left.</summary>
+    /// <summary>A write that was sent to the leader, with this node's commit index at that time.</summary>
     private readonly record struct Forwarded(ReplyTarget Target, NodeId Asked, long CommitIndex, int Bytes);
 }

@@ -39,7 +39,9 @@ internal sealed class LeaderBacklog(RaftNode raft, Applier applier, WriteLedger 
         return _unapplied.Contains((envelope.SessionId, envelope.Sequence));
     }
 
-    /// <summary>A leader's log only grows during its term, so the set needs to be rebuilt only after entries have been applied.</summary>
+    /// <summary>
+    /// Adds the unapplied commands to the set. A leader's log only grows during its term, so the set needs to be rebuilt only after entries have been applied.
+    /// </summary>
     private void IndexUnapplied()
     {
         if (_indexedAfter != (raft.Term, applier.AppliedIndex))

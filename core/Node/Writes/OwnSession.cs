@@ -10,12 +10,12 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Writes;
 
-/// <summary>Makes one attempt at a command.</summary>
+/// <summary>Submits one attempt at a command.</summary>
 internal delegate void SubmitWrite(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now);
 
 /// <summary>
-/// The session of the callers that have none of their own, such as the embedding application. It carries an <i>operation</i> through: it repeats the command
-/// until the deadline, also at the next leader, and the command is applied once. Each attempt goes the way of any client's write.
+/// The session for callers that have none of their own, such as the embedding application. It drives an <i>operation</i> to completion: it retries the command
+/// until the deadline, also with a new leader, and the command is applied at most once. Each attempt takes the same path as any client's write.
 /// </summary>
 internal sealed class OwnSession : ISessionPort
 {
@@ -39,7 +39,7 @@ internal sealed class OwnSession : ISessionPort
         _backlog = new OperationBacklog(raft, _session, options, timer.Slice, Refuse);
     }
 
-    /// <summary>When <see cref="Tick"/> next has something to do; null: no operation is under way.</summary>
+    /// <summary>When <see cref="Tick"/> next has work to do, or null if no operation is in progress.</summary>
     public TimeSpan? NextDeadline => Deadline.Earlier(_backlog.NextDeadline, _session.NextDeadline);
 
     /// <inheritdoc cref="Node.SubmitFenced"/>
@@ -65,7 +65,7 @@ internal sealed class OwnSession : ISessionPort
         _backlog.Tick(now);
     }
 
-    /// <summary>Answers every operation that waits.</summary>
+    /// <summary>Completes every waiting operation.</summary>
     public void Stop(TimeSpan now)
     {
         _backlog.Stop();

@@ -9,21 +9,24 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Writes;
 
-/// <summary>The writes that this leader has put into its log, until their entries are applied or its term ends. Then it releases their costs and answers them.</summary>
+/// <summary>
+/// Tracks the writes that this leader has appended to its log, until their entries are applied or its term ends. It then releases their costs and responds to
+/// them.
+/// </summary>
 internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, AccessControl access, WriteLedger ledger, WriteAnswers answers, ForwardedCopies copies)
 {
-    /// <summary>In the order of the log.</summary>
+    /// <summary>The proposals, in log order.</summary>
     private readonly Queue<Proposal> _proposals = new();
 
-    /// <summary>The answers of the entries that this pass has applied, and has not published yet.</summary>
+    /// <summary>The responses for the entries that this pass has applied but not published yet.</summary>
     private readonly List<AppliedWrite> _applied = [];
     private readonly ReplyBuffer _replyBytes = new();
 
     public int Count => _proposals.Count;
 
-    /// <param name="position">Of the write's entry.</param>
-    /// <param name="write">It is in the ledger.</param>
-    /// <param name="cost">The sum of what the checks have answered.</param>
+    /// <param name="position">The position of the write's entry.</param>
+    /// <param name="write">The write, which is already counted in the <see cref="WriteLedger"/>.</param>
+    /// <param name="cost">The sum of the costs that the checks returned.</param>
     /// <param name="parsed">The command, if a check has parsed it and it is worth keeping.</param>
     public void Add(LogPosition position, in Write write, in WriteCost cost, StoreCommand? parsed)
     {
@@ -32,8 +35,8 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
     }
 
     /// <summary>
-    /// Whether a member's control command is in the log already. Members repeat it until they have applied it, and each copy of a check asks for new
-    /// answers, so the copies would fill a slow log faster than it commits.
+    /// Whether a member's control command is already in the log. Members retry it until they have applied it, and each copy of a check requests new responses,
+    /// so the copies would fill a slow log faster than it commits.
     /// </summary>
     public bool HasSameControlCommand(in Write write)
     {
@@ -47,22 +50,25 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
         return false;
     }
 
-    /// <summary>The command of the next entry to apply; null: it has to be parsed again.</summary>
+    /// <summary>Returns the parsed command of the next entry to apply, or null if it has to be parsed again.</summary>
     public StoreCommand? ParsedAt(LogPosition position) => _proposals.TryPeek(out Proposal next) && next.Position == position ? next.Parsed : null;
 
-    /// <summary>Keeps the answer of an entry's write, if this node has proposed it, until <see cref="Answer"/>.</summary>
+    /// <summary>If this node proposed the entry, keeps the response to its write until <see cref="Answer"/> is called.</summary>
     public void OnApplied(LogPosition position, ApplyStatus status, ReadOnlySpan<byte> reply)
     {
         if (!_proposals.TryPeek(out Proposal proposal) || proposal.Position.Index != position.Index) return;
         RemoveOldest();
         Invariant.Holds(proposal.Position == position, "a proposal is answered by its own entry (X1)", proposal.Position, position);
 
-        // A state in doubt may be wrong, and then the reply is too.
+        // A state that may differ from the cluster's may also produce a wrong reply.
         bool isCertain = !condition.IsInDoubt && !IsRefusalOfOneCopy(status, proposal);
         _applied.Add(isCertain ? new(proposal.Target, ToCommandStatus(status), _replyBytes.Add(reply)) : new(proposal.Target, CommandStatus.Unknown, default));
     }
 
-    /// <summary>Call it after the entries are published, so that a caller that has its answer can read the effect on this node.</summary>
+    /// <summary>
+    /// Sends the responses for the applied entries. Call it after the entries are published, so that a caller that has its response can read the effect on this
+    /// node.
+    /// </summary>
     public void Answer(TimeSpan now)
     {
         foreach (AppliedWrite applied in _applied) answers.Answer(applied.Target, applied.Status, _replyBytes.Get(applied.Reply), now);
@@ -70,7 +76,9 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
         _replyBytes.Clear();
     }
 
-    /// <summary>The entries of a term that has ended may still be committed, or not. So their outcome is unknown, and never "failed" (X4).</summary>
+    /// <summary>
+    /// Completes the writes of a term that has ended. Their entries may or may not be committed later, so their outcome is unknown, and never "failed" (X4).
+    /// </summary>
     public void OnTermEnded(TimeSpan now)
     {
         while (_proposals.TryPeek(out Proposal proposal) && !raft.LeadsIn(proposal.Position.Term))
@@ -97,7 +105,10 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
         ledger.Remove(proposal.Bytes);
     }
 
-    /// <summary>No session remembers that a command without a login was refused. So another copy of its frame could be applied once logins are off (X4).</summary>
+    /// <summary>
+    /// Returns true if a rejection may apply to only one copy of a forwarded command. No session records that a command without credentials was rejected, so
+    /// another copy of its frame could be applied after authentication is disabled (X4).
+    /// </summary>
     private bool IsRefusalOfOneCopy(ApplyStatus status, in Proposal proposal) =>
         status == ApplyStatus.Malformed && access.State.IsEnabled && proposal.Target.Route == ReplyRoute.Peer
         && !copies.TryBarBehind(proposal.Position.Index, proposal.Target.Peer, proposal.Target.Id);

@@ -9,45 +9,54 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Writes;
 
 /// <summary>
-/// The one way for a caller's write into a leader's log. The write is entered in the <see cref="WriteLedger"/>, and each <see cref="IWriteCheck"/> judges it.
-/// Then it is refused, or proposed, or it waits in line. Writes never overtake each other, so all that come later wait behind it.
+/// The only path for a caller's write into a leader's log. The write is counted in the <see cref="WriteLedger"/>, and each <see cref="IWriteCheck"/> checks it.
+/// It is then rejected, proposed, or queued. Writes never overtake each other, so all later writes wait behind a queued one.
 /// <para>
-/// <see cref="RaftNode.Propose"/> appends a proposed write to the log in memory, and <see cref="Persister"/> gives it to the disk at the end of the pass.
-/// <see cref="ProposedWrites"/> answers the caller when the entry is applied.
+/// <see cref="RaftNode.Propose"/> appends a proposed write to the log in memory, and <see cref="Persister"/> submits it to the disk at the end of the pass.
+/// <see cref="ProposedWrites"/> responds to the caller when the entry is applied.
 /// </para>
 /// </summary>
 internal sealed class Proposer(
     RaftNode raft, ServingCondition condition, WriteLedger ledger, WriteAnswers answers, ProposedWrites proposed, ForwardedCopies copies, NodeOptions options)
 {
-    /// <summary>Parsed commands take many times their bytes, so they are kept only while the ledger has at most one part in so many of its limit.</summary>
+    /// <summary>
+    /// Parsed commands take many times their encoded size, so they are kept only while the pending writes use at most their byte limit divided by this number.
+    /// </summary>
     private const int ParsedShare = 16;
 
     private readonly Queue<Write> _line = new();
 
-    /// <summary>When the line last went on after it had waited for another thread; null while it waits. Such a wait says nothing about a state machine's speed.</summary>
+    /// <summary>
+    /// When the queue last resumed after waiting for another thread, or null while it is waiting. Such a wait says nothing about a state machine's speed.
+    /// </summary>
     private TimeSpan? _resumedAt = TimeSpan.Zero;
 
-    /// <summary>In the order in which they are asked.</summary>
+    /// <summary>The checks, in the order in which they run.</summary>
     public required IWriteCheck[] Checks { private get; init; }
 
-    /// <summary>The one of the checks that can make a write wait.</summary>
+    /// <summary>The only one of the checks that can make a write wait.</summary>
     public required ValueCheck Values { private get; init; }
 
-    /// <summary>Has the JSON of services' commands parsed on another thread.</summary>
+    /// <summary>Parses the JSON of services' commands on another thread.</summary>
     public required CommandChecks JsonChecks { private get; init; }
 
     public required MachineTimer Timer { private get; init; }
 
-    /// <summary>Null: the node has no key-value store.</summary>
+    /// <summary>The store's maintenance component, or null if the node has no key-value store.</summary>
     public required StoreKeeper? Store { private get; init; }
 
-    /// <summary>The writes in line.</summary>
+    /// <summary>The number of queued writes.</summary>
     public int Count => _line.Count;
 
-    /// <summary>When <see cref="DecideWaiting"/> next has something to do; null: not before another thread has answered, or an entry is applied.</summary>
+    /// <summary>
+    /// Returns when <see cref="DecideWaiting"/> next has work to do, or null if it has none until another thread responds or an entry is applied.
+    /// </summary>
     public TimeSpan? NextDeadline(TimeSpan now) => IsFirstReady(now) || JsonChecks.IsGathering ? TimeSpan.Zero : AwaitedJsonCheck(now)?.DueAt;
 
-    /// <summary>Takes a write of this leader's own callers, or one that a follower has forwarded. That is never forwarded again, even if this node does not lead.</summary>
+    /// <summary>
+    /// Submits a write from this leader's own callers, or one that a follower has forwarded. A forwarded write is never forwarded again, even if this node is
+    /// not the leader.
+    /// </summary>
     public void Submit(in Write write, TimeSpan now)
     {
         if (!ledger.TryEnter(write))
@@ -68,7 +77,7 @@ internal sealed class Proposer(
         if (AwaitedJsonCheck(now) is not null) _resumedAt = null;
     }
 
-    /// <summary>Decides the writes in line, until one has to wait or the pass has no more time for state machines.</summary>
+    /// <summary>Processes the queued writes until one has to wait or the pass has no more time for state machines.</summary>
     public void DecideWaiting(TimeSpan now)
     {
         while (Timer.MayCheck && IsFirstReady(now))
@@ -91,7 +100,10 @@ internal sealed class Proposer(
         }
     }
 
-    /// <summary>Decides a write that has waited for earlier entries to be applied, before the node proposes entries of its own. It would wait for those too.</summary>
+    /// <summary>
+    /// Processes a write that was waiting for earlier entries to be applied. Call it before the node proposes entries of its own, because the write would have
+    /// to wait for those too.
+    /// </summary>
     public void OnApplied(TimeSpan now)
     {
         if (Values.WaitsForLog) DecideWaiting(now);
@@ -99,10 +111,12 @@ internal sealed class Proposer(
 
     private bool IsFirstReady(TimeSpan now) => _line.Count > 0 && AwaitedJsonCheck(now) is null && !Values.IsClosed;
 
-    /// <summary>The job on another thread that the first write in line waits for; null: there is none.</summary>
+    /// <summary>Returns the job on another thread that the first queued write is waiting for, or null if there is none.</summary>
     private CheckJob? AwaitedJsonCheck(TimeSpan now) => _line.TryPeek(out Write first) && first.JsonCheck?.Job is { } job && job.IsAwaited(now) ? job : null;
 
-    /// <summary>The first check that does not take the write decides. If all take it, the verdict has the sum of their costs.</summary>
+    /// <summary>
+    /// Runs the checks, and returns the result of the first one that does not accept the write. If all accept it, the result has the sum of their costs.
+    /// </summary>
     private Verdict Judge(in Write write, TimeSpan now)
     {
         bool isBarred = write.IsForwarded && copies.IsBarred(write.Target.Peer, write.Target.Id, write.Term);
@@ -149,7 +163,10 @@ internal sealed class Proposer(
         proposed.Add(position, write, cost, parsed);
     }
 
-    /// <summary>A forwarded frame may arrive twice. Its refusal is certain only if this is the first copy, and the later ones are barred from the log (X4).</summary>
+    /// <summary>
+    /// Rejects a write. A forwarded frame may arrive twice, so its rejection is certain only if this is the first copy and later copies are barred from the log
+    /// (X4).
+    /// </summary>
     private void Refuse(in Write write, Refusal refusal, TimeSpan now)
     {
         ReplyTarget target = write.Target;

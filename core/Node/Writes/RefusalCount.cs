@@ -4,7 +4,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Writes;
 
-/// <summary>Counts the refused attempts at commands, and reports one of them in each interval.</summary>
+/// <summary>Counts the rejected attempts at commands, and reports at most one of them per interval.</summary>
 internal sealed class RefusalCount(WriteLedger ledger, INodeObserver observer, TimeSpan interval)
 {
     private TimeSpan _nextReportAt;

@@ -1,6 +1,6 @@
 namespace DEngine.Core.Writes;
 
-/// <summary>The replies of one apply run, side by side in one reused block.</summary>
+/// <summary>Stores the replies of one run of applied entries contiguously in a reused buffer.</summary>
 internal sealed class ReplyBuffer
 {
     private byte[] _bytes = [];

@@ -2,23 +2,23 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Writes;
 
-/// <summary>What kind of caller waits for an answer.</summary>
+/// <summary>The kind of caller that is waiting for a response.</summary>
 internal enum ReplyRoute : byte
 {
-    /// <summary>A caller behind <see cref="Nodes.IReplySink"/>; Id is its token.</summary>
+    /// <summary>A caller that is reached through <see cref="Nodes.IReplySink"/>. The ID is its token.</summary>
     Sink = 0,
 
-    /// <summary>A follower that forwarded; Id is its own.</summary>
+    /// <summary>A follower that forwarded the write. The ID is the one that the follower assigned.</summary>
     Peer = 1,
 
-    /// <summary>The node's own session; Id is the attempt.</summary>
+    /// <summary>The node's own session. The ID identifies the attempt.</summary>
     OwnSession = 2,
 
-    /// <summary>No one waits for it.</summary>
+    /// <summary>No caller is waiting for the response.</summary>
     Nobody = 3,
 }
 
-/// <summary>Where an answer goes.</summary>
+/// <summary>The destination of a response.</summary>
 internal readonly record struct ReplyTarget(ReplyRoute Route, NodeId Peer, ulong Id)
 {
     public static ReplyTarget Nobody => new(ReplyRoute.Nobody, NodeId.None, 0);

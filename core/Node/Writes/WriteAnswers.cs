@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Writes;
 
-/// <summary>Brings the answer to a write back: to a client, to the follower that has forwarded it, or to the node's own session.</summary>
+/// <summary>Routes the response to a write: to a client, to the follower that forwarded it, or to the node's own session.</summary>
 internal sealed class WriteAnswers(RaftNode raft, IReplySink replies, MessageSender sender, OwnSession ownSession, RefusalCount refusals)
 {
     public void Answer(ReplyTarget target, CommandStatus status, ReadOnlySpan<byte> reply, TimeSpan now)
@@ -30,17 +30,19 @@ internal sealed class WriteAnswers(RaftNode raft, IReplySink replies, MessageSen
         }
     }
 
-    /// <summary>The write may have been applied, or may still be (X4).</summary>
+    /// <summary>Responds that the outcome is unknown: the write may have been applied, or may still be (X4).</summary>
     public void AnswerUnknown(ReplyTarget target, TimeSpan now) => Answer(target, CommandStatus.Unknown, default, now);
 
-    /// <summary>The write is certainly not applied, and the node is the reason.</summary>
+    /// <summary>Rejects a write that certainly was not applied, for a reason that lies with the node, and counts the rejection.</summary>
     public void Refuse(ReplyTarget target, Refusal refusal, TimeSpan now)
     {
         refusals.Add(refusal.Status, now);
         Explain(target, refusal, now);
     }
 
-    /// <summary>The same without counting it, for a caller's own mistake. A program before 0.5 gets the status without the cause.</summary>
+    /// <summary>
+    /// Rejects a write without counting the rejection, which is meant for a caller's own error. A release before 0.5 gets the status without the cause.
+    /// </summary>
     public void Explain(ReplyTarget target, Refusal refusal, TimeSpan now)
     {
         ReadOnlySpan<byte> reply = refusal.At(raft.Id).Encode();

@@ -7,19 +7,19 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Writes;
 
 /// <summary>
-/// Counts the writes that this node has taken and not answered, and what they cost. A write is entered when it arrives, whether it then waits in line, goes to
-/// the leader or is proposed. The checks judge the next write by these sums.
+/// Counts the writes that this node has accepted and not yet responded to, and their costs. A write is counted when it arrives, whether it is then queued,
+/// forwarded to the leader or proposed. The checks evaluate the next write against these totals.
 /// </summary>
 internal sealed class WriteLedger(NodeOptions options)
 {
     private readonly Dictionary<MachineCost, int> _countsByMachine = [];
 
-    /// <summary>Never more than <see cref="NodeOptions.PendingWritesMax"/> and the room for renewals (S3).</summary>
+    /// <summary>The number of writes, which never exceeds <see cref="NodeOptions.PendingWritesMax"/> plus the reserve for renewals (S3).</summary>
     public int Count { get; private set; }
 
     public long Bytes { get; private set; }
 
-    /// <summary>So many of them are in the log.</summary>
+    /// <summary>The number of counted writes that are in the log.</summary>
     public int ProposedCount { get; private set; }
 
     /// <summary>The sum of <see cref="WriteCost.Growth"/>.</summary>
@@ -31,7 +31,7 @@ internal sealed class WriteLedger(NodeOptions options)
     /// <summary>The number of commands that the writes in the log have for a state machine.</summary>
     public int CountFor(MachineCost machine) => _countsByMachine.GetValueOrDefault(machine);
 
-    /// <returns>False: there is no room for the write.</returns>
+    /// <returns>False if there is no capacity for the write.</returns>
     public bool TryEnter(in Write write)
     {
         bool IsFull(int bytes, bool isRenewal) => RenewalReserve.IsFull(Count, Bytes, options.PendingWritesMax, options.PendingWriteBytesMax, bytes, isRenewal);
@@ -40,7 +40,7 @@ internal sealed class WriteLedger(NodeOptions options)
         return true;
     }
 
-    /// <summary>A write is about to be answered.</summary>
+    /// <summary>Removes a write that is about to get its response.</summary>
     public void Remove(int bytes)
     {
         (Count, Bytes) = (Count - 1, Bytes - bytes);
@@ -48,7 +48,7 @@ internal sealed class WriteLedger(NodeOptions options)
         Invariant.Holds(Count == 0 ? Bytes == 0 : Bytes >= 0, "a write takes as many bytes out of the ledger as it has brought (S3)", Count, Bytes);
     }
 
-    /// <summary>A write has been proposed.</summary>
+    /// <summary>Adds the cost of a write that has been proposed.</summary>
     public void Charge(in WriteCost cost)
     {
         Invariant.Holds(ProposedCount < Count, "a proposed write has been entered", ProposedCount, Count);
@@ -56,7 +56,7 @@ internal sealed class WriteLedger(NodeOptions options)
         if (cost.Machine is { } machine) _countsByMachine[machine] = CountFor(machine) + cost.Commands;
     }
 
-    /// <summary>The entry of a proposed write has been applied, or its term has ended.</summary>
+    /// <summary>Releases the cost of a proposed write whose entry has been applied, or whose term has ended.</summary>
     public void Release(in WriteCost cost)
     {
         (ProposedCount, Growth, DeletionBytes) = (ProposedCount - 1, Growth - cost.Growth, DeletionBytes - cost.DeletionBytes);

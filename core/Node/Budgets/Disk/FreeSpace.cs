@@ -7,49 +7,54 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.DiskSpace;
 
-/// <summary>Knows how much of a node's disk is free, and says where on the ladder of <see cref="DiskFloors"/> that is (D7).</summary>
-/// <param name="raft">Knows the sizes of the log and of the newest snapshot.</param>
-/// <param name="applier">Knows how far the log is applied.</param>
+/// <summary>Tracks the free space on a node's disk, and compares it with the thresholds in <see cref="DiskFloors"/> (D7).</summary>
+/// <param name="raft">Provides the sizes of the log and of the newest snapshot.</param>
+/// <param name="applier">Provides the applied index.</param>
 /// <param name="options">The node's limits.</param>
-/// <param name="peers">What the other members have said about their disks.</param>
-/// <param name="store">Null: the node has no key-value store.</param>
-/// <param name="pages">Null: the store has no pages.</param>
+/// <param name="peers">What the other members have reported about their disks.</param>
+/// <param name="store">The store's manager, or null if the node has no key-value store.</param>
+/// <param name="pages">The pages' manager, or null if the store has no pages.</param>
 internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions options, FullDisks peers, StoreKeeper? store, PageKeeper? pages)
 {
-    /// <summary>The cut entries of so many leaders in a row fit on a disk.</summary>
+    /// <summary>The number of consecutive leaders whose truncated entries must fit on a disk.</summary>
     private const int CutTermsMax = 2;
 
-    /// <summary>A save on a low disk waits until it frees one part in so many of the space that is left for new data and the reserve.</summary>
+    /// <summary>On a low disk, a save waits until it frees more than the space left for new data and the reserve, divided by this number.</summary>
     private const int FreedShareMin = 32;
 
     private const long HistoryShareOfLowDisk = 16, HistoryShareOfDisk = 4;
 
-    /// <summary>A node without snapshots can never give space back, so it has no floors.</summary>
+    /// <summary>Whether free space thresholds apply. A node without snapshots can never free space, so it has none.</summary>
     private readonly bool _hasFloors = options.Snapshots.IsEnabled;
     private long _freeBytes = long.MaxValue;
 
-    /// <summary>The free space when the last save began. It counts while that save runs, and after it until the disk has been measured again.</summary>
+    /// <summary>The free space when the last save began. It applies while that save runs, and afterwards until the disk has been measured again.</summary>
     private (long Bytes, TimeSpan Until) _beforeSave;
 
-    /// <summary>The bytes of a leader's entries after its commit index, as far as they are counted. Each command adds only the entries since the last.</summary>
+    /// <summary>
+    /// The size of the leader's entries after its commit index, as far as they have been counted. Each command adds only the entries since the previous count.
+    /// </summary>
     private (long Term, long After, long Through, long Bytes) _uncommitted;
 
-    /// <summary>The part of the leader's snapshot that did not fit. It counts until a later part is stored, or the transfer ends.</summary>
+    /// <summary>The part of the leader's snapshot that did not fit. It is kept until a later part is stored, or the transfer ends.</summary>
     private SnapshotResult.Stored? _refusedPart;
 
-    /// <summary>The next entry lacks a value, so no save can drop the log. The log then leaves room for the leader's state, if that fits at all.</summary>
+    /// <summary>
+    /// Whether the log must leave space for the leader's state. That is the case if the next entry lacks a value, so that no save can drop the log, and if the
+    /// state fits at all.
+    /// </summary>
     private bool _keepsRoomForState;
 
-    /// <summary>As last measured; null: the disk has not said.</summary>
+    /// <summary>The free bytes as last measured, or null if the disk has not reported them.</summary>
     public long? Bytes => _freeBytes == long.MaxValue ? null : _freeBytes;
 
     /// <inheritdoc cref="DiskUse.HasDeferredWrites"/>
     public bool HasDeferredWrites { get; init; }
 
-    /// <summary>The log's thread has reached <see cref="DiskFloors.NewData"/>, or the device has refused a write.</summary>
+    /// <summary>Whether the log's thread has reached <see cref="DiskFloors.NewData"/>, or the device has rejected a write.</summary>
     public bool IsLogFull { get; set; }
 
-    /// <summary>The log, or the snapshot that the leader sends, does not fit.</summary>
+    /// <summary>Whether the log, or the snapshot that the leader is sending, does not fit.</summary>
     public bool HasRefusedData => IsLogFull || IsIncomingRefused;
 
     /// <inheritdoc cref="DiskFloors.Low"/>
@@ -58,13 +63,15 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     /// <summary><see cref="IsLow"/> as of the end of the last pass. The node then keeps as little log and history as it can.</summary>
     public bool WasLow { get; private set; }
 
-    /// <summary>For which peers a leader has room to keep old entries, as of the end of the last pass.</summary>
+    /// <summary>Determines for which peers a leader has space to keep old entries, as of the end of the last pass.</summary>
     public BacklogRule BacklogRule { get; private set; }
 
     /// <summary><see cref="DiskFloors.RetainedLogBytes"/> as of the end of the last pass. It is 0 if deletions need that space.</summary>
     public long RetainedLogBytes { get; private set; }
 
-    /// <summary>The most history that the disk allows. Snapshots hold history too, so without this limit a small store could fill its disk for good.</summary>
+    /// <summary>
+    /// The maximum size of history that the disk allows. Snapshots contain history too, so without this limit a small store could fill its disk permanently.
+    /// </summary>
     public long HistoryBytesMax
     {
         get
@@ -94,23 +101,27 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
         : IsIncomingRefused ? DiskPressure.NoRoomForState
         : BlocksGrowth(0) ? DiskPressure.RefusesGrowth : DiskPressure.None;
 
-    /// <summary>Whether so many bytes of new data are refused, because of this node's disk or of the disks that a commit needs.</summary>
+    /// <summary>Returns whether the given amount of new data is rejected, because of this node's disk or the disks that a commit needs.</summary>
     public bool BlocksGrowth(long bytes) => IsOwnDiskFull(bytes) || peers.BlockGrowth;
 
-    /// <summary>Whether so many bytes of new data would go below their floor.</summary>
+    /// <summary>Returns whether the given amount of new data would take the free space below the threshold for new data.</summary>
     public bool IsOwnDiskFull(long bytes) => IsLogFull || (_hasFloors && _freeBytes - bytes < Floors.WaitingData);
 
-    /// <summary>Whether even a deletion of so many bytes would go below its floor. Without a store, or a measured disk, it is treated like new data.</summary>
+    /// <summary>
+    /// Returns whether even a deletion of the given size would take the free space below the threshold for deletions. Without a store, or if the disk has not
+    /// been measured, a deletion is treated like new data.
+    /// </summary>
     public bool BlocksDeletions(long bytes, TimeSpan now) =>
         store is null || !_hasFloors || Bytes is null ? IsOwnDiskFull(bytes) : BytesWithoutSave(now) - bytes < Floors.Deletions;
 
-    /// <summary>Whether the disk takes no entry at all.</summary>
+    /// <summary>Returns whether the disk accepts no entries at all.</summary>
     public bool IsUnwritable(TimeSpan now) => IsLogFull && BlocksDeletions(0, now);
 
     /// <summary>
-    /// What a leader keeps free beside its uncommitted entries; 0 while the disk is far from that limit. Entries that the next leader cuts stay on disk until
-    /// a save, and no save is possible before that leader's own uncommitted entries have been written too. With 100 bytes free, a leader takes about 25
-    /// in advance: a follower needs 25 for those entries, 25 for their save, and 50 for the cut entries of two earlier leaders.
+    /// Returns the space that a leader keeps free in addition to its uncommitted entries, or 0 while the disk is far from that limit. Entries that the next
+    /// leader truncates stay on disk until a save, and no save is possible before that leader's own uncommitted entries have been written too. For example,
+    /// with 100 bytes free, a leader accepts about 25 bytes of uncommitted entries: a follower needs 25 for those entries, 25 for their save, and 50 for the
+    /// truncated entries of two earlier leaders.
     /// </summary>
     public long BytesKeptForCuts()
     {
@@ -121,7 +132,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
         return CutTermsMax * _uncommitted.Bytes;
     }
 
-    /// <summary>Whether a save on a low disk is worth its cost. Without this test every write would cause one.</summary>
+    /// <summary>Returns whether a save on a low disk is worth its cost. Without this check, every write would trigger a save.</summary>
     /// <param name="freedBytes">The bytes of log that the save would let the node drop.</param>
     public bool IsSaveWorthwhile(long freedBytes)
     {
@@ -132,7 +143,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
         return freesNoticeably && (paysForItself || cannotWait);
     }
 
-    /// <summary>Gives a batch the floors that the log has to keep when it writes it.</summary>
+    /// <summary>Sets the free space thresholds that the log must respect when it writes a batch.</summary>
     public void SetFloors(PersistBatch batch, bool isSaving)
     {
         if (!_hasFloors) return;
@@ -144,10 +155,10 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
         batch.DeletionsLeaveFree = store is null ? null : floors.AdmittedDeletions;
     }
 
-    /// <summary>At the end of a pass.</summary>
+    /// <summary>Updates the values that depend on the free space. Call it at the end of a pass.</summary>
     public void Tick(TimeSpan now)
     {
-        // Once the room is kept it stays so, because the state itself takes it as it arrives.
+        // Once the space is reserved, it stays reserved, because the state itself uses it up as it arrives.
         _keepsRoomForState = pages is { LacksValueForEntry: true } && (_keepsRoomForState || _freeBytes > store!.StateBytes);
         WasLow = _hasFloors && IsLow;
         BacklogRule = WasLow ? BacklogRuleOnLowDisk(now) : BacklogRule.ForAll;
@@ -162,7 +173,9 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
 
     public void OnNotSaved() => _beforeSave = default;
 
-    /// <summary>A part of the leader's snapshot has been stored or has not fitted, or the leader has only asked how much is here.</summary>
+    /// <summary>
+    /// Handles the result of storing a part of the leader's snapshot. The part was stored or did not fit, or the leader only asked how much has been received.
+    /// </summary>
     public void OnPartStored(SnapshotResult.Stored part)
     {
         if (part.IsFull) _refusedPart = part;

@@ -1,9 +1,11 @@
 namespace DEngine.Core.Memory;
 
-/// <summary>Whether a client compacts history for itself, and so counts on nobody else doing it. Followers keep track too, for when they lead.</summary>
+/// <summary>
+/// Tracks whether a client compacts history itself, and therefore relies on nobody else doing so. Followers track this too, in case they become the leader.
+/// </summary>
 internal sealed class ClientCompactions
 {
-    /// <summary>Three of Kubernetes' intervals.</summary>
+    /// <summary>How long a client is assumed to keep compacting after the last sign of it. It is three of Kubernetes' compaction intervals.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(15);
 
     private long _commands;
@@ -11,9 +13,11 @@ internal sealed class ClientCompactions
 
     public bool AreGoingOn { get; private set; }
 
-    /// <param name="commands">The compactions that the store has applied; a store from a snapshot begins at 0.</param>
-    /// <param name="isLeftLong">Another leader has kept more history than this node would. After a restart that is the only sign until the next compaction.</param>
-    /// <param name="now">The instant of the pass.</param>
+    /// <param name="commands">The number of compactions that the store has applied. A store that is restored from a snapshot starts at 0.</param>
+    /// <param name="isLeftLong">
+    /// Whether another leader has kept more history than this node would. After a restart, that is the only sign until the next compaction.
+    /// </param>
+    /// <param name="now">The time of the pass.</param>
     public void Tick(long commands, bool isLeftLong, TimeSpan now)
     {
         if (commands > _commands || isLeftLong) _seenAt = now;

@@ -4,8 +4,8 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Core.Memory;
 
 /// <summary>
-/// The most memory that applying a command's deletions takes: a short command can leave a tombstone for each of 200,000 keys. Conditions are not looked at, so
-/// the more costly branch of a transaction counts.
+/// The maximum memory that applying a command's deletions can use. A short command can leave a tombstone for each of 200,000 keys. Conditions are not
+/// evaluated, so the more expensive branch of a transaction is counted.
 /// </summary>
 internal sealed class DeletionCost
 {
@@ -15,16 +15,18 @@ internal sealed class DeletionCost
 
     private DeletionCost(StoreEngine present, long bytesMax) => (_present, _bytesMax) = (present, bytesMax);
 
-    /// <summary>Counting stops soon after it has passed the limit, so that a refusal is cheap.</summary>
+    /// <summary>The cost in bytes. Counting stops soon after the limit is exceeded, so that a rejection is cheap.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The command deletes a range or a lease, and so keys that it does not name. Without one, its cost is bounded by its own length.</summary>
+    /// <summary>
+    /// Whether the command deletes a range or a lease, and therefore keys that it does not name. Otherwise, its cost is bounded by its own length.
+    /// </summary>
     public bool HasRange { get; private set; }
 
-    /// <param name="command">Without its caller's mark, and no plain put or swap.</param>
-    /// <param name="present">Has the keys.</param>
+    /// <param name="command">The command without its caller mark. It must not be a plain put or swap.</param>
+    /// <param name="present">The store with the current keys.</param>
     /// <param name="bytesMax">The limit.</param>
-    /// <param name="areLeasesPaid">The data budget has room for the end of every lease, so a revocation costs nothing more.</param>
+    /// <param name="areLeasesPaid">Whether the data budget already covers the end of every lease, so that a revocation costs nothing more.</param>
     public static DeletionCost Of(ReadOnlySpan<byte> command, StoreEngine present, long bytesMax, bool areLeasesPaid)
     {
         var cost = new DeletionCost(present, bytesMax);
@@ -50,7 +52,8 @@ internal sealed class DeletionCost
         HasRange = true;
         foreach (int length in keyLengths)
         {
-            // Two branches with all the keys that a revision may have bound the loop's time. A command with more is too large.
+            // To bound the event loop's time, counting stops after two branches with the maximum number of keys per revision. A command with more keys is too
+            // large.
             if (bytes > _bytesMax || ++_keys > 2 * StoreLimits.KeysPerRevisionMax) return _bytesMax + 1;
             bytes += StoreSize.DeletionBytesOf(length);
         }

@@ -3,57 +3,62 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Core.Memory;
 
 /// <summary>The memory that a node may use, and each part's share of it. The shares overlap, and <see cref="Heap"/> makes them fit together.</summary>
-/// <param name="Bytes">All of it.</param>
+/// <param name="Bytes">The total memory, in bytes.</param>
 internal sealed record MemoryBudget(long Bytes)
 {
     private const int Sixteenths = 16;
 
-    /// <summary>The system caches the files too, and gives that memory back when it is needed.</summary>
+    /// <summary>The maximum size of the cache. The operating system also caches the files, and releases that memory when it is needed.</summary>
     private const long CacheBytesMax = 32 << 20;
 
     private const long CheckpointBurstBytesMax = 48 << 20;
 
-    /// <summary>A smaller log or burst would cause a checkpoint or a pause after nearly every write.</summary>
+    /// <summary>The minimum size to which the log or a burst shrinks. A smaller size would cause a checkpoint or a pause after nearly every write.</summary>
     private const long ShrunkBytesMin = 512 << 10;
 
-    /// <summary>Null: no share shrinks.</summary>
+    /// <summary>The plan that divides the heap, or null if no share shrinks.</summary>
     public HeapPlan? Heap { get; init; }
 
     /// <inheritdoc cref="HeapShares.BufferFactor"/>
     public double BufferFactor { get; init; } = 1;
 
-    /// <summary>For keys, values and leases.</summary>
+    /// <summary>The budget for keys, values and leases.</summary>
     public long DataBytes { get; init; } = Bytes / Sixteenths * 6;
 
     /// <summary>The largest store, with its history, that stays in memory while a snapshot from the leader is built. A larger one is released first.</summary>
     public long KeptStoreBytes => Bytes / Sixteenths * 2;
 
-    /// <summary>False: values lie on a disk, and do not count.</summary>
+    /// <summary>Whether values count against the budget. It is false if they are stored on disk.</summary>
     public bool CountsValues { get; init; } = true;
 
-    /// <summary>Its values lie in pages, so history takes no room in its snapshots.</summary>
+    /// <summary>Whether the node stores its values in pages, so that history takes no space in its snapshots.</summary>
     public bool HasPages { get; init; }
 
-    /// <summary>So many times <see cref="DataBytes"/> fit on a node without peers, which builds no second state.</summary>
+    /// <summary>The multiple of <see cref="DataBytes"/> that fits on a node without peers, which never builds a second state.</summary>
     public int DataFactorAlone { get; init; } = 1;
 
-    /// <summary>For values that are in pages, and were written or read last.</summary>
+    /// <summary>The budget for caching the most recently written or read values that are stored in pages.</summary>
     public long CacheBytes => Math.Min(Bytes / Sixteenths, CacheBytesMax);
 
-    /// <summary>What the views of long answers may retain beyond the newest state.</summary>
+    /// <summary>The memory that the read views of long responses may retain in addition to the newest state.</summary>
     public long ViewBytes => Bytes / Sixteenths * 2;
 
     public long HistoryBytes => Bytes / Sixteenths;
 
     public long LogBytes => Bytes / Sixteenths * 2;
 
-    /// <summary>While a snapshot is on its way to a peer, the log borrows from the room of an incoming store, which a leader does not need.</summary>
+    /// <summary>
+    /// The budget for the log while a snapshot is being sent to a peer. The log then borrows from the budget for an incoming store, which a leader does not
+    /// need.
+    /// </summary>
     public long LogBytesInTransfer => Bytes / Sixteenths * 6;
 
-    /// <summary>What may gather while a snapshot is written, or while history is too young to be compacted.</summary>
+    /// <summary>The amount that may accumulate while a snapshot is written, or while history is too recent to be compacted.</summary>
     public long BurstBytes => Shrink(FullBurstBytes);
 
-    /// <summary>For the <see cref="DeletionCost"/> of one command, and of all that are under way together. A deletion is a burst of history.</summary>
+    /// <summary>
+    /// The limit for the <see cref="DeletionCost"/> of one command, and of all commands in progress together. A deletion is a burst of history.
+    /// </summary>
     public long DeletionBytes => FullBurstBytes;
 
     private long FullBurstBytes => Bytes / Sixteenths * 2;
@@ -62,15 +67,18 @@ internal sealed record MemoryBudget(long Bytes)
     public long Shrink(long bytes) => HasPages && BufferFactor < 1 ? Math.Max(Math.Min(bytes, ShrunkBytesMin), (long)(bytes * BufferFactor)) : bytes;
 
     /// <summary>
-    /// What may gather during one save. A checkpoint writes what has gathered during the one before it. So under writers that outrun the disk each would be longer
-    /// than the last, and more room only delays the moment at which they wait.
+    /// Returns the amount that may accumulate during one save. A checkpoint writes what accumulated during the previous one. If writers outpace the disk, each
+    /// checkpoint would therefore take longer than the last, and a larger limit only delays the moment at which they have to wait.
     /// </summary>
-    /// <param name="checkpointBytes">What the last checkpoint wrote beside its pages.</param>
+    /// <param name="checkpointBytes">The bytes that the last checkpoint wrote in addition to its pages.</param>
     public long BurstBytesOfSave(long checkpointBytes) => HasPages
         ? Math.Min(FullBurstBytes, Math.Max(Shrink(Math.Min(FullBurstBytes, CheckpointBurstBytesMax)), 2 * checkpointBytes))
         : FullBurstBytes;
 
-    /// <summary>The size is even, because releases before 0.5 give an odd one a meaning (<see cref="MemoryNotice.OfFullDisk"/>).</summary>
+    /// <summary>
+    /// Creates the notice that reports this budget. The size is rounded down to an even number, because releases before 0.5 give an odd size a special meaning
+    /// (<see cref="MemoryNotice.OfFullDisk"/>).
+    /// </summary>
     public MemoryNotice ToNotice(long term, bool isOutgrown) => new(term, Bytes & ~1L, DataBytes, CountsValues, isOutgrown, HasPages);
 
     public long BytesOf(StoreSize size) => size.IndexBytes + (CountsValues ? size.ValueBytes : 0);

@@ -14,33 +14,37 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Memory;
 
 /// <summary>
-/// Keeps the store within the memory of every voter that the leader hears from. A committed entry must be applied, so what does not fit is refused before it
-/// enters the log (S5). Followers tell their budgets and not their room: the leader has the state that they will have.
+/// Keeps the store within the memory budget of every voter that reports to the leader. A committed entry must be applied, so a write that does not fit is
+/// rejected before it enters the log (S5). Followers report their budgets instead of their free memory, because the leader already has the state that they will
+/// have.
 /// </summary>
 internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, WriteLedger ledger, NodeOptions options, MessageSender sender)
 {
-    /// <summary>A voter that has missed so many notices no longer counts, or a dead one would limit the cluster for ever.</summary>
+    /// <summary>The number of missed notices after which a voter is no longer considered. Otherwise a dead voter would limit the cluster forever.</summary>
     private const int MissedNoticesMax = 5;
 
-    /// <summary>History that is so much beyond a bound was not kept to it.</summary>
+    /// <summary>History that exceeds a limit by more than the limit divided by this number is assumed not to have been kept to that limit.</summary>
     private const int ExcessShare = 4;
 
     private readonly List<Voter> _voters = [];
     private readonly ClientCompactions _compactions = new();
 
-    /// <summary>By member, its last word to this node on whether it has pages.</summary>
+    /// <summary>Whether each member has pages, as it last reported to this node.</summary>
     private readonly Dictionary<NodeId, bool> _hasPages = [];
 
-    /// <summary>What history had when this leader last knew of every member whether it has pages, or when it began to lead.</summary>
+    /// <summary>The size of history when this leader last knew for every member whether it has pages, or when it became the leader.</summary>
     private long _knownHistoryBytes;
     private MemoryBudget? _budget = options.Memory;
     private MemoryBudget? _belowThirdLevel;
     private (MemoryNotice Notice, TimeSpan At) _told;
 
-    /// <summary>Of the commands that earlier leaders have left, until they are applied.</summary>
+    /// <summary>The growth that the commands of earlier leaders may cause, until they are applied.</summary>
     private (long Term, StoreSize Growth) _inherited;
 
-    /// <summary>Null: none. Below feature level 0.3 values in pages count, for release 0.2.0 may run beside this one or after it, and holds them in memory.</summary>
+    /// <summary>
+    /// The memory budget, or null if there is none. Below feature level 0.3, values in pages count against it, because release 0.2.0 holds them in memory, and
+    /// may run alongside or after this release.
+    /// </summary>
     public MemoryBudget? Budget
     {
         get => _budget is { HasPages: true } && raft.Membership.Level < FeatureLevel.Third
@@ -48,26 +52,26 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
         set => (_budget, _belowThirdLevel) = (value, null);
     }
 
-    /// <summary>Whatever the feature level.</summary>
+    /// <summary>The configured budget, regardless of the feature level.</summary>
     public MemoryBudget? Configured => options.Memory;
 
-    /// <summary>Commands that this node has refused as leader, because a voter had no room for them.</summary>
+    /// <summary>The number of commands that this node has rejected as the leader, because a voter had no memory for them.</summary>
     public long Refusals { get; private set; }
 
-    /// <summary>The voter that had no room for the last of them.</summary>
+    /// <summary>The voter that had no memory for the last rejected command.</summary>
     public NodeId FullNode { get; private set; }
 
-    /// <summary>What counts against this node's <see cref="MemoryBudget.DataBytes"/>.</summary>
+    /// <summary>The bytes that count against this node's <see cref="MemoryBudget.DataBytes"/>.</summary>
     public long DataBytes => Budget is { } budget && store() is { } engine ? DataBytesIn(budget, engine) : 0;
 
-    /// <summary>What history takes beyond its own share. It may use the memory that the data leaves.</summary>
+    /// <summary>The memory that history uses beyond its own share. History may use the memory that the data leaves free.</summary>
     public long HistoryExcessBytes =>
         Budget is { } budget && store() is { } engine ? Math.Max(0, budget.BytesOf(engine.Keys.HistorySize) - budget.HistoryBytes) : 0;
 
-    /// <summary>The limit of <see cref="DataBytes"/>; 0: none.</summary>
+    /// <summary>The limit of <see cref="DataBytes"/>, or 0 if there is none.</summary>
     public long DataBytesMax => Budget is not { } budget ? 0 : budget.DataBytes * (raft.Membership.HasDataBeside(raft.Id) ? 1 : budget.DataFactorAlone);
 
-    /// <summary>The <see cref="DataBytes"/> from which this node refuses new data. At a leader it is less where a voter has less room.</summary>
+    /// <summary>The value of <see cref="DataBytes"/> from which this node rejects new data. On a leader, it is lower if a voter has less free memory.</summary>
     public long RefusedFromBytes
     {
         get
@@ -79,10 +83,10 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
         }
     }
 
-    /// <summary>Whether puts or deletions may have to wait for memory that comes free by itself.</summary>
+    /// <summary>Whether puts or deletions may have to wait for memory that will be freed automatically.</summary>
     public bool IsBursting => ArePutsBursting || ledger.DeletionBytes > 0 || ledger.Growth.IndexBytes > DeletionBytesMax;
 
-    /// <summary>The bound of history that a leader keeps to; 0: none.</summary>
+    /// <summary>The history limit that a leader enforces, or 0 if there is none.</summary>
     public long HistoryBytesMax
     {
         get
@@ -92,7 +96,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
                 true => options.Store.PagedHistoryBytesMax,
                 false => options.Store.HistoryBytesMax,
 
-                // A failover must not cost the history that there is, nor may it grow beyond a member that is away.
+                // A failover must not discard the existing history, but history must not grow beyond what an unreachable member can hold either.
                 null => Math.Clamp(_knownHistoryBytes, options.Store.HistoryBytesMax, Math.Max(options.Store.HistoryBytesMax, options.Store.PagedHistoryBytesMax)),
             };
             if ((Budget is null && _voters.Count == 0) || store() is not { } engine) return bound;
@@ -103,12 +107,12 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
     }
 
     /// <summary>
-    /// Whether writers have outrun a compaction, or the snapshots of followers that a commit needs. That ends by itself. A leader that held back no puts then
-    /// would have renewals wait behind them.
+    /// Whether writers have outpaced a compaction, or the snapshots of followers that a commit needs. This condition is transient. If a leader did not hold
+    /// back puts during it, lease renewals would have to wait behind them.
     /// </summary>
     private bool ArePutsBursting => store() is { } engine && (IsHistoryBursting(engine) || AreFollowersOutgrown);
 
-    /// <summary>The <see cref="MemoryBudget.DeletionBytes"/> of the smallest voter.</summary>
+    /// <summary>The smallest <see cref="MemoryBudget.DeletionBytes"/> of any voter.</summary>
     private long DeletionBytesMax
     {
         get
@@ -122,10 +126,13 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
     private bool AreFollowersOutgrown => _voters.Exists(static voter => voter.IsOutgrown)
         && !raft.Membership.IsQuorum(node => node == raft.Id || raft.Membership.IsWitness(node) || _voters.Exists(voter => voter.Peer == node && !voter.IsOutgrown));
 
-    /// <summary>The default bound by size yields to a client that compacts. Only on pages: elsewhere history is in every snapshot, and perhaps on a node without a budget.</summary>
+    /// <summary>
+    /// Whether a higher size limit replaces the default one for history, because a client does its own compaction. That applies only with pages, because
+    /// otherwise history is in every snapshot, possibly on a node without a budget.
+    /// </summary>
     private bool IsLeftToClient => _compactions.AreGoingOn && (HaveAllPages() ?? HasLongHistory);
 
-    /// <summary>By the default bounds of this node.</summary>
+    /// <summary>Whether history clearly exceeds this node's default limits.</summary>
     private bool HasLongHistory => Budget is { HasPages: true } budget && store() is { } engine
         && (budget.BytesOf(engine.Keys.HistorySize) > budget.HistoryBytes + (budget.HistoryBytes / ExcessShare)
             || engine.Keys.HistoryBytes > options.Store.PagedHistoryBytesMax + (options.Store.PagedHistoryBytesMax / ExcessShare));
@@ -141,9 +148,9 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
     /// <inheritdoc cref="MemoryBudget.Shrink"/>
     public long Shrink(long bytes) => Budget?.Shrink(bytes) ?? bytes;
 
-    /// <summary>At the end of a pass.</summary>
+    /// <summary>Forgets voters that have stopped reporting, and reports this node's budget to the leader. Call it at the end of a pass.</summary>
     /// <param name="isOutgrown">See <see cref="Node.IsOutgrown"/>.</param>
-    /// <param name="now">The instant of the pass.</param>
+    /// <param name="now">The time of the pass.</param>
     public void Tick(bool isOutgrown, TimeSpan now)
     {
         for (int i = _voters.Count - 1; i >= 0; i--)
@@ -170,10 +177,10 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
         _voters.Add(new Voter(from, new MemoryBudget(notice.Bytes) { DataBytes = notice.DataBytes, CountsValues = notice.CountsValues }, notice.IsOutgrown, now));
     }
 
-    /// <summary>Refuses a command that does not fit, or says what memory it takes.</summary>
-    /// <param name="command">Of the write.</param>
-    /// <param name="isOutgrown">Writers have outrun a snapshot, or a compaction that the disk needs.</param>
-    /// <param name="applied">The newest entry that the store has.</param>
+    /// <summary>Rejects a command that does not fit, or returns how much memory it takes.</summary>
+    /// <param name="command">The command of the write.</param>
+    /// <param name="isOutgrown">Whether writers have outpaced a snapshot, or a compaction that the disk needs.</param>
+    /// <param name="applied">The newest entry that the store has applied.</param>
     public Verdict Judge(in UnwrappedCommand command, bool isOutgrown, LogPosition applied)
     {
         if ((Budget is null && _voters.Count == 0) || store() is not { } engine) return default;
@@ -185,15 +192,15 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
     }
 
     /// <summary>
-    /// Deletions have a room of their own, so a full store can be emptied. A deletion that exceeds it is refused. One that only finds it taken waits for a commit
-    /// or a compaction, which come by themselves.
+    /// Checks the deletions in a command. Deletions have their own budget, so that a full store can be emptied. A deletion that exceeds that budget is
+    /// rejected. A deletion that only finds the budget in use waits for a commit or a compaction, which happen automatically.
     /// </summary>
     private Verdict JudgeDeletions(in UnwrappedCommand unwrapped, StoreEngine engine)
     {
         long room = DeletionBytesMax;
         long comingBytes = (ledger.Growth + _inherited.Growth).IndexBytes;
 
-        // Deleting a key takes at most twice its share of the data. Where all keys could go at once, a command is not worth reading.
+        // Deleting a key uses at most twice its share of the data. If all keys could be deleted at once, the command need not be parsed.
         if ((2 * (engine.Keys.LiveSize.IndexBytes + comingBytes)) + engine.Keys.DeletionBytes <= room) return default;
         ReadOnlySpan<byte> command = unwrapped.Body;
         if (KeyValueCommand.TryRead(command, out KeyValueCommand simple) && simple.Operation != KeyValueOperation.Delete) return default;
@@ -202,7 +209,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
         var cost = DeletionCost.Of(command, engine, room, areLeasesPaid: DataBytes <= RefusedFromBytes);
         if (cost.HasRange && cost.Bytes > room) return new Refusal(CommandStatus.StorageFull, RefusalCause.LargeDeletion);
 
-        // Entries before this one may put keys into the range, which have not been counted. After a restart that may be all keys. The client asks again.
+        // Earlier entries may put keys into the range that have not been counted. After a restart, that may be all keys. The client retries.
         if (cost.HasRange && comingBytes > room) return _inherited.Growth != default ? Refusal.LeaderCatchingUp : Refusal.MemoryInUse;
         if (cost.Bytes == 0) return default;
         long pendingBytes = ledger.DeletionBytes + cost.Bytes;
@@ -213,7 +220,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
 
     private Verdict JudgeGrowth(in UnwrappedCommand unwrapped, StoreEngine engine, bool isOutgrown)
     {
-        // Far from every limit, a command is not worth reading.
+        // Far from every limit, the command need not be parsed.
         long worstCase = StoreGrowth.FactorMax * (options.PendingWriteBytesMax + unwrapped.Payload.Length);
         bool isBursting = isOutgrown || ArePutsBursting;
         if (!isBursting && FirstWithoutRoom(engine, new StoreSize(worstCase, 0)).IsNone) return default;
@@ -223,7 +230,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
         if (isBursting) return Refusal.MemoryInUse;
         if (FirstWithoutRoom(engine, taken.Cost.Growth).IsNone) return taken;
 
-        // Those entries may delete a key that this one seems only to replace, and use the memory that it frees. The client asks again
+        // The entries of earlier leaders may delete a key that this command seems only to replace, and use the memory that this frees. The client retries
         // (new-leader-judges-room-by-an-old-state.scenario).
         if (_inherited.Growth != default) return Refusal.LeaderCatchingUp;
         if (FirstWithoutRoom(engine, StoreGrowth.Net(command, engine)) is not { IsNone: false } full) return taken;
@@ -243,7 +250,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
         }
     }
 
-    /// <summary>Null: a member with data has not said.</summary>
+    /// <summary>Returns whether all members that store data have pages, or null if that is unknown because one of them has not reported.</summary>
     private bool? HaveAllPages()
     {
         if (Budget is not { HasPages: true }) return false;
@@ -260,11 +267,17 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
 
     private bool HasSay(NodeId node) => raft.Membership.IsVoter(node) && !raft.Membership.IsWitness(node);
 
-    /// <summary>History that an operator or a client has asked for also gets the room that data leaves, and gives way when data needs it.</summary>
+    /// <summary>
+    /// Returns the history limit under a budget. History that an operator or a client has requested also gets the memory that the data leaves free, and gives
+    /// it up when the data needs it.
+    /// </summary>
     private long HistoryBytesIn(MemoryBudget budget, StoreEngine engine) => budget.HistoryBytes
         + (options.Store.YieldsToBudget && !IsLeftToClient ? 0 : Math.Max(0, budget.DataBytes - DataBytesIn(budget, engine))) + (budget.CountsValues ? 0 : engine.Keys.HistorySize.ValueBytes);
 
-    /// <summary>The newest revision is never compacted, so only a further write can end what one large deletion has begun.</summary>
+    /// <summary>
+    /// Returns whether history exceeds its limit by more than a burst. The newest revision is never compacted, so only a further write can end a burst that one
+    /// large deletion has caused.
+    /// </summary>
     private bool IsHistoryBursting(StoreEngine engine)
     {
         StoreSize history = engine.Keys.HistoryRevisions <= 1 ? default : engine.Keys.HistorySize;
@@ -276,7 +289,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
 
         return Budget is { } own && IsBursting(own);
 
-        // The bound counts values, also those on disk.
+        // The limit includes values, even those on disk.
         bool IsBursting(MemoryBudget budget) => budget.BytesOf(history) > budget.BurstBytes && HistoryBytesMax is var bound
             && budget.BytesOf(history) - (bound - (budget.CountsValues ? 0 : Math.Min(bound, history.ValueBytes))) > budget.BurstBytes;
     }
@@ -292,12 +305,15 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
         return NodeId.None;
     }
 
-    /// <summary>A write that only replaces needs no room, unless its entry is kept for good.</summary>
+    /// <summary>
+    /// Returns whether a growth fits in a budget. A write that only replaces data needs no memory, unless snapshots are disabled and its entry is therefore
+    /// kept permanently.
+    /// </summary>
     private bool HasRoom(MemoryBudget budget, StoreEngine engine, StoreSize growth) =>
         (budget.BytesOf(growth) == 0 && options.Snapshots.IsEnabled)
         || DataBytesIn(budget, engine) + budget.BytesOf(ledger.Growth + _inherited.Growth + growth) <= (ReferenceEquals(budget, Budget) ? DataBytesMax : budget.DataBytes);
 
-    /// <summary>Without snapshots, the log beyond its share takes the room of data.</summary>
+    /// <summary>Returns the bytes that count as data under a budget. Without snapshots, the part of the log that exceeds its share also counts.</summary>
     private long DataBytesIn(MemoryBudget budget, StoreEngine engine) =>
         budget.BytesOf(engine.Size) + (options.Snapshots.IsEnabled ? 0 : Math.Max(0, raft.Log.Bytes - budget.LogBytes));
 

@@ -4,11 +4,14 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Core.Memory;
 
 /// <summary>
-/// The most that a command can add to the store. Conditions are not looked at and deletions earn nothing, because entries before it may still change the state.
+/// Computes the maximum that a command can add to the store. Conditions are not evaluated, and deletions are not subtracted, because earlier entries may still
+/// change the state.
 /// </summary>
 internal readonly struct StoreGrowth
 {
-    /// <summary>No command adds more data than so many times its length: a put of 5 bytes with a time to live takes a key, a lease and an attachment.</summary>
+    /// <summary>
+    /// The maximum ratio of the data that a command adds to its length. A put of 5 bytes with a time to live adds a key, a lease and an attachment.
+    /// </summary>
     public const int FactorMax = 144;
 
     private readonly StoreEngine _present;
@@ -16,12 +19,12 @@ internal readonly struct StoreGrowth
 
     private StoreGrowth(StoreEngine present, bool isNet) => (_present, _isNet) = (present, isNet);
 
-    /// <summary>As if each of its keys were new.</summary>
-    /// <param name="command">Without its caller's mark.</param>
-    /// <param name="present">Has the values that puts keep.</param>
+    /// <summary>Returns the growth of a command, assuming that each of its keys is new.</summary>
+    /// <param name="command">The command without its caller mark.</param>
+    /// <param name="present">The store, which provides the values that puts keep unchanged.</param>
     public static StoreSize Gross(ReadOnlySpan<byte> command, StoreEngine present) => new StoreGrowth(present, isNet: false).Of(command);
 
-    /// <summary>Beyond what its keys take now.</summary>
+    /// <summary>Returns the growth of a command beyond what its keys use now.</summary>
     public static StoreSize Net(ReadOnlySpan<byte> command, StoreEngine present) => new StoreGrowth(present, isNet: true).Of(command);
 
     private StoreSize Of(ReadOnlySpan<byte> command)

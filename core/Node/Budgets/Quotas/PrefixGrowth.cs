@@ -5,20 +5,20 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Core.Quotas;
 
 /// <summary>
-/// The most that some commands can add under each prefix with a quota, beyond what their keys take now. Conditions are not looked at and deletions earn nothing,
-/// because entries before them may still change the state.
+/// Computes the maximum that some commands can add under each prefix with a quota, beyond what their keys use now. Conditions are not evaluated, and deletions
+/// are not subtracted, because earlier entries may still change the state.
 /// </summary>
-/// <param name="quotas">Has the prefixes.</param>
-/// <param name="present">Has the keys.</param>
+/// <param name="quotas">The quotas, which provide the prefixes.</param>
+/// <param name="present">The store with the current keys.</param>
 internal sealed class PrefixGrowth(QuotaTable quotas, StoreEngine present)
 {
-    /// <summary>Each prefix under which a key is put, also if that adds nothing.</summary>
+    /// <summary>The growth of each prefix under which a key is put, even if that adds nothing.</summary>
     public SortedDictionary<PrefixQuota, (long Keys, long Bytes)> ByPrefix { get; } = new(PrefixQuota.Order);
 
-    /// <summary>A prefix's sum begins at its use at the moment of its first put.</summary>
+    /// <summary>Whether each prefix's sum starts from the prefix's usage at the time of its first put.</summary>
     public bool IncludesUse { get; init; }
 
-    /// <param name="command">Without its caller's mark.</param>
+    /// <param name="command">The command without its caller mark.</param>
     public PrefixGrowth Add(ReadOnlySpan<byte> command)
     {
         if (quotas.Prefixes.IsEmpty) return this;

@@ -14,22 +14,28 @@ using DEngine.Protocol.Quotas;
 namespace DEngine.Core.Quotas;
 
 /// <summary>
-/// Keeps out of the log what would exceed a quota of bytes, keys or leases, or its owner's share of the leases (V6). A command is refused for good only if it does
-/// not fit into the applied state. If the writes in flight decide that, its session tries again.
+/// Rejects writes that would exceed a quota of bytes, keys or leases, or their owner's share of the leases, before they enter the log (V6). A command is
+/// rejected permanently only if it does not fit into the applied state. If the outcome depends on the writes in flight, its session retries it.
 /// </summary>
 internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper memory, StoreKeeper? store) : IWriteCheck
 {
     private WritesInFlight? _inFlight;
 
-    /// <summary>No change of a quota that this node has proposed lies behind this entry.</summary>
+    /// <summary>An upper bound on the index of every quota change that this node has proposed.</summary>
     private long _changeIndex;
 
-    /// <summary>A new leader may not have applied a deletion or a quota that the last one has acknowledged.</summary>
+    /// <summary>
+    /// Whether this leader has applied an entry of its own term. Until then, it may not have applied a deletion or a quota that the previous leader
+    /// acknowledged.
+    /// </summary>
     private bool HasCaughtUp => applier.Applied.Term == raft.Term;
 
     private bool MayBeChanging => applier.AppliedIndex < _changeIndex || (!HasCaughtUp && raft.Membership.Level >= FeatureLevel.Fifth);
 
-    /// <summary>It is the last check, so a write that it takes becomes the next entry. It answers no cost, because <see cref="WritesInFlight"/> reads the log.</summary>
+    /// <summary>
+    /// Checks a write against the quotas. This is the last check, so a write that it accepts becomes the next entry. It returns no cost, because
+    /// <see cref="WritesInFlight"/> reads the log instead.
+    /// </summary>
     public Verdict Judge(in Write write, TimeSpan now)
     {
         if (!write.Command.HasEnvelope || write.IsForNamedMachine || store?.Engine is not { } engine) return default;
@@ -46,13 +52,13 @@ internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper m
         return refusal is null || applier.HasApplied(write.Command.Envelope) ? null : refusal;
     }
 
-    /// <summary>At the end of a pass, on every node.</summary>
+    /// <summary>Continues counting the usage of prefixes. Call it at the end of a pass, on every node.</summary>
     public void Tick()
     {
         if (store?.Engine is not { } engine) return;
         if (engine.Quotas.CountMore() > 0) _inFlight?.OnCounted();
 
-        // It must not keep a state alive that a snapshot has replaced.
+        // The tracker must not keep alive a state that a snapshot has replaced.
         if (_inFlight?.IsOf(engine, raft.Term) == false) _inFlight = null;
     }
 
@@ -88,7 +94,7 @@ internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper m
         string owner = "";
         if (raft.Membership.Level >= FeatureLevel.Fifth)
         {
-            // A login is the index of an entry, which the caller's node may have applied before this one.
+            // A caller's credentials are identified by the index of an entry, which the caller's node may have applied before this node has.
             if (caller.Login > applier.AppliedIndex && caller.Login <= raft.Log.LastIndex) return Refusal.LeaderCatchingUp;
             owner = applier.Access.State.FindLogin(caller.Login)?.Name ?? "";
         }
@@ -100,7 +106,10 @@ internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper m
                 : new Refusal(CommandStatus.StorageFull, RefusalCause.LeaseShare) { Subject = owner, Amount = held + coming });
     }
 
-    /// <summary>Leases without an owner may reach <see cref="StoreLimits.LeasesMax"/>: without logins there is no other owner for whom to keep a part of it.</summary>
+    /// <summary>
+    /// Returns the number of leases that can still be granted. Leases without an owner may reach <see cref="StoreLimits.LeasesMax"/>, because without
+    /// authentication there is no other owner for whom to reserve a part of it.
+    /// </summary>
     private long FreeLeases(string owner, StoreEngine engine) => Math.Min(
         owner.Length == 0 ? int.MaxValue : StoreLimits.LeasesMax - engine.Leases.GrantedCount,
         memory.RefusedFromBytes is > 0 and var limit ? (limit - memory.DataBytes) / StoreSize.LeaseBytes : int.MaxValue);

@@ -10,8 +10,8 @@ using DEngine.Protocol.Quotas;
 namespace DEngine.Core.Quotas;
 
 /// <summary>
-/// What the entries of a leader's log that are not applied yet may add to the applied state. It is read from the log, so the entries of earlier leaders count
-/// like this one's own. The work for an entry does not grow with the backlog.
+/// Tracks what the unapplied entries of a leader's log may add to the applied state. It reads the log, so the entries of earlier leaders count just like this
+/// leader's own. The work for each entry does not grow with the backlog.
 /// </summary>
 internal sealed class WritesInFlight(Applier applier, RaftLog log, StoreEngine present, long term)
 {
@@ -29,10 +29,10 @@ internal sealed class WritesInFlight(Applier applier, RaftLog log, StoreEngine p
 
     public int GrantsOf(string owner) => _grantCounts.GetValueOrDefault(owner);
 
-    /// <summary>Whether it is still of this store and these users, and of the log that a leader has in this term.</summary>
+    /// <summary>Returns whether this instance is still valid for the given store, the current users, and the leader's log in the given term.</summary>
     public bool IsOf(StoreEngine engine, long leaderTerm) => engine == present && leaderTerm == term && ReferenceEquals(applier.Access.State, _users);
 
-    /// <summary>Drops the grants and changes that have been applied since the last call, and adds those that have come.</summary>
+    /// <summary>Drops the grants and quota changes that have been applied since the last call, and adds those that have been appended.</summary>
     public void Update()
     {
         long applied = applier.AppliedIndex;
@@ -48,7 +48,7 @@ internal sealed class WritesInFlight(Applier applier, RaftLog log, StoreEngine p
         for (_lastRead = Math.Max(_lastRead, applied); _lastRead < log.LastIndex;) Add(++_lastRead);
     }
 
-    /// <summary>The most by which the use of a prefix can still rise.</summary>
+    /// <summary>Returns the maximum by which the usage of a prefix can still increase.</summary>
     public (long Keys, long Bytes) GrowthOf(PrefixQuota prefix)
     {
         QuotaTable quotas = present.Quotas.Table;
@@ -68,10 +68,10 @@ internal sealed class WritesInFlight(Applier applier, RaftLog log, StoreEngine p
         return (Math.Max(0, keys - prefix.Use.Keys), Math.Max(0, bytes - prefix.Use.Bytes));
     }
 
-    /// <summary>The use of a prefix has risen without a write, because more of its keys were counted.</summary>
+    /// <summary>Discards the computed ceilings, because the usage of a prefix has increased without a write when more of its keys were counted.</summary>
     public void OnCounted() => _ceilings = null;
 
-    /// <summary>Its body is empty if the entry is no command, or a repeat.</summary>
+    /// <summary>Returns the command at an index. Its body is empty if the entry is not a command, or is a retry of one that has been applied.</summary>
     private UnwrappedCommand CommandAt(long index) => new UnwrappedCommand(log[index]) is var command && !applier.HasApplied(command.Envelope) ? command : default;
 
     private void Add(long index)
@@ -91,8 +91,9 @@ internal sealed class WritesInFlight(Applier applier, RaftLog log, StoreEngine p
     }
 
     /// <summary>
-    /// The highest use that each prefix can reach. A put's part cannot be dropped when it is applied: behind a deletion of its key, a put that seemed to replace a
-    /// value adds a key. So a ceiling only rises, and all are computed anew once the entries that they began with are applied. That reads an entry twice at most.
+    /// The highest usage that each prefix can reach. A put's contribution cannot be subtracted when it is applied, because after a deletion of its key, a put
+    /// that seemed to replace a value adds a key. A ceiling therefore only rises, and all ceilings are recomputed once the entries that they started with are
+    /// applied. Each entry is read at most twice.
     /// </summary>
     private sealed record Ceilings(QuotaTable Quotas, PrefixGrowth Puts, long EndIndex)
     {

@@ -9,10 +9,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Writes;
 
-/// <summary>A disk that is nearly full takes no new data, and keeps its last space for the writes that free it: see <see cref="DiskFloors"/>.</summary>
+/// <summary>Rejects new data when a disk is nearly full, and reserves the remaining space for writes that free space. See <see cref="DiskFloors"/>.</summary>
 internal sealed class DiskCheck(RaftNode raft, FreeSpace space, FullDisks peers, WriteLedger ledger, bool hasStore, MachineKeeper? machines) : IWriteCheck
 {
-    /// <summary>The command is parsed only when the disk is nearly full, which keeps the usual put cheap.</summary>
+    /// <summary>Checks a write against the free space. The command is parsed only when the disk is nearly full, which keeps a normal put cheap.</summary>
     public Verdict Judge(in Write write, TimeSpan now)
     {
         // A database's command is written three times: to the Raft log, to the database's own log, and to its main file.
@@ -23,7 +23,10 @@ internal sealed class DiskCheck(RaftNode raft, FreeSpace space, FullDisks peers,
         return AddsData(write.Command) ? new Refusal(CommandStatus.StorageFull, RefusalCause.DiskFull) { Node = full } : null;
     }
 
-    /// <summary>A follower tells new data from deletions exactly as its leader does. Otherwise an admitted deletion could wait in the queue of a full log.</summary>
+    /// <summary>
+    /// Returns true if a batch adds data. A follower distinguishes new data from deletions exactly as its leader does, because an admitted deletion could
+    /// otherwise wait in the queue of a full log.
+    /// </summary>
     public bool AddsData(PersistBatch batch)
     {
         foreach (ref readonly Entry entry in batch.Entries)

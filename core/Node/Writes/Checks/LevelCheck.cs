@@ -7,7 +7,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Writes;
 
-/// <summary>A store's command of a later feature level stays out of a log that older programs may read.</summary>
+/// <summary>Keeps a store command that needs a later feature level out of a log that older releases may read.</summary>
 internal sealed class LevelCheck(RaftNode raft, StoreKeeper? store) : IWriteCheck
 {
     public Verdict Judge(in Write write, TimeSpan now)

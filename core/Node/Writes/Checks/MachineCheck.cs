@@ -7,7 +7,9 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Writes;
 
-/// <summary>A committed command must be applied. So its state machine has to have room for it, has to get to it in time, and has to be able to read it.</summary>
+/// <summary>
+/// Checks that a command's state machine has capacity for it, can apply it in time, and can read it, because a committed command must be applied.
+/// </summary>
 internal sealed class MachineCheck(NodeId id, Applier applier, MachineTimer timer, LeaderBacklog backlog, MachineKeeper? machines) : IWriteCheck
 {
     public Verdict Judge(in Write write, TimeSpan now)

@@ -7,10 +7,13 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Writes;
 
-/// <summary>A write has to fit into the memory of every voter: see <see cref="MemoryKeeper"/>.</summary>
+/// <summary>Checks that a write fits into the memory of every voter. See <see cref="MemoryKeeper"/>.</summary>
 internal sealed class MemoryCheck(Applier applier, MemoryKeeper memory, SaveScheduler saves, FreeSpace space, StoreKeeper? store) : IWriteCheck
 {
-    /// <summary>Puts wait for the compaction, because its entries need room in the log too. The newest revision is never compacted.</summary>
+    /// <summary>
+    /// Whether the history is so large that puts must wait for its compaction, whose entries also need space in the log. The newest revision is never
+    /// compacted.
+    /// </summary>
     public bool IsHistoryInTheWay => store?.Engine.Keys is { HistoryRevisions: > 1 } keys && keys.HistoryBytes / 2 > space.HistoryBytesMax;
 
     public Verdict Judge(in Write write, TimeSpan now)

@@ -6,15 +6,17 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Writes;
 
-/// <summary>A new session may evict another, so none is opened for a stranger who has come through a node that lags (A1).</summary>
+/// <summary>
+/// Keeps an unauthenticated client that connected through a lagging node from opening a session, because a new session may evict another (A1).
+/// </summary>
 internal sealed class SessionCheck(RaftNode raft, AccessControl access) : IWriteCheck
 {
     public Verdict Judge(in Write write, TimeSpan now)
     {
-        // Below level 0.3 the nodes' own sessions look like a stranger's.
+        // Below level 0.3, the nodes' own sessions look like those of an unauthenticated client.
         if (write.Command.Kind != EntryKind.RegisterSession || raft.Membership.Level < FeatureLevel.Third) return default;
 
-        // The client asks again, and is told the cause as soon as its node has caught up.
+        // The client retries, and learns the cause as soon as its node has caught up.
         return access.Published.RightsOf(write.Command.Caller) is null ? Refusal.NoLeader : null;
     }
 }
