@@ -5,7 +5,7 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Protocol.Access;
 
-/// <summary>In the log: never renumber.</summary>
+/// <summary>The action of an <see cref="AccessCommand"/>. The numbers are stored in the log, so never change them.</summary>
 internal enum AccessAction : byte
 {
     Enable = 0,
@@ -20,12 +20,15 @@ internal enum AccessAction : byte
     GrantPermission = 9,
     RevokePermission = 10,
 
-    /// <summary>From feature level 0.4 on, as is the next one.</summary>
+    /// <summary>This action and the next one need feature level 0.4.</summary>
     GrantServicePermission = 11,
     RevokeServicePermission = 12,
 }
 
-/// <summary>What came of an <see cref="AccessCommand"/>: the detail of its <see cref="StoreReply"/>. Anything but <see cref="Ok"/> has changed nothing. Never renumber.</summary>
+/// <summary>
+/// The result of an <see cref="AccessCommand"/>, which is returned as the detail of its <see cref="StoreReply"/>. Any status other than <see cref="Ok"/> means
+/// that nothing was changed. Never change the numbers.
+/// </summary>
 internal enum AccessStatus : byte
 {
     Ok = 0,
@@ -38,14 +41,16 @@ internal enum AccessStatus : byte
     RootUserMissing = 7,
     RootRoleMissing = 8,
 
-    /// <summary>The user root keeps its role while authentication is on.</summary>
+    /// <summary>The root user must keep the root role while authentication is on.</summary>
     RootRequired = 9,
 
-    /// <summary>See <see cref="AccessFields.StateBytesMax"/>.</summary>
+    /// <summary>The users and roles would exceed <see cref="AccessFields.StateBytesMax"/>.</summary>
     Full = 10,
 }
 
-/// <summary>A change of users, roles or the switch, from feature level 0.2 on. Fields that its action does not use are empty.</summary>
+/// <summary>
+/// A command that changes users or roles, or turns authentication on or off. It needs feature level 0.2. Fields that its action does not use are empty.
+/// </summary>
 internal sealed record AccessCommand(AccessAction Action, string User = "", string Role = "")
 {
     private const byte Kind = 11;
@@ -56,7 +61,7 @@ internal sealed record AccessCommand(AccessAction Action, string User = "", stri
 
     public KeyAccess Access { get; init; }
 
-    /// <summary>Only of the two actions for services. A revocation has no access in it.</summary>
+    /// <summary>The service permission, which only the two service actions use. In a revocation, its access is empty.</summary>
     public ServicePermission? Service { get; init; }
 
     public bool NamesUser => Action is >= AccessAction.AddUser and <= AccessAction.RevokeRole;
@@ -68,7 +73,7 @@ internal sealed record AccessCommand(AccessAction Action, string User = "", stri
     [MemberNotNullWhen(true, nameof(Service))]
     public bool NamesService => Action is AccessAction.GrantServicePermission or AccessAction.RevokeServicePermission;
 
-    /// <summary>Why it can never succeed; null: it can.</summary>
+    /// <summary>The reason why the command can never succeed, or null if it is valid.</summary>
     public string? Mistake =>
         (NamesUser ? AccessFields.MistakeOfName("user", User) : null) ?? (NamesRole ? AccessFields.MistakeOfName("role", Role) : null)
         ?? (NamesKeys && (Keys.IsSingleKey ? Keys.Start.IsEmpty : !Keys.Contains(Keys.Start.Span)) ? "The permission's key range is empty." : null)
@@ -77,11 +82,13 @@ internal sealed record AccessCommand(AccessAction Action, string User = "", stri
 
     public static bool IsIn(ReadOnlySpan<byte> command) => command is [Kind, ..];
 
-    /// <summary>Whether it grants or revokes a permission on a service, which releases before 0.4 cannot read.</summary>
+    /// <summary>Returns true if a command grants or revokes a permission on a service. Releases before 0.4 cannot parse such a command.</summary>
     public static bool IsOfService(ReadOnlySpan<byte> command) =>
         command is [Kind, (byte)AccessAction.GrantServicePermission or (byte)AccessAction.RevokeServicePermission, ..];
 
-    /// <summary>Total: any bytes give a command without a <see cref="Mistake"/>, or null. The result owns its bytes.</summary>
+    /// <summary>
+    /// Parses a command. For any input, it returns either a command without a <see cref="Mistake"/> or null, and never throws. The result owns its bytes.
+    /// </summary>
     public static AccessCommand? TryRead(ReadOnlySpan<byte> bytes)
     {
         if (!IsIn(bytes) || bytes.Length > AccessFields.StateBytesMax) return null;

@@ -4,18 +4,20 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Protocol.Access;
 
-/// <summary>Names and roles, as the log, snapshots and messages have them.</summary>
+/// <summary>Encodes and decodes names and roles for the log, snapshots and messages.</summary>
 internal static class AccessFields
 {
-    /// <summary>The user that must exist, and the role that may do everything.</summary>
+    /// <summary>The name of the user that must exist while authentication is on, and of the role that has full access.</summary>
     public const string Root = "root";
 
     public const int NameBytesMax = 255;
 
-    /// <summary>All users and roles together, as a snapshot has them. It decides what entries do: never change it.</summary>
+    /// <summary>
+    /// The maximum size of all users and roles together, as encoded in a snapshot. It affects the outcome of log entries, so never change it.
+    /// </summary>
     public const int StateBytesMax = 1 << 20;
 
-    /// <summary>Begins a role's permission on a service. A range of keys begins with 0 or 1.</summary>
+    /// <summary>The tag that begins a role's permission on a service. A key range begins with 0 or 1.</summary>
     private const byte ServiceTag = 2;
 
     public static string? MistakeOfName(string what, string name) =>
@@ -48,7 +50,10 @@ internal static class AccessFields
         foreach (StoreRole role in roles) fields.Role(role);
     }
 
-    /// <summary>Permissions on services follow those on keys in one list, so a role without any has the bytes that it has in earlier releases.</summary>
+    /// <summary>
+    /// Writes a role. Its service permissions follow its key permissions in one list, so a role without service permissions has the same encoding as in earlier
+    /// releases.
+    /// </summary>
     public static void Role(this FieldWriter fields, StoreRole role)
     {
         fields.Name(role.Name).Number(role.Permissions.Count + role.ServicePermissions.Count);

@@ -2,7 +2,7 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Protocol.Access;
 
-/// <summary>Whether a caller may do something. On the wire: never renumber.</summary>
+/// <summary>The result of authorizing a request. The numbers are sent over the network, so never change them.</summary>
 internal enum AccessVerdict : byte
 {
     Allowed = 0,
@@ -10,7 +10,7 @@ internal enum AccessVerdict : byte
     Denied = 2,
 }
 
-/// <summary>A refusal as a reply. Every kind of command is refused by a <see cref="KeyValueReply"/>.</summary>
+/// <summary>Converts between authorization failures and replies. Every kind of command is denied with a <see cref="KeyValueReply"/>.</summary>
 internal static class AccessRefusal
 {
     public static KeyValueReply ToReply(this AccessVerdict verdict, long index) =>

@@ -2,7 +2,7 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Protocol.Access;
 
-/// <summary>What a caller wants to know of users and roles. On the wire: never renumber.</summary>
+/// <summary>The kind of a query about users and roles. The numbers are sent over the network, so never change them.</summary>
 internal enum AccessQuestion : byte
 {
     AuthStatus = 0,
@@ -11,14 +11,14 @@ internal enum AccessQuestion : byte
     GetUser = 3,
     GetRole = 4,
 
-    /// <summary>Nodes know this and the next one from release 0.4 on. The two questions about roles above leave out permissions on services.</summary>
+    /// <summary>Nodes support this query and the next one from release 0.4 on. The two role queries above omit permissions on services.</summary>
     ListRolesWithServices = 5,
     GetRoleWithServices = 6,
 }
 
 internal static class AccessQuestions
 {
-    /// <summary>The same question for a node that knows no services.</summary>
+    /// <summary>Returns the equivalent query for a node that does not support services.</summary>
     public static AccessQuestion WithoutServices(this AccessQuestion question) => question switch
     {
         AccessQuestion.ListRolesWithServices => AccessQuestion.ListRoles,
@@ -27,15 +27,18 @@ internal static class AccessQuestions
     };
 }
 
-/// <summary>The users and roles that one caller may see. It holds nothing of a password.</summary>
+/// <summary>The users and roles that one caller may see. It contains no password data.</summary>
 internal sealed record AccessView(StoreAuthStatus Status, IReadOnlyList<StoreUser> Users, IReadOnlyList<StoreRole> Roles)
 {
-    /// <summary>Whether it has all. A user without the root role sees itself and its roles, and a caller without a login sees the status alone.</summary>
+    /// <summary>
+    /// Whether the caller may see all users and roles. A user without the root role sees only itself and its roles, and an unauthenticated caller sees only the
+    /// status.
+    /// </summary>
     public required AccessVerdict Whole { get; init; }
 
     /// <summary>
-    /// Its roles have permissions on services that are left out, because clients before 0.4 cannot read them. Only clients of 0.4 read this, as the answer's flag
-    /// <see cref="StoreAnswer.More"/>, and then ask again.
+    /// Whether service permissions were omitted from the roles, because clients before 0.4 cannot parse them. Only clients of 0.4 read this, as the response's
+    /// <see cref="StoreAnswer.More"/> flag, and then repeat the query.
     /// </summary>
     public bool OmitsServices { get; init; }
 

@@ -3,10 +3,10 @@ using DEngine.Protocol.Client;
 
 namespace DEngine.Protocol.Access;
 
-/// <summary>In the log: never renumber.</summary>
+/// <summary>The kind of a command's caller. The numbers are stored in the log, so never change them.</summary>
 internal enum CallerKind : byte
 {
-    /// <summary>The command has no mark, which costs nothing and is refused while authentication is on.</summary>
+    /// <summary>The command has no caller mark. This takes no space, and is rejected while authentication is on.</summary>
     Anonymous = 0,
 
     /// <summary>The application that embeds a node.</summary>
@@ -20,11 +20,11 @@ internal enum CallerKind : byte
 }
 
 /// <summary>
-/// The caller of a command, in front of it in the log: <c>[0A][u8 kind][i64 login]</c>. Only a node writes one. It is also the payload of an entry that
-/// opens a user's session.
+/// Identifies the caller of a command, and precedes the command in the log: <c>[0A][u8 kind][i64 login]</c>. Only a node writes a mark. A mark is also the
+/// payload of an entry that opens a user's session.
 /// </summary>
-/// <param name="Kind">Who it is.</param>
-/// <param name="Login">Of a user, the index of the entry that made it or last set its password; else 0.</param>
+/// <param name="Kind">The kind of caller.</param>
+/// <param name="Login">For a user, the login ID: the index of the entry that created the user or last set its password. Otherwise, 0.</param>
 internal readonly record struct CallerMark(CallerKind Kind, long Login = 0)
 {
     public const int Size = 2 + sizeof(long);
@@ -35,7 +35,7 @@ internal readonly record struct CallerMark(CallerKind Kind, long Login = 0)
 
     public static bool IsIn(ReadOnlySpan<byte> command) => command.Length >= Size && command is [First, >= 1 and <= (byte)CallerKind.SessionOwner, ..];
 
-    /// <summary>Takes the mark off a command that has one. Total.</summary>
+    /// <summary>Removes the mark from the start of a command and returns it, or returns the default mark if there is none. It never throws.</summary>
     public static CallerMark Take(scoped ref ReadOnlySpan<byte> command)
     {
         if (!IsIn(command)) return default;
@@ -44,7 +44,7 @@ internal readonly record struct CallerMark(CallerKind Kind, long Login = 0)
         return mark;
     }
 
-    /// <summary>A new buffer with this mark and the command.</summary>
+    /// <summary>Returns a new buffer with this mark followed by the command.</summary>
     public CommandBuffer Before(ReadOnlySpan<byte> command)
     {
         var marked = new CommandBuffer(Size + command.Length);
@@ -55,9 +55,9 @@ internal readonly record struct CallerMark(CallerKind Kind, long Login = 0)
         return marked;
     }
 
-    /// <summary>The payload of the entry that opens this caller's session.</summary>
+    /// <summary>Returns the payload of the entry that opens this caller's session.</summary>
     public byte[] ToArray() => Before([]).Span.ToArray();
 
-    /// <summary>A new payload with the envelope's session, this mark and the envelope's command.</summary>
+    /// <summary>Returns a new payload with the envelope's session, this mark and the envelope's command.</summary>
     public ReadOnlyMemory<byte> Into(in SessionEnvelope envelope) => Before(envelope.Command).Fill(envelope.SessionId, envelope.Sequence, envelope.AcknowledgedBelow);
 }

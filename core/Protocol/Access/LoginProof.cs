@@ -2,10 +2,12 @@ using System.Buffers.Binary;
 
 namespace DEngine.Protocol.Access;
 
-/// <summary>A password that has been right, or a token that is in use, by a hash from which neither can be read.</summary>
-/// <param name="Login">The index of the entry that set the user's password. The proof is forgotten with that password.</param>
-/// <param name="Id">A keyed hash of the password or the token. Its key is the user's salted hash, so it matches nothing after a change of the password.</param>
-/// <param name="EndMs">In Unix milliseconds; <see cref="NoEnd"/> for a password.</param>
+/// <summary>Identifies a verified password, or a token that is in use, by a hash from which neither can be recovered.</summary>
+/// <param name="Login">The index of the entry that set the user's password. The proof is discarded when that password changes.</param>
+/// <param name="Id">
+/// A keyed hash of the password or the token. The key is the user's salted password hash, so the proof matches nothing after the password changes.
+/// </param>
+/// <param name="EndMs">The expiry time in Unix milliseconds, or <see cref="NoEnd"/> for a password.</param>
 internal readonly record struct LoginProof(long Login, UInt128 Id, long EndMs)
 {
     public const int Bytes = sizeof(long) + 16 + sizeof(long);

@@ -5,12 +5,12 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Access;
 
 /// <summary>
-/// Whether logins were required behind a committed entry. A node keeps the latest that it has applied or heard outside its log, in its identity and its
-/// greetings, so that it still knows when its log lacks that entry (A2).
+/// Records whether authentication was required after a committed entry. A node keeps the latest rule that it has applied or received outside its log, in its
+/// identity and its handshakes, so that it still knows the rule when its log lacks that entry (A2).
 /// </summary>
-/// <param name="Root">The <see cref="HistoryId.Root"/> that the entry belongs to; 0: nothing is known.</param>
-/// <param name="At">The entry.</param>
-/// <param name="IsRequired">Logins were required.</param>
+/// <param name="Root">The <see cref="HistoryId.Root"/> that the entry belongs to, or 0 if nothing is known.</param>
+/// <param name="At">The position of the entry.</param>
+/// <param name="IsRequired">Whether authentication was required.</param>
 internal readonly record struct LoginRule(ulong Root, LogPosition At, bool IsRequired)
 {
     public const int Bytes = sizeof(ulong) + (2 * sizeof(long)) + sizeof(byte);
@@ -19,7 +19,7 @@ internal readonly record struct LoginRule(ulong Root, LogPosition At, bool IsReq
 
     public void Write(ref BodyWriter body) => body.UInt64(Root).Position(At).Boolean(IsRequired);
 
-    /// <summary>Whether an accepted loss has taken the entry out of the history.</summary>
+    /// <summary>Returns true if an accepted data loss has discarded the entry.</summary>
     public bool IsGivenUpBy(AcceptedLosses losses)
     {
         foreach (ref readonly AcceptedLoss loss in losses.All)

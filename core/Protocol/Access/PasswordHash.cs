@@ -4,10 +4,14 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Protocol.Access;
 
-/// <summary>What the log keeps of a password: PBKDF2 with HMAC-SHA-512. Making and verifying one is slow, and never happens on the loop.</summary>
+/// <summary>
+/// The form in which the log stores a password: PBKDF2 with HMAC-SHA-512. Computing or verifying a hash is slow, and never happens on the event loop.
+/// </summary>
 internal sealed class PasswordHash(int iterations, ReadOnlyMemory<byte> salt, ReadOnlyMemory<byte> hash)
 {
-    /// <summary>OWASP's recommendation for this function. Each hash names its own count, so every release verifies those of another.</summary>
+    /// <summary>
+    /// The iteration count that OWASP recommends for this function. Each hash stores its own count, so every release can verify the hashes of any other.
+    /// </summary>
     public const int DefaultIterations = 220_000;
 
     public const int SaltBytes = 16, HashBytes = 32, PasswordBytesMax = 1024;
@@ -18,7 +22,7 @@ internal sealed class PasswordHash(int iterations, ReadOnlyMemory<byte> salt, Re
 
     public static PasswordHash Of(ReadOnlySpan<byte> password, byte[] salt, int iterations) => new(iterations, salt, Derive(password, salt, iterations));
 
-    /// <summary>Null: the user has no password.</summary>
+    /// <summary>Reads a hash, or returns null if the user has no password.</summary>
     public static PasswordHash? Read(FieldReader fields)
     {
         int count = (int)fields.Number(0, IterationsMax);
@@ -34,7 +38,10 @@ internal sealed class PasswordHash(int iterations, ReadOnlyMemory<byte> salt, Re
         else password.Write(fields);
     }
 
-    /// <summary>A refusal takes as long for a hash of 0.2.0 as for a new one, so its time does not tell whether a user exists.</summary>
+    /// <summary>
+    /// Returns true if the password matches. A rejection takes as long for a hash from release 0.2.0 as for a new one, so its timing does not reveal whether a
+    /// user exists.
+    /// </summary>
     public bool Verifies(ReadOnlySpan<byte> password)
     {
         if (CryptographicOperations.FixedTimeEquals(Derive(password, salt.Span, iterations), hash.Span)) return true;
@@ -42,7 +49,9 @@ internal sealed class PasswordHash(int iterations, ReadOnlyMemory<byte> salt, Re
         return false;
     }
 
-    /// <summary>The <see cref="LoginProof.Id"/> of a password. Guesses could be tried quickly against it, so it never reaches a disk or a client.</summary>
+    /// <summary>
+    /// Returns the <see cref="LoginProof.Id"/> of a password. Guesses could be tested quickly against it, so it is never written to disk or sent to a client.
+    /// </summary>
     public UInt128 QuickHashOf(ReadOnlySpan<byte> password) =>
         BinaryPrimitives.ReadUInt128LittleEndian(CryptographicOperations.HmacData(HashAlgorithmName.SHA512, hash.Span, password));
 

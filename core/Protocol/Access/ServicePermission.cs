@@ -42,15 +42,17 @@ public enum ServiceAccess
 [SuppressMessage("Naming", "CA1711", Justification = "It is the field's word.")]
 public sealed record ServicePermission(string Service, ServiceAccess Access, string Message = "")
 {
-    /// <summary>A role has one permission for each service and message, so the access does not count here.</summary>
+    /// <summary>
+    /// Orders permissions by service and then by message. A role has one permission for each service and message, so the access is not compared.
+    /// </summary>
     internal static Comparer<ServicePermission> Order { get; } = Comparer<ServicePermission>.Create(static (left, right) =>
         string.CompareOrdinal(left.Service, right.Service) is not 0 and var byService ? byService : StringComparer.OrdinalIgnoreCase.Compare(left.Message, right.Message));
 
-    /// <summary>Why no service or no message can have these names; null: they are valid.</summary>
+    /// <summary>The reason why the service name or message name is invalid, or null if both are valid.</summary>
     internal string? MistakeOfNames => NamePrefix.IsValid(Service) && (Message.Length == 0 || NamePrefix.IsValid(Message)) ? null
         : $"A service or message name must be 1 to {NamePrefix.NameLengthMax} letters, digits, '_', '-' and '.'.";
 
-    /// <summary>Why it cannot be granted; null: it can.</summary>
+    /// <summary>The reason why the permission cannot be granted, or null if it can.</summary>
     internal string? Mistake => MistakeOfNames
         ?? (Access is <= ServiceAccess.None or > ServiceAccess.All
             ? "A service permission must be one or more of commands, queries, events and inspect."
@@ -60,9 +62,9 @@ public sealed record ServicePermission(string Service, ServiceAccess Access, str
                 + "Grant commands, queries or events on the message instead."
             : null);
 
-    /// <summary>What a remote call needs. Only the head of the call is read, so its JSON is not copied.</summary>
-    /// <param name="command">Without its session and its caller's mark.</param>
-    /// <returns>Null: it is no remote call with a valid name of a message.</returns>
+    /// <summary>Returns the permission that a remote call needs. Only the header of the call is read, so its JSON is not copied.</summary>
+    /// <param name="command">The command, without its session envelope and caller mark.</param>
+    /// <returns>The permission, or null if the command is not a remote call with valid service and message names.</returns>
     internal static ServicePermission? NeededBy(ReadOnlySpan<byte> command)
     {
         if (CallerMark.IsIn(command) || !ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named)) return null;

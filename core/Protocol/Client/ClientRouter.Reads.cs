@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Client;
 
-/// <content>Reads: they change nothing, so each is sent again until it is answered.</content>
+/// <content>Reads. A read changes nothing, so it is retried until it gets a response.</content>
 public sealed partial class ClientRouter
 {
     private const int PutOffDoublingsMax = 3;
@@ -11,11 +11,11 @@ public sealed partial class ClientRouter
     private readonly Dictionary<ulong, LinkedListNode<PendingRead>> _readsById = [];
     private readonly LinkedList<PendingRead> _reads = new();
 
-    /// <summary>Starts a read. Given back exactly once, by its deadline at the latest: by an answer that was taken, or failed.</summary>
-    /// <param name="id">The user's; the port knows by it what is asked.</param>
-    /// <param name="consistency">What it insists on.</param>
+    /// <summary>Starts a read. It completes exactly once, no later than its deadline, either with an accepted response or with a failure.</summary>
+    /// <param name="id">The caller's ID for the read, by which the port looks up the request.</param>
+    /// <param name="consistency">The required consistency.</param>
     /// <param name="deadline">When to give up.</param>
-    /// <param name="now">The instant of the call.</param>
+    /// <param name="now">The current time.</param>
     public void Read(ulong id, ReadConsistency consistency, TimeSpan deadline, TimeSpan now)
     {
         if (_isStopped || _reads.Count >= _options.ReadsMax)
@@ -29,10 +29,13 @@ public sealed partial class ClientRouter
         SendRead(read, now);
     }
 
-    /// <summary>The caller no longer waits for this read.</summary>
+    /// <summary>Abandons a read that the caller no longer waits for.</summary>
     public void Forget(ulong read) => Remove(read);
 
-    /// <summary>A read was answered. True: the answer is taken, and its content goes to the user; false: it is of no use.</summary>
+    /// <summary>
+    /// Handles the response to a read. Returns true if the response is accepted and its content should be passed to the caller, and false if it must be
+    /// ignored.
+    /// </summary>
     public bool OnReadResult(long connection, ulong id, ReadStatus status, TimeSpan now)
     {
         if (connection != _connection) return false;
@@ -60,7 +63,9 @@ public sealed partial class ClientRouter
         }
     }
 
-    /// <summary>A quota has refused a read. It is asked again after a pause that doubles, and is overloaded if its deadline comes first.</summary>
+    /// <summary>
+    /// Handles a read that a quota has rejected. The read is retried with exponential backoff, and fails as overloaded if its deadline expires first.
+    /// </summary>
     internal void OnReadPutOff(long connection, ulong id, TimeSpan now)
     {
         if (connection != _connection) return;
@@ -70,7 +75,10 @@ public sealed partial class ClientRouter
         read.NextAttempt = now + (_options.ReadRetryInterval * (1 << Math.Min(read.PutOffs++, PutOffDoublingsMax)));
     }
 
-    /// <summary>A node answers an eventual read whatever it knows of a leader.</summary>
+    /// <summary>
+    /// Returns true if a response shows that the node has a leader, false if the node has none or is stopping, and null if it shows neither. A node serves an
+    /// eventual read whether or not it knows a leader.
+    /// </summary>
     private static bool? ProofOf(ReadStatus status, ReadConsistency consistency) => status switch
     {
         ReadStatus.NoLeader or ReadStatus.Stopping => false,
@@ -101,7 +109,7 @@ public sealed partial class ClientRouter
         {
             PendingRead read = node.Value;
 
-            // The user may begin another one when it gets this one back: that comes last.
+            // Advance before the read is removed. The caller may start another read when this one fails, and that read is added at the end of the list.
             node = node.Next;
             if (now >= read.Deadline)
             {
@@ -160,12 +168,12 @@ public sealed partial class ClientRouter
 
         public TimeSpan Deadline { get; } = deadline;
 
-        /// <summary>When it was sent over the connection that there is; null between two attempts.</summary>
+        /// <summary>When the read was sent over the current connection, or null between two attempts.</summary>
         public TimeSpan? SentAt { get; set; }
 
         public TimeSpan NextAttempt { get; set; }
 
-        /// <summary>How many of its last attempts a quota has refused.</summary>
+        /// <summary>The number of consecutive attempts that a quota has rejected.</summary>
         public int PutOffs { get; set; }
     }
 }

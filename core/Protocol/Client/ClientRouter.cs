@@ -7,10 +7,10 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Protocol.Client;
 
 /// <summary>
-/// Everything that a client outside the cluster decides: which endpoint it talks to and when it leaves it for another, which requests are sent again over
-/// which connection, and what each one comes to. Done, certainly not done, or unknown: what was sent over a connection that broke may have been done, what
-/// was never sent or was refused in every attempt has not been. Pure, like the node: time and chance are handed in, sockets are the port's. Used by the native
-/// client and by the simulated ones. One thread at a time.
+/// Makes all decisions for a client outside the cluster: which endpoint it uses, when it switches to another, which requests are retried over which connection,
+/// and the outcome of each. A request was either executed, certainly not executed, or has an unknown outcome. One that was sent over a connection that broke
+/// may have been executed. One that was never sent, or was rejected in every attempt, was not. Like the node, this class is pure: time and randomness are
+/// passed in, and the port owns the sockets. The native client and the simulated clients use it. Use it from one thread at a time.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ClientRouter
@@ -34,10 +34,13 @@ public sealed partial class ClientRouter
     private NodeIdentity _directory;
     private bool _isStopped;
 
-    /// <param name="endpoints">How many there are; at least one. Any node will do for any request.</param>
-    /// <param name="options">Times and limits.</param>
-    /// <param name="port">The way to nodes and back to the user.</param>
-    /// <param name="random">Unpredictable: two clients that lose a node at once do not come back at once, and answers to an earlier life find nothing.</param>
+    /// <param name="endpoints">The number of endpoints, at least 1. Any node can serve any request.</param>
+    /// <param name="options">The timeouts and limits.</param>
+    /// <param name="port">The port through which the router reaches the nodes and its caller.</param>
+    /// <param name="random">
+    /// An unpredictably seeded generator. It keeps two clients that lose a node at the same time from reconnecting at the same time, and keeps responses to an
+    /// earlier incarnation from matching any request.
+    /// </param>
     public ClientRouter(int endpoints, ClientRouterOptions options, IClientPort port, DeterministicRandom random)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -50,16 +53,16 @@ public sealed partial class ClientRouter
         _home = new HomeCluster(options.DialTimeout);
     }
 
-    /// <summary>The node at the other end of the connection; none while there is no connection.</summary>
+    /// <summary>Gets the connected node, or <see cref="NodeId.None"/> while there is no connection.</summary>
     public NodeId Node { get; private set; }
 
-    /// <summary>The connection that the client works over; 0: none.</summary>
+    /// <summary>The connection that the client uses, or 0 if there is none.</summary>
     internal long Connection => _connection;
 
-    /// <summary>Requests under way or waiting.</summary>
+    /// <summary>Gets the number of requests that are in progress or waiting.</summary>
     public int Count => _session.Count + _reads.Count;
 
-    /// <summary>When <see cref="Tick"/> next has something to do; null: not before something happens.</summary>
+    /// <summary>Gets when <see cref="Tick"/> next has work to do, or null if it has none until the next input.</summary>
     public TimeSpan? NextDeadline
     {
         get
@@ -73,7 +76,7 @@ public sealed partial class ClientRouter
         }
     }
 
-    /// <summary>Starts a write. Given back exactly once, by its deadline at the latest.</summary>
+    /// <summary>Starts a write. It completes exactly once, no later than its deadline.</summary>
     /// <inheritdoc cref="SessionClient.Submit"/>
     public void Submit(ulong id, CommandBuffer command, TimeSpan deadline, TimeSpan now)
     {
@@ -87,14 +90,14 @@ public sealed partial class ClientRouter
     /// <inheritdoc cref="SessionClient.OperationOf"/>
     internal ulong? OperationOf(ulong attempt) => _session.OperationOf(attempt);
 
-    /// <summary>There are so many endpoints from now on.</summary>
+    /// <summary>Sets the number of endpoints.</summary>
     internal void SetEndpoints(int count)
     {
         _endpoints = count;
         _dialer.Resize(count);
     }
 
-    /// <summary>A dialled node has greeted, and said how long a payload it takes.</summary>
+    /// <summary>Handles a completed handshake with a dialed node, which has reported the maximum payload size that it accepts.</summary>
     public void OnConnected(long connection, NodeId node, TimeSpan now, int payloadBytesMax = int.MaxValue)
     {
         if (_isStopped || _connection != 0 || !_dialer.TryWin(connection, node))
@@ -115,11 +118,11 @@ public sealed partial class ClientRouter
         SendReads(now);
     }
 
-    /// <summary>The same as <see cref="OnConnected"/>, for a node that has said which directory it runs on, and of which history.</summary>
-    /// <returns>False: the node belongs to another cluster than the client has worked with, and the connection is closed.</returns>
+    /// <summary>Handles a completed handshake like <see cref="OnConnected"/>, for a node that has also reported its data directory and its lineage.</summary>
+    /// <returns>False if the node belongs to a different cluster than the one that the client has used, in which case the connection is closed.</returns>
     public bool OnGreeted(long connection, NodeId node, NodeIdentity directory, HistoryId history, TimeSpan now, int payloadBytesMax = int.MaxValue)
     {
-        // Up to one dial in three is out of turn, for an endpoint that the client was given.
+        // Up to one dial in three is out of the usual order, and goes to one of the client's configured endpoints.
         if (_connection == 0 && !_home.Admits(connection, dialsPerRound: _endpoints * 3 / 2, directory, history, now))
         {
             _port.HangUp(connection);
@@ -134,30 +137,37 @@ public sealed partial class ClientRouter
         return true;
     }
 
-    /// <summary>A node has named the members. If it is none of them it is left: it would answer eventual reads from a state that no write reaches.</summary>
-    /// <returns>False: the client has left it.</returns>
+    /// <summary>
+    /// Handles the member list from a node. If the node is not a member itself, the client disconnects unless it has only one endpoint, because the node would
+    /// serve eventual reads from a state that no write reaches.
+    /// </summary>
+    /// <returns>False if the client has disconnected from the node.</returns>
     public bool OnMembers(long connection, IReadOnlyList<MemberEndpoint> members, TimeSpan now)
     {
         ArgumentNullException.ThrowIfNull(members);
         if (connection != _connection) return true;
         _home.Learn(members);
 
-        // A full list may have been cut.
+        // A list of the maximum length may have been truncated.
         bool isOutsider = !_directory.IsNone && members.Count is > 0 and < ClientMembers.CountMax && members.All(member => member.Directory != _directory);
         if (!isOutsider || _endpoints == 1) return true;
         Leave(now);
         return false;
     }
 
-    /// <summary>A node has ended a watch because it stops, is cut off or has no room for it. It is left, unless it is the only endpoint.</summary>
+    /// <summary>
+    /// Handles a node that has ended a watch because it is stopping, is partitioned, or has no capacity for the watch. The client disconnects, unless this is
+    /// its only endpoint.
+    /// </summary>
     internal void OnUnfit(long connection, TimeSpan now)
     {
         if (connection == _connection && _endpoints > 1) Leave(now);
     }
 
     /// <summary>
-    /// A request that cannot wait for <see cref="ClientRouterOptions.SilenceTimeout"/> has had no answer for so long. The node is left if it has had all of that
-    /// time, and no leader has answered through it in the second half. A wait that is not much longer than a redial is no reason.
+    /// Handles a request that cannot wait for <see cref="ClientRouterOptions.SilenceTimeout"/>, and has had no response for the given time. The client
+    /// disconnects if it was connected to the node for all of that time, and no leader has responded through the node in the second half of it. A wait that is
+    /// not much longer than a redial is ignored.
     /// </summary>
     internal void LeaveIfSilent(TimeSpan unanswered, TimeSpan now)
     {
@@ -165,17 +175,20 @@ public sealed partial class ClientRouter
         if (_connectedAt <= now - unanswered && _lastServed < now - (unanswered / 2)) Leave(now);
     }
 
-    /// <summary>Whether the client works over this connection.</summary>
+    /// <summary>Returns true if this is the connection that the client uses.</summary>
     public bool Uses(long connection) => connection == _connection;
 
-    /// <summary>A connection did not come about, or is over: what was sent over it and not answered will not be.</summary>
+    /// <summary>Handles a connection that has failed or closed. Requests that were sent over it and have no response yet will not get one.</summary>
     public void OnClosed(long connection, TimeSpan now)
     {
         if (connection == _connection) OnLost(now);
         else _dialer.OnClosed(connection, now);
     }
 
-    /// <summary>A full node has said that it reads nothing more of the connection, so no unanswered attempt has been done. It is left.</summary>
+    /// <summary>
+    /// Handles a full node's notice that it reads nothing more from the connection, which means that no attempt without a response has been executed. The
+    /// client disconnects.
+    /// </summary>
     internal void OnTurnedAway(long connection, TimeSpan now)
     {
         if (connection != _connection) return;
@@ -183,7 +196,9 @@ public sealed partial class ClientRouter
         OnLost(now, CommandStatus.NoLeader);
     }
 
-    /// <summary>An attempt was answered. Answers over a connection that has been left are ignored: what they answer has been given up as unknown.</summary>
+    /// <summary>
+    /// Handles the response to an attempt. Responses over an abandoned connection are ignored, because their attempts have already been recorded as unknown.
+    /// </summary>
     public void OnResult(long connection, ulong attempt, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply, TimeSpan now)
     {
         if (connection != _connection) return;
@@ -194,7 +209,7 @@ public sealed partial class ClientRouter
         WatchForLeader(status, now);
     }
 
-    /// <summary>Lets time pass: dials, repeats, gives up what has come to its deadline, leaves a node that is of no use.</summary>
+    /// <summary>Advances time: dials, retries, fails requests whose deadline has expired, and disconnects from a node that is not usable.</summary>
     public void Tick(TimeSpan now)
     {
         if (_isStopped) return;
@@ -210,7 +225,7 @@ public sealed partial class ClientRouter
         if (_connection == 0) _dialer.Tick(now);
     }
 
-    /// <summary>Gives everything back to its user now, closes the session, and hangs up.</summary>
+    /// <summary>Completes all pending requests immediately, closes the session, and disconnects.</summary>
     public void Stop(TimeSpan now)
     {
         _isStopped = true;
@@ -223,8 +238,8 @@ public sealed partial class ClientRouter
     }
 
     /// <summary>
-    /// What an answer says of the cluster behind the node. A leader has answered, or none was found; null: it says nothing of that. An attempt that is unknown
-    /// says that none was found: a node whose messages do not reach the leader that it hears answers so for ever.
+    /// Returns true if a response shows that a leader has responded, false if no leader was found, and null if it shows neither. An unknown outcome counts as
+    /// no leader found, because a node that receives the leader's messages but cannot reach it would give that response forever.
     /// </summary>
     private static bool? ProofOf(CommandStatus status) => status switch
     {
@@ -245,8 +260,8 @@ public sealed partial class ClientRouter
     }
 
     /// <summary>
-    /// Writes back off, and would find a new leader long after its election. So one of them is repeated as often as a read, which costs the log nothing while
-    /// it is refused, and the first answer of a leader ends the wait of the others.
+    /// Writes use backoff, and so would find a new leader long after its election. One of them is therefore retried as often as a read, which costs the log
+    /// nothing while it is rejected. The first response from a leader ends the backoff of the others.
     /// </summary>
     private void WatchForLeader(CommandStatus status, TimeSpan now)
     {
@@ -262,7 +277,7 @@ public sealed partial class ClientRouter
         }
     }
 
-    /// <summary>When the node at the other end is of no use any more: it is silent, or finds no leader.</summary>
+    /// <summary>Returns the time at which the client should abandon the connected node, because it is silent or finds no leader.</summary>
     private TimeSpan LeaveAt()
     {
         TimeSpan at = TimeSpan.MaxValue;
@@ -284,7 +299,7 @@ public sealed partial class ClientRouter
         OnLost(now);
     }
 
-    /// <summary>What was sent over the connection and not answered may have been done (X4).</summary>
+    /// <summary>Handles the loss of the connection. Attempts that were sent over it and got no response may have been executed (X4).</summary>
     private void OnLost(TimeSpan now, CommandStatus ofUnanswered = CommandStatus.Unknown)
     {
         (_connection, Node, _leader) = (0, NodeId.None, NodeId.None);

@@ -2,39 +2,43 @@ using System.ComponentModel;
 
 namespace DEngine.Protocol.Client;
 
-/// <summary>Times and limits of a <see cref="ClientRouter"/>.</summary>
+/// <summary>The timeouts and limits of a <see cref="ClientRouter"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientRouterOptions
 {
-    /// <summary>Of the client's session.</summary>
+    /// <summary>Gets the options of the client's session.</summary>
     public SessionClientOptions Session { get; init; } = new();
 
-    /// <summary>Most reads that wait, 1 and up; more are refused as overloaded.</summary>
+    /// <summary>Gets the maximum number of pending reads, which must be at least 1. Further reads are rejected as overloaded.</summary>
     public int ReadsMax { get; init; } = 10_000;
 
-    /// <summary>A node that leaves requests unanswered and says nothing else for so long is left for another.</summary>
+    /// <summary>Gets how long a node may send nothing while requests are pending before the client switches to another.</summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// A node that finds no leader for so long is left for another, which may be on the majority's side. An only endpoint is never left for that.
+    /// Gets how long a node may find no leader before the client switches to another, which may be on the majority's side. A client with only one endpoint
+    /// never disconnects for this reason.
     /// </summary>
     public TimeSpan LeaderlessMax { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Wait before a read that a node could not serve is sent again.</summary>
+    /// <summary>Gets the delay before a read that a node could not serve is retried.</summary>
     public TimeSpan ReadRetryInterval { get; init; } = TimeSpan.FromMilliseconds(25);
 
-    /// <summary>An endpoint that has not greeted after so long has company: the next one is dialled beside it.</summary>
+    /// <summary>Gets how long the client waits for an endpoint's handshake before it also dials the next endpoint.</summary>
     public TimeSpan DialStagger { get; init; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>An endpoint that has not greeted after so long is given up.</summary>
+    /// <summary>Gets how long the client waits for an endpoint's handshake before it abandons that attempt.</summary>
     public TimeSpan DialTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>Most endpoints dialled at once, 1 and up.</summary>
+    /// <summary>Gets the maximum number of endpoints that are dialed concurrently, which must be at least 1.</summary>
     public int DialsMax { get; init; } = 4;
 
-    /// <summary>Wait before the next endpoint is dialled after one that failed; doubles with each failure, half of it up or down by chance.</summary>
+    /// <summary>
+    /// Gets the initial delay before the next endpoint is dialed after a failure. The delay doubles with each failure, and varies randomly by up to 50% in
+    /// either direction.
+    /// </summary>
     public TimeSpan RedialMin { get; init; } = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Where the doubling ends.</summary>
+    /// <summary>Gets the maximum redial delay, before the random variation.</summary>
     public TimeSpan RedialMax { get; init; } = TimeSpan.FromSeconds(1);
 }

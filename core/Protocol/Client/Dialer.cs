@@ -3,13 +3,17 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Protocol.Client;
 
 /// <summary>
-/// Finds a node that greets: endpoints in turn, from a random one on, a slow one in company of the next, after failures with pauses that grow. Pure.
+/// Finds a node that completes a handshake. It tries the endpoints in turn, starting at a random one. If an endpoint is slow, it dials the next one
+/// concurrently, and after failures it backs off exponentially. The class is pure.
 /// </summary>
 internal sealed class Dialer
 {
     private const int PauseDoublingsMax = 16;
 
-    /// <summary>Then a given endpoint has its turn: behind a tunnel or a proxy, none of the members that a node has named can be reached.</summary>
+    /// <summary>
+    /// After this many consecutive dials of learned endpoints, a configured endpoint is dialed. Behind a tunnel or a proxy, none of the members that a node has
+    /// reported may be reachable.
+    /// </summary>
     private const int LearnedInRowMax = 2;
 
     private readonly ClientRouterOptions _options;
@@ -36,7 +40,7 @@ internal sealed class Dialer
         _next = (int)_random.Next(endpoints);
     }
 
-    /// <summary>When <see cref="Tick"/> next has something to do.</summary>
+    /// <summary>When <see cref="Tick"/> next has work to do.</summary>
     public TimeSpan NextDeadline
     {
         get
@@ -68,7 +72,10 @@ internal sealed class Dialer
         _port.Dial(dial.Connection, endpoint);
     }
 
-    /// <summary>A handshake has succeeded: the other connections under way are closed. False: this one had been closed already.</summary>
+    /// <summary>
+    /// Accepts a connection whose handshake has succeeded, and closes the other connections in progress. Returns false if this connection had already been
+    /// closed.
+    /// </summary>
     public bool TryWin(long connection, NodeId node)
     {
         int won = _dials.FindIndex(dial => dial.Connection == connection);
@@ -84,20 +91,20 @@ internal sealed class Dialer
         return true;
     }
 
-    /// <summary>A connection did not come about, or is over.</summary>
+    /// <summary>Handles a connection attempt that has failed or closed.</summary>
     public void OnClosed(long connection, TimeSpan now)
     {
         int failed = _dials.FindIndex(dial => dial.Connection == connection);
         if (failed >= 0) OnFailed(failed, now);
     }
 
-    /// <summary>The connection that had been won is over: another one is needed, after a pause.</summary>
+    /// <summary>Schedules a new dial after a pause, because the established connection has ended.</summary>
     public void Restart(TimeSpan now) => _nextDial = now + NextPause();
 
-    /// <summary>A node leads, as another one says: its endpoint is dialled next, if it is known.</summary>
+    /// <summary>Dials the given leader's endpoint next, if that endpoint is known.</summary>
     public void Prefer(NodeId leader) => _preferred = leader;
 
-    /// <summary>A node has answered: whatever failed before is over.</summary>
+    /// <summary>Resets the backoff, because a node has responded.</summary>
     public void OnHeard() => _failures = 0;
 
     public void Resize(int endpoints)
@@ -106,7 +113,7 @@ internal sealed class Dialer
         _next %= endpoints;
     }
 
-    /// <summary>Lets everything go.</summary>
+    /// <summary>Closes all connections in progress.</summary>
     public void Stop()
     {
         foreach (Dial dial in _dials) _port.HangUp(dial.Connection);

@@ -2,8 +2,8 @@ using System.ComponentModel;
 
 namespace DEngine.Protocol.Client;
 
-/// <summary>The endpoints of a client: those that it was given, for good, and behind them the members that a node has named last.</summary>
-/// <param name="given">At least one.</param>
+/// <summary>The endpoints of a client: the configured ones, which are permanent, followed by the members that a node has most recently reported.</summary>
+/// <param name="given">The configured endpoints, at least one.</param>
 /// <param name="isSamePlace">Whether two endpoints have the same address.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EndpointList<TEndpoint>(IReadOnlyList<TEndpoint> given, Func<TEndpoint, TEndpoint, bool> isSamePlace)
@@ -14,7 +14,9 @@ public sealed class EndpointList<TEndpoint>(IReadOnlyList<TEndpoint> given, Func
 
     public TEndpoint this[int index] => index < given.Count ? given[index] : _learned[index - given.Count];
 
-    /// <summary>A node has named the members. One that knows none yet takes none away.</summary>
+    /// <summary>
+    /// Replaces the learned endpoints with the members that a node has reported. An empty list, from a node that knows no members yet, is ignored.
+    /// </summary>
     public void Learn(IReadOnlyCollection<TEndpoint> members, ClientRouter router)
     {
         if (members.Count == 0) return;

@@ -1,8 +1,8 @@
 namespace DEngine.Protocol.Client;
 
 /// <summary>
-/// When a client may repeat a login that has failed. The pause doubles with each refusal, because a node of 0.2.0 counts every repeat against the client's address,
-/// and forgives one in 5 s. One thread at a time.
+/// Decides when a client may retry a failed authentication. The delay doubles with each rejection, because a node of release 0.2.0 counts every retry against
+/// the client's address, and forgives only one every 5 s. Use it from one thread at a time.
 /// </summary>
 internal sealed class LoginBackoff
 {
@@ -17,6 +17,6 @@ internal sealed class LoginBackoff
 
     public void OnRefused(TimeSpan now) => (_dueAt, _pause) = (now + _pause, _pause < PauseMax ? 2 * _pause : PauseMax);
 
-    /// <summary>The node has not looked at the password, so it may be right.</summary>
+    /// <summary>Schedules a retry after the minimum delay. The node has not checked the password, so it may be correct.</summary>
     public void OnOverloaded(TimeSpan now) => _dueAt = now + PauseMin;
 }

@@ -4,29 +4,29 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Client;
 
-/// <summary>What to do about a read after a node has said something of it.</summary>
+/// <summary>Specifies what to do with a read after a node has responded to it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReadStep : byte
 {
-    /// <summary>It may be served.</summary>
+    /// <summary>The read may be served.</summary>
     Done = 0,
 
-    /// <summary>Ask again, after a pause.</summary>
+    /// <summary>Retry the read after a pause.</summary>
     Again = 1,
 
-    /// <summary>Over, without an answer.</summary>
+    /// <summary>The read has failed.</summary>
     Failed = 2,
 }
 
-/// <summary>When a read is asked again: one rule for a client inside the process and for one outside. Reads change nothing, so any may be repeated.</summary>
+/// <summary>Decides when a read is retried, with the same rule for in-process and remote clients. Reads change nothing, so any read may be retried.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ReadRetry
 {
-    /// <summary>Decides by what a node has said.</summary>
-    /// <param name="status">What it has said.</param>
-    /// <param name="isElsewhere">Whether another node can be asked: then one that stops is no end.</param>
-    /// <param name="deadline">When the read is given up.</param>
-    /// <param name="now">The instant of the answer.</param>
+    /// <summary>Returns the next step for a read, given a node's response.</summary>
+    /// <param name="status">The status that the node returned.</param>
+    /// <param name="isElsewhere">Whether another node can be tried, in which case a node that is stopping does not fail the read.</param>
+    /// <param name="deadline">The read's deadline.</param>
+    /// <param name="now">The time of the response.</param>
     public static ReadStep After(ReadStatus status, bool isElsewhere, TimeSpan deadline, TimeSpan now) => status switch
     {
         ReadStatus.Ready => ReadStep.Done,

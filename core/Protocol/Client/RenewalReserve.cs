@@ -5,8 +5,8 @@ using DEngine.Protocol.Quotas;
 namespace DEngine.Protocol.Client;
 
 /// <summary>
-/// A queue of writes that is full has a quarter more room for renewals of leases. Else a flood of puts would cost everyone's locks. A change of a quota may use
-/// that room too, because it is what ends the flood.
+/// Gives a full write queue a quarter more capacity for lease renewals, because otherwise a flood of puts would make everyone lose their locks. A quota change
+/// may use that capacity too, because it is what ends the flood.
 /// </summary>
 internal static class RenewalReserve
 {
@@ -16,10 +16,10 @@ internal static class RenewalReserve
         return StoreCommand.IsRenewal(command) || QuotaCommand.TryRead(command) is not null;
     }
 
-    /// <summary>A limit of requests or bytes, as it is for renewals.</summary>
+    /// <summary>Returns the higher limit on requests or bytes that applies to renewals.</summary>
     public static long With(long limit) => limit > long.MaxValue / 2 ? limit : limit + ((limit + 3) / 4);
 
-    /// <summary>Whether a queue refuses a command. An empty one takes any.</summary>
+    /// <summary>Returns true if a queue must reject a command. An empty queue accepts a command of any size.</summary>
     public static bool IsFull(int count, long bytes, int countMax, long bytesMax, int moreBytes, bool isRenewal) =>
         count >= (isRenewal ? With(countMax) : countMax) || (count > 0 && bytes + moreBytes > (isRenewal ? With(bytesMax) : bytesMax));
 }

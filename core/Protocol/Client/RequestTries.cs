@@ -3,43 +3,43 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Client;
 
-/// <summary>How one try of a request ended.</summary>
+/// <summary>Specifies how one attempt of a request ended.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum TryEnd : byte
 {
-    /// <summary>An answer that is final, good or bad.</summary>
+    /// <summary>The attempt got a final response, which may be a success or an error.</summary>
     Answered = 0,
 
-    /// <summary>A refusal that promises that nothing was done, and that may go away.</summary>
+    /// <summary>The attempt was rejected for a reason that may be transient, and is guaranteed to have had no effect.</summary>
     Refused = 1,
 
-    /// <summary>The endpoint was not reached: nothing was sent.</summary>
+    /// <summary>The endpoint could not be reached, so nothing was sent.</summary>
     NotSent = 2,
 
-    /// <summary>Sent, and no answer: the connection broke, or the time was over.</summary>
+    /// <summary>The attempt was sent but got no response, because the connection broke or the time ran out.</summary>
     Broken = 3,
 }
 
-/// <summary>What comes after a try.</summary>
+/// <summary>Specifies what to do after an attempt.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum TryStep : byte
 {
-    /// <summary>The answer is the result.</summary>
+    /// <summary>The response is the result.</summary>
     Done = 0,
 
-    /// <summary>Try again, at once.</summary>
+    /// <summary>Retry immediately.</summary>
     Again = 1,
 
-    /// <summary>Try again after the pause: every endpoint has had its turn.</summary>
+    /// <summary>Retry after a pause, because every endpoint has been tried.</summary>
     AgainLater = 2,
 
-    /// <summary>The request may have been carried out: read the present state before repeating it.</summary>
+    /// <summary>The request may have been executed. Read the current state before retrying it.</summary>
     Unknown = 3,
 }
 
 /// <summary>
-/// One request without a session, as the command line makes it over HTTP: which endpoint is asked, and whether it is repeated. What changes something is only
-/// repeated while it is certain that it has not been done: nothing but a session can tell a repeat from a second request. Pure.
+/// Decides which endpoint to use, and whether to retry, for one request without a session, such as the CLI sends over HTTP. A request that changes something is
+/// retried only while it is certain that it has not been executed, because only a session can distinguish a retry from a second request. The class is pure.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RequestTries
@@ -53,10 +53,10 @@ public sealed class RequestTries
     private readonly TimeSpan _deadline;
     private int _turn;
 
-    /// <param name="endpoints">How many there are; at least one.</param>
+    /// <param name="endpoints">The number of endpoints, at least 1.</param>
     /// <param name="changes">Whether the request changes anything.</param>
-    /// <param name="first">Which one is asked first, by place.</param>
-    /// <param name="deadline">No try begins from then on.</param>
+    /// <param name="first">The index of the endpoint to try first.</param>
+    /// <param name="deadline">The time from which no further attempt begins.</param>
     public RequestTries(int endpoints, bool changes, int first, TimeSpan deadline)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(endpoints, 1);
@@ -69,15 +69,15 @@ public sealed class RequestTries
 
     private int First { get; }
 
-    /// <summary>The endpoint that is asked next, unless an answer has named another; by place.</summary>
+    /// <summary>Gets the index of the endpoint to try next, unless a response has redirected to another.</summary>
     public int Endpoint => _turn % _endpoints;
 
-    /// <summary>Whether another try may begin.</summary>
+    /// <summary>Returns true if another attempt may begin.</summary>
     public bool MayBegin(TimeSpan now) => now < _deadline;
 
     /// <summary>
-    /// How long to wait for a sign of life of the endpoints before anything is sent: one that hangs must leave time to ask another. It doubles with each
-    /// round, for the way may be slow.
+    /// Returns how long to wait for an endpoint to respond before anything is sent, so that a hung endpoint leaves time to try another. The limit doubles with
+    /// each round, because the network may be slow.
     /// </summary>
     public TimeSpan PatienceWith(TimeSpan now)
     {
@@ -86,9 +86,9 @@ public sealed class RequestTries
         return share < most ? share : most;
     }
 
-    /// <summary>Decides what comes after a try.</summary>
-    /// <param name="end">How it ended.</param>
-    /// <param name="namesAnother">The answer has named the node to ask: no pause before that.</param>
+    /// <summary>Returns what to do after an attempt.</summary>
+    /// <param name="end">How the attempt ended.</param>
+    /// <param name="namesAnother">True if the response redirected to another node, which is then tried without a pause.</param>
     public TryStep After(TryEnd end, bool namesAnother = false)
     {
         switch (end)

@@ -3,7 +3,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Protocol.Client;
 
 /// <summary>
-/// Numbers a session's operations from 1, and holds those that are in flight. Their numbers span at most the session's window, so a ring replaces hashing.
+/// Assigns sequence numbers, starting at 1, to a session's operations, and holds the operations that are in flight. Their numbers span at most the session's
+/// window, so a ring buffer is used instead of a hash table.
 /// </summary>
 internal sealed class SequenceWindow<T>
     where T : class
@@ -17,7 +18,7 @@ internal sealed class SequenceWindow<T>
 
     public int Count { get; private set; }
 
-    /// <summary>Null if that number is not in flight.</summary>
+    /// <summary>Returns the operation with this sequence number, or null if it is not in flight.</summary>
     public T? Find(ulong sequence) => sequence >= Oldest && sequence < Next ? _ring[IndexOf(sequence)] : null;
 
     /// <returns>The operation's number.</returns>
@@ -53,7 +54,7 @@ internal sealed class SequenceWindow<T>
         (Oldest, Count) = (Next, 0);
     }
 
-    /// <summary>Numbers from 1 again, for a new session.</summary>
+    /// <summary>Restarts the numbering at 1, for a new session.</summary>
     public void Restart()
     {
         Invariant.Holds(Count == 0, "a new session has no operation in flight", Count, Next);

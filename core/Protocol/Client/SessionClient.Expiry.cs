@@ -2,15 +2,16 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Client;
 
-/// <content>What becomes of operations whose session the cluster has forgotten.</content>
+/// <content>Handles the operations of a session that has expired in the cluster.</content>
 public sealed partial class SessionClient
 {
-    /// <summary>Attempted in a session that is gone.</summary>
+    /// <summary>Returns whether the operation was attempted in a session that has since expired.</summary>
     private bool IsOrphan(Operation operation) => operation.Session != _sessionId;
 
     /// <summary>
-    /// The cluster has forgotten the session, so it can no longer tell repeats apart: nothing is attempted in it any more. The refusal is of one attempt; the
-    /// others under way are answered each for itself, because any of them may have been applied before the session went.
+    /// Handles a response that says the session has expired. The cluster can no longer detect duplicates in that session, so no further attempt uses it. The
+    /// rejection applies to only one attempt. Every other attempt in flight waits for its own response, because it may have been applied before the session
+    /// expired.
     /// </summary>
     private void OnSessionExpired(Operation refused)
     {
@@ -27,7 +28,7 @@ public sealed partial class SessionClient
         _sessionsInVain = _sessionIsOfUse ? 0 : _sessionsInVain + 1;
         _sessionIsOfUse = false;
 
-        // A list of its own: the refusal may come on the spot, while Tick goes through the shared one.
+        // Use a separate list, because the rejection may arrive synchronously while Tick is enumerating the shared list.
         List<Operation> attempted = [];
         _bySequence.CopyTo(attempted);
         _bySequence.Clear();
@@ -40,7 +41,10 @@ public sealed partial class SessionClient
         Advance();
     }
 
-    /// <summary>Between two attempts, and its session is gone: begins anew if none of its attempts can have been applied, else it is unknown.</summary>
+    /// <summary>
+    /// Resolves an operation whose session has expired and that has no attempt in flight. If none of its attempts can have been applied, it is queued for a new
+    /// session. Otherwise it completes with an unknown outcome.
+    /// </summary>
     private void Settle(Operation operation)
     {
         if (operation.MayBeApplied)
@@ -54,7 +58,9 @@ public sealed partial class SessionClient
         Wake(operation.Deadline);
     }
 
-    /// <summary>Gives up attempts of an expired session that were not answered in time: no later answer can tell their outcome.</summary>
+    /// <summary>
+    /// Gives up the operations of an expired session whose attempts got no response in time. They cannot be retried to find out their outcome.
+    /// </summary>
     private void ExpireOrphans()
     {
         foreach (Operation orphan in _orphans.ToArray())

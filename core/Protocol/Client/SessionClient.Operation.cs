@@ -1,6 +1,6 @@
 namespace DEngine.Protocol.Client;
 
-/// <content>What it knows of one operation, and of the session that it opens.</content>
+/// <content>The state that the client keeps for each operation, and for the registration of its session.</content>
 public sealed partial class SessionClient
 {
     private struct Registration
@@ -18,45 +18,47 @@ public sealed partial class SessionClient
 
         public CommandBuffer Command { get; } = command;
 
-        /// <summary>The command's buffer may be part of a log by now, and must not change any more.</summary>
+        /// <summary>Whether the command's buffer has been sent. If so, it may be part of a log by now, and must not be modified.</summary>
         public bool IsBufferSent { get; set; }
 
         public TimeSpan Deadline { get; } = deadline;
 
-        /// <summary>See <see cref="IsFenceOpen"/>; 0: none.</summary>
+        /// <summary>The fence that is passed to <see cref="IsFenceOpen"/> before each attempt, or 0 if the operation has none.</summary>
         public long Fence { get; init; }
 
         /// <summary>The counter that includes this operation until it is completed, if any.</summary>
         public OperationCounter? Counter { get; init; }
 
-        /// <summary>The session that it is attempted in; 0 before it is in one.</summary>
+        /// <summary>The session that the operation is attempted in, or 0 if it has not been assigned to one yet.</summary>
         public ulong Session { get; set; }
 
-        /// <summary>Its number in the session; 0 before it has one.</summary>
+        /// <summary>The operation's sequence number in its session, or 0 if it has none yet.</summary>
         public ulong Sequence { get; set; }
 
-        /// <summary>The attempt that is waited for; 0 between attempts.</summary>
+        /// <summary>The ID of the attempt that is in flight, or 0 between attempts.</summary>
         public ulong Attempt { get; set; }
 
-        /// <summary>How many attempts there were.</summary>
+        /// <summary>The number of attempts so far.</summary>
         public int Attempts { get; set; }
 
-        /// <summary>How many of them were answered Unknown.</summary>
+        /// <summary>The number of attempts whose response had the status Unknown.</summary>
         public int Unknowns { get; set; }
 
-        /// <summary>When the attempt counts as lost, or the next one is due.</summary>
+        /// <summary>The time at which the current attempt is considered lost or, between attempts, the time of the next attempt.</summary>
         public TimeSpan NextStep { get; set; }
 
         /// <summary>Whether an earlier attempt may have been applied, or may yet be.</summary>
         public bool MayBeApplied { get; set; }
 
-        /// <summary>The last answer has told it to wait for room.</summary>
+        /// <summary>Whether the last response told the operation to wait for memory or for a quota.</summary>
         public bool IsPutOff { get; set; }
 
-        /// <summary>The reply of the last answer, if that has told it to try again. The user gets it when the operation is given up.</summary>
+        /// <summary>
+        /// The encoded rejection in the last response, if that response asked for a retry. It is returned to the caller if the operation is given up.
+        /// </summary>
         public byte[]? LastRefusal { get; set; }
 
-        /// <summary>As if it had never been attempted.</summary>
+        /// <summary>Resets the session, the sequence number and the attempt counts, as if the operation had never been attempted.</summary>
         public void Reset() => (Session, Sequence, Attempts, Unknowns) = (0, 0, 0, 0);
     }
 }

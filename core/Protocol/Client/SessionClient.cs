@@ -7,16 +7,19 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Protocol.Client;
 
 /// <summary>
-/// A client's session: opens it in the log, numbers the operations, repeats attempts whose answer was lost, and so carries each operation through
-/// exactly once (thesis §6.3). Pure, like the node: time is handed in, messages go through a port. Used by the node itself, by the native client and by
-/// the simulated clients. One thread at a time.
+/// The client side of a session. It registers the session in the log, numbers the operations, and retries attempts whose response was lost, which gives each
+/// operation exactly-once semantics (thesis §6.3). Like the node, it does no I/O: time is passed in, and messages go through a port. The node itself, the
+/// native client and the simulated clients all use it. Not thread-safe.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class SessionClient
 {
     private const int BackoffDoublingsMax = 3;
 
-    /// <summary>What has been sent cannot be overtaken. So this is the most that a renewal waits behind.</summary>
+    /// <summary>
+    /// The number of command bytes in flight at which further commands are held back. A lease renewal cannot overtake commands that have already been sent, so
+    /// this limits how much data it waits behind.
+    /// </summary>
     private const int SentBytesMax = 32 << 20;
 
     private readonly SessionClientOptions _options;
@@ -25,10 +28,12 @@ public sealed partial class SessionClient
     private readonly Dictionary<ulong, Operation> _byAttempt = [];
     private readonly Queue<Operation> _queued = new();
 
-    /// <summary>These go first: what was certainly not applied in a session that is gone, and renewals of leases.</summary>
+    /// <summary>The operations that are sent first: lease renewals, and operations of an expired session that were definitely not applied.</summary>
     private readonly Queue<Operation> _again = new();
 
-    /// <summary>Attempts of a session that is gone: each waits for an answer of its own, and is attempted no more in that session.</summary>
+    /// <summary>
+    /// The operations that had an attempt in flight when their session expired. Each waits for its own response, and is not retried in that session.
+    /// </summary>
     private readonly List<Operation> _orphans = [];
     private readonly List<Operation> _sweep = [];
     private readonly HashSet<ulong> _cancelled = [];
@@ -42,9 +47,11 @@ public sealed partial class SessionClient
     private bool _sessionIsOfUse;
     private int _sessionsInVain;
 
-    /// <param name="options">Limits and times.</param>
-    /// <param name="port">The way to the cluster and back to the user.</param>
-    /// <param name="firstAttempt">Start of the attempt ids: unpredictable, so that answers to an earlier life find nothing.</param>
+    /// <param name="options">The limits and timeouts.</param>
+    /// <param name="port">Sends attempts to the cluster, and returns outcomes to the caller.</param>
+    /// <param name="firstAttempt">
+    /// The starting value for attempt IDs. It should be unpredictable, so that responses to an earlier incarnation match no attempt.
+    /// </param>
     public SessionClient(SessionClientOptions options, ISessionPort port, ulong firstAttempt)
     {
         _options = options;
@@ -52,10 +59,10 @@ public sealed partial class SessionClient
         _nextAttempt = firstAttempt;
     }
 
-    /// <summary>Operations under way or waiting their turn.</summary>
+    /// <summary>The number of operations that are in flight or queued.</summary>
     public int Count => _bySequence.Count + _orphans.Count + Waiting;
 
-    /// <summary>Bytes of their commands.</summary>
+    /// <summary>The total size in bytes of the commands that are in flight or queued.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>Whether an operation with this fence may be attempted now. A fence that has closed stays closed.</summary>
@@ -63,17 +70,20 @@ public sealed partial class SessionClient
 
     private int Waiting => _again.Count + _queued.Count;
 
-    /// <summary>When <see cref="Tick"/> next has something to do; null when nothing is under way.</summary>
+    /// <summary>The time at which <see cref="Tick"/> next has work to do, or null if there are no operations.</summary>
     public TimeSpan? NextDeadline => Count == 0 ? null : _nextCheck;
 
-    /// <summary>Starts an operation. Completed exactly once, by its deadline at the latest.</summary>
-    /// <param name="id">The user's; given back.</param>
-    /// <param name="command">Belongs to the session from now on.</param>
+    /// <summary>Starts an operation. It is completed exactly once, no later than its deadline.</summary>
+    /// <param name="id">The caller's ID for the operation, which is passed back on completion.</param>
+    /// <param name="command">The command. The session takes ownership of the buffer.</param>
     /// <param name="deadline">When to give up.</param>
-    /// <param name="now">The instant of the call.</param>
+    /// <param name="now">The current time.</param>
     public void Submit(ulong id, CommandBuffer command, TimeSpan deadline, TimeSpan now) => SubmitFenced(id, command, deadline, fence: 0, now);
 
-    /// <summary>The same with a fence: unless that is 0, the operation is given up in place of the first attempt that <see cref="IsFenceOpen"/> denies.</summary>
+    /// <summary>
+    /// Starts an operation that has a fence. Unless the fence is 0, <see cref="IsFenceOpen"/> is checked before each attempt, and the operation is given up as
+    /// soon as it returns false.
+    /// </summary>
     internal void SubmitFenced(ulong id, CommandBuffer command, TimeSpan deadline, long fence, TimeSpan now, OperationCounter? counter = null)
     {
         _now = now;
@@ -92,7 +102,7 @@ public sealed partial class SessionClient
         Advance();
     }
 
-    /// <summary>The user no longer waits for an operation that has not been given back: its deadline is the next <see cref="Tick"/>.</summary>
+    /// <summary>Cancels an operation that has not completed yet. The next <see cref="Tick"/> treats it as if its deadline had passed.</summary>
     public void Cancel(ulong id)
     {
         _cancelled.Add(id);
@@ -100,8 +110,8 @@ public sealed partial class SessionClient
     }
 
     /// <summary>
-    /// Frees the session's place in the cluster, unless operations are under way. One attempt: a session whose end is lost is evicted in time. The next
-    /// operation opens another one.
+    /// Closes the session to free its slot in the cluster, unless operations are pending. The request is sent only once, because if it is lost, the session is
+    /// eventually evicted anyway. The next operation opens a new session.
     /// </summary>
     public void Close(TimeSpan now)
     {
@@ -111,10 +121,13 @@ public sealed partial class SessionClient
         _port.Send(NewAttempt(), EntryKind.Command, closing, _now = now);
     }
 
-    /// <summary>The user's id of what an attempt under way is for; null: it opens or closes the session.</summary>
+    /// <summary>
+    /// Returns the caller's ID of the operation that an attempt in flight belongs to, or null if there is no such operation, as for an attempt that opens or
+    /// closes the session.
+    /// </summary>
     internal ulong? OperationOf(ulong attempt) => _byAttempt.GetValueOrDefault(attempt)?.Id;
 
-    /// <summary>An attempt was answered. Answers to attempts that are no longer waited for are ignored.</summary>
+    /// <summary>Handles the response to an attempt. Responses to attempts that are no longer awaited are ignored.</summary>
     public void OnResult(ulong attempt, CommandStatus status, ReadOnlySpan<byte> reply, TimeSpan now)
     {
         _now = now;
@@ -128,8 +141,9 @@ public sealed partial class SessionClient
     }
 
     /// <summary>
-    /// A leader is known (again): what waits for its next attempt need not wait any longer. A command whose outcome was unknown keeps its pause,
-    /// because copies of it may wait in that leader's queue. Otherwise connections that are lost again and again would fill a slow log.
+    /// Notifies the session that a leader is known, so operations that are waiting to retry can do so immediately. A command whose outcome was unknown more
+    /// than once keeps its backoff, because copies of it may be waiting in that leader's queue. Otherwise, repeatedly lost connections would fill a slow log
+    /// with duplicates.
     /// </summary>
     public void OnLeaderKnown(TimeSpan now)
     {
@@ -144,7 +158,7 @@ public sealed partial class SessionClient
         Wake(now);
     }
 
-    /// <summary>Like <see cref="OnLeaderKnown"/>, for one attempt only: its answer tells whether there is a leader again.</summary>
+    /// <summary>Ends the backoff like <see cref="OnLeaderKnown"/>, but for only one attempt, whose response shows whether there is a leader again.</summary>
     internal void Probe(TimeSpan now)
     {
         if (_registration is { IsNeeded: true, Attempt: 0, Unknowns: <= 1 }) _registration.NextStep = now;
@@ -153,19 +167,19 @@ public sealed partial class SessionClient
         Wake(now);
     }
 
-    /// <summary>Lets time pass: repeats attempts, gives up operations whose deadline has come.</summary>
+    /// <summary>Advances the time. Retries attempts, and gives up operations whose deadline has passed.</summary>
     public void Tick(TimeSpan now)
     {
         _now = now;
         if (now < _nextCheck) return;
 
-        // These first: what is given up below makes room in the window, and they would be sent.
+        // Expire the queued operations first. Giving up operations below frees space in the window, and expired ones would then be sent.
         Expire(_again);
         Expire(_queued);
         if (_registration.IsNeeded && now >= _registration.NextStep) RegisterOrDrop();
         foreach (Operation operation in SnapshotInOrder())
         {
-            // An attempt may be answered on the spot, so each one is looked up again.
+            // A response may arrive synchronously and change the window, so look up each operation again.
             if (_bySequence.Find(operation.Sequence) != operation) continue;
             if (IsOver(operation)) GiveUp(operation);
             else if (now >= operation.NextStep) Repeat(operation);
@@ -177,7 +191,7 @@ public sealed partial class SessionClient
         _nextCheck = EarliestStep();
     }
 
-    /// <summary>Gives everything back to its user now.</summary>
+    /// <summary>Completes all pending operations immediately.</summary>
     public void Stop(TimeSpan now)
     {
         _now = now;
@@ -205,17 +219,17 @@ public sealed partial class SessionClient
         return next;
     }
 
-    /// <summary>Something is due at <paramref name="instant"/>: <see cref="Tick"/> must not sleep past it.</summary>
+    /// <summary>Ensures that the next <see cref="Tick"/> is scheduled no later than <paramref name="instant"/>.</summary>
     private void Wake(TimeSpan instant) => _nextCheck = Min(_nextCheck, instant);
 
     private void Advance()
     {
-        // Attempts may be answered on the spot, which comes back here: the outermost call does all the work, so the stack stays flat.
+        // A synchronous response to an attempt re-enters this method. Only the outermost call does the work, so the stack does not grow.
         if (_advancing || Waiting == 0) return;
         _advancing = true;
         while (Waiting > 0)
         {
-            // The session may be opened, and refused again, on the spot: looked at afresh each time.
+            // The session may be opened, and expire again, synchronously, so check it in every iteration.
             if (_sessionId == 0)
             {
                 if (_registration.IsNeeded) break;
@@ -246,13 +260,16 @@ public sealed partial class SessionClient
         return true;
     }
 
-    /// <summary>The window spans from the oldest sequence under way: the cluster remembers replies for that many.</summary>
+    /// <summary>
+    /// Returns whether another operation may be sent. The window starts at the oldest sequence number in flight, because the cluster remembers only a window's
+    /// worth of replies.
+    /// </summary>
     private bool WindowHasRoom() =>
         _bySequence.Next - _bySequence.Oldest < (ulong)_options.WindowMax && (_again.Count > 0 || Bytes - _queuedBytes < SentBytesMax);
 
     /// <summary>
-    /// After sessions that were evicted before they were of any use the next one is opened later and later: with more clients than sessions they would
-    /// evict each other as fast as the log takes it.
+    /// Starts to register a session. If earlier sessions were evicted before any command was applied in them, the registration is delayed with exponential
+    /// backoff. Otherwise, with more clients than session slots, the clients would evict each other as fast as the log accepts entries.
     /// </summary>
     private void BeginRegistration()
     {
@@ -298,14 +315,14 @@ public sealed partial class SessionClient
             return;
         }
 
-        // A session that was opened and whose answer was lost is simply not used; it is evicted in time.
+        // If a session was opened but the response was lost, that session is never used, and is eventually evicted.
         _registration.Attempt = 0;
         if (status == CommandStatus.Unknown) _registration.Unknowns++;
         _registration.NextStep = _now + Backoff(_registration.Attempts, _registration.Unknowns);
         Wake(_registration.NextStep);
         if (status is not (CommandStatus.Overloaded or CommandStatus.StorageFull)) return;
 
-        // They would be refused as well, and at their deadline it would look like no leader.
+        // Fail the waiting operations now. They would be rejected too, and at their deadline they would misleadingly fail with NoLeader.
         for (int left = Waiting; left > 0 && TryTakeWaiting(out Operation? operation); left--)
             Complete(operation, status == CommandStatus.Overloaded ? OperationOutcome.Overloaded : OperationOutcome.StorageFull, reply);
     }
@@ -332,7 +349,7 @@ public sealed partial class SessionClient
 
     private void Repeat(Operation operation)
     {
-        // An attempt without an answer may have been applied; so may any attempt whose answer says so.
+        // An attempt that got no response may have been applied, just like one whose response was Unknown.
         if (operation.Attempt != 0) operation.MayBeApplied = true;
         Attempt(operation);
     }
@@ -341,7 +358,7 @@ public sealed partial class SessionClient
     {
         operation.Attempt = 0;
 
-        // What memory, disk or a quota has no room for must not hold up the window, for renewals and deletions still pass.
+        // An operation that lacks memory, disk space or quota must not block the window, because renewals and deletions can still succeed.
         bool waitsForRoom = RefusalCodec.CauseIn(status, reply) is RefusalCause.MemoryInUse or RefusalCause.RateQuota or RefusalCause.QuotaUndecided;
         bool isInTheWay = (waitsForRoom || status == CommandStatus.StorageFull) && (long)(_bySequence.Next - operation.Sequence) > _options.WindowMax / 2;
         operation.IsPutOff = status == CommandStatus.Overloaded && waitsForRoom && !isInTheWay;
@@ -353,7 +370,7 @@ public sealed partial class SessionClient
                 Finish(operation, OperationOutcome.Applied, reply);
                 break;
             case CommandStatus.Malformed:
-                // An earlier attempt may have met a node with other limits or state machines.
+                // An earlier attempt may have reached a node with different limits or state machines.
                 Finish(operation, operation.MayBeApplied ? OperationOutcome.Unknown : OperationOutcome.Malformed, reply);
                 break;
             case CommandStatus.Unknown:
@@ -407,7 +424,7 @@ public sealed partial class SessionClient
         Wake(operation.NextStep);
     }
 
-    /// <summary>What may have happened is unknown, and nothing else is (X4).</summary>
+    /// <summary>Completes an operation without a result. The outcome is Unknown if, and only if, the operation may have been applied (X4).</summary>
     private void GiveUp(Operation operation)
     {
         bool unknown = operation.MayBeApplied || operation.Attempt != 0;
@@ -451,8 +468,9 @@ public sealed partial class SessionClient
     }
 
     /// <summary>
-    /// Doubles from attempt to attempt: repeats must not be what keeps a slow cluster from catching up. An attempt whose fate is unknown may wait in the
-    /// leader's queue, where each repeat joins it: these go on doubling, as far as those that are not answered at all.
+    /// Returns the delay before the next attempt. It doubles with each attempt, so that retries do not keep a slow cluster from catching up. An attempt with an
+    /// unknown outcome may still be in the leader's queue, where each retry would join it. After such attempts, the delay therefore keeps doubling, up to the
+    /// timeout of attempts that get no response at all.
     /// </summary>
     private TimeSpan Backoff(int attempts, int unknowns)
     {
@@ -461,14 +479,14 @@ public sealed partial class SessionClient
     }
 
     /// <summary>
-    /// Doubles with each attempt. An attempt that is not answered in time is usually still in the leader's queue. A client that repeats it at a steady pace can
-    /// fill a slow log faster than its entries are committed, for ever.
+    /// Returns an interval that doubles with each attempt, at most <see cref="BackoffDoublingsMax"/> times. An attempt that times out is usually still in the
+    /// leader's queue. A client that retried at a constant rate could keep filling a slow log faster than its entries are committed.
     /// </summary>
     private static TimeSpan Longer(TimeSpan first, int attempts) => new(checked(first.Ticks * (1 << Math.Clamp(attempts - 1, 0, BackoffDoublingsMax))));
 
     private ulong NewAttempt()
     {
-        // 0 means "no attempt under way".
+        // 0 is reserved for "no attempt in flight".
         if (++_nextAttempt == 0) _nextAttempt = 1;
         return _nextAttempt;
     }

@@ -2,27 +2,33 @@ using System.ComponentModel;
 
 namespace DEngine.Protocol.Client;
 
-/// <summary>Limits and times of a <see cref="SessionClient"/>.</summary>
+/// <summary>The limits and timeouts of a <see cref="SessionClient"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SessionClientOptions
 {
     /// <summary>
-    /// Most operations under way at once; at most <c>SessionOptions.RememberedRepliesMax</c> of the cluster. More wait their turn.
+    /// The maximum number of operations in flight. It must not exceed the cluster's <c>SessionOptions.RememberedRepliesMax</c>. Further operations are queued.
     /// </summary>
     public int WindowMax { get; init; } = 1024;
 
-    /// <summary>Most operations under way and waiting; more are answered Overloaded at once.</summary>
+    /// <summary>The maximum number of operations that are in flight or queued. Further operations fail immediately with Overloaded.</summary>
     public int OperationsMax { get; init; } = 10_000;
 
-    /// <summary>Most bytes of their commands; more are answered Overloaded at once, but for a single one.</summary>
+    /// <summary>
+    /// The maximum total size in bytes of the commands that are in flight or queued. Further operations fail immediately with Overloaded, but a single command
+    /// may exceed the limit.
+    /// </summary>
     public long OperationBytesMax { get; init; } = 16 << 20;
 
     /// <summary>
-    /// Wait before the first repeat of an attempt that got nowhere; doubles up to eight times this, and further while attempts end unknown. A new leader
-    /// cuts it short, unless several have.
+    /// The delay before the first retry of a failed attempt. It doubles up to eight times this value, and further while attempts end with an unknown outcome. A
+    /// new leader ends the delay early, unless several attempts had an unknown outcome.
     /// </summary>
     public TimeSpan RetryInterval { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Wait for the answer to the first attempt before it counts as lost; doubles up to eight times this.</summary>
+    /// <summary>
+    /// How long to wait for the response to the first attempt before it is considered lost. The timeout doubles with each attempt, up to eight times this
+    /// value.
+    /// </summary>
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(3);
 }

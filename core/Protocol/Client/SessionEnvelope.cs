@@ -12,17 +12,21 @@ namespace DEngine.Protocol.Client;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct SessionEnvelope
 {
-    /// <summary>Bytes in front of the command.</summary>
+    /// <summary>The size in bytes of the header that precedes the command.</summary>
     public const int HeaderSize = 3 * sizeof(ulong);
 
-    /// <summary>The sequence of an envelope that <see cref="Closes"/>.</summary>
+    /// <summary>The sequence number of an envelope that closes its session (see <see cref="Closes"/>).</summary>
     public const ulong ClosingSequence = ulong.MaxValue;
 
-    /// <summary>A command within a session.</summary>
-    /// <param name="sessionId">What the RegisterSession entry was answered with; 0 for no session.</param>
-    /// <param name="sequence">Number of the request in its session: 1 and up, the same for every retry of it, never used for another.</param>
-    /// <param name="acknowledgedBelow">The client has the replies of all its sequences below this; at most <paramref name="sequence"/>.</param>
-    /// <param name="command">The state machine's.</param>
+    /// <summary>Creates an envelope for a command in a session.</summary>
+    /// <param name="sessionId">The ID from the reply to the RegisterSession entry, or 0 for no session.</param>
+    /// <param name="sequence">
+    /// The request's number in its session, starting at 1. It is the same for every retry, and is never used for another request.
+    /// </param>
+    /// <param name="acknowledgedBelow">
+    /// The client has received the replies for all sequence numbers below this one. It must not exceed <paramref name="sequence"/>.
+    /// </param>
+    /// <param name="command">The command for the state machine.</param>
     public SessionEnvelope(ulong sessionId, ulong sequence, ulong acknowledgedBelow, ReadOnlySpan<byte> command)
     {
         SessionId = sessionId;
@@ -31,30 +35,31 @@ public readonly ref struct SessionEnvelope
         Command = command;
     }
 
-    /// <summary>Index of the entry that opened the session; 0: none, so the command is applied as often as it is in the log.</summary>
+    /// <summary>The ID of the session, or 0 if there is none. Without a session, the command is applied as often as it appears in the log.</summary>
     public ulong SessionId { get; }
 
     /// <summary>Number of the request within its session, from 1; 0 without a session.</summary>
     public ulong Sequence { get; }
 
-    /// <summary>The client has the replies of all its sequences below this one and will not ask for them again; 0 and 1 both mean none.</summary>
+    /// <summary>
+    /// The client has received the replies for all sequence numbers below this one, and will not ask for them again. Both 0 and 1 acknowledge nothing.
+    /// </summary>
     public ulong AcknowledgedBelow { get; }
 
     public ReadOnlySpan<byte> Command { get; }
 
-    /// <summary>The client leaves: its session is forgotten, and nothing is applied.</summary>
+    /// <summary>Whether this envelope closes the session. The cluster then removes the session, and applies no command.</summary>
     public bool Closes => Sequence == ClosingSequence && Command.IsEmpty;
 
     /// <summary>Exact number of bytes that <see cref="Write(Span{byte})"/> needs.</summary>
     public int Size => checked(HeaderSize + Command.Length);
 
-    /// <summary>A command without a session: cheaper, and applied twice if it is proposed twice.</summary>
+    /// <summary>Creates an envelope without a session. This is cheaper, but a command that is proposed twice is applied twice.</summary>
     public static SessionEnvelope WithoutSession(ReadOnlySpan<byte> command) => new(0, 0, 0, command);
 
-    /// <summary>Reads an envelope. Total: any bytes give an answer and never an exception.</summary>
+    /// <summary>Reads an envelope. Never throws, whatever the input.</summary>
     /// <returns>
-    /// False when the bytes are no envelope: too short, a session without sequence or a sequence without session, an acknowledgement that covers the
-    /// request itself.
+    /// False if the bytes are too short, have a session without a sequence number or a sequence number without a session, or acknowledge the request itself.
     /// </returns>
     public static bool TryRead(ReadOnlySpan<byte> source, out SessionEnvelope envelope)
     {
@@ -87,7 +92,7 @@ public readonly ref struct SessionEnvelope
         destination.Advance(Write(destination.GetSpan(Size)));
     }
 
-    /// <summary>Writes only the first <see cref="HeaderSize"/> bytes, for a caller that encodes the command right behind them.</summary>
+    /// <summary>Writes only the first <see cref="HeaderSize"/> bytes, for a caller that encodes the command directly after them.</summary>
     public static void WriteHeader(Span<byte> destination, ulong sessionId, ulong sequence, ulong acknowledgedBelow)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(destination, sessionId);

@@ -4,11 +4,11 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Protocol.Client;
 
-/// <summary>What the log answers about a session itself, as 8 bytes; a reply to a command is its state machine's.</summary>
+/// <summary>Reads the 8-byte replies that concern a session itself. The reply to an applied command comes from its state machine instead.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class SessionReply
 {
-    /// <summary>Reads the reply to an <see cref="EntryKind.RegisterSession"/> entry. Total.</summary>
+    /// <summary>Reads the session ID from the reply to an <see cref="EntryKind.RegisterSession"/> entry. Never throws.</summary>
     public static bool TryReadSessionId(ReadOnlySpan<byte> reply, out ulong sessionId)
     {
         sessionId = 0;
@@ -16,8 +16,8 @@ public static class SessionReply
     }
 
     /// <summary>
-    /// Reads the reply to a command whose session is gone: every use of that session has an index below this one, so that a command which cannot have been
-    /// proposed below it has been applied in no copy. Total.
+    /// Reads the reply to a command whose session has expired. Every use of that session has a log index below <paramref name="index"/>. So if a command cannot
+    /// have been proposed below that index, no copy of it has been applied. Never throws.
     /// </summary>
     public static bool TryReadLastUseBefore(ReadOnlySpan<byte> reply, out long index) =>
         BinaryPrimitives.TryReadInt64LittleEndian(reply, out index) && reply.Length == sizeof(long) && index >= 0;

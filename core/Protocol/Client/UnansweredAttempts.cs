@@ -1,12 +1,12 @@
 namespace DEngine.Protocol.Client;
 
-/// <summary>Attempts that were sent over a connection and are not answered, in the order in which they were sent.</summary>
+/// <summary>Tracks the attempts that were sent over a connection and have no response yet, in the order in which they were sent.</summary>
 internal sealed class UnansweredAttempts
 {
     private readonly Queue<Sent> _order = new();
     private readonly HashSet<ulong> _waiting = [];
 
-    /// <summary>When the oldest of them was sent; null when all are answered.</summary>
+    /// <summary>The time at which the oldest pending attempt was sent, or null if none is pending.</summary>
     public TimeSpan? Oldest
     {
         get
@@ -29,7 +29,7 @@ internal sealed class UnansweredAttempts
 
     public void Remove(ulong attempt) => _waiting.Remove(attempt);
 
-    /// <summary>Takes the oldest one out.</summary>
+    /// <summary>Removes the oldest pending attempt. Returns false if there is none.</summary>
     public bool TryTake(out ulong attempt)
     {
         while (_order.TryDequeue(out Sent first))

@@ -5,8 +5,8 @@ using DEngine.Protocol.Services;
 namespace DEngine.Protocol.Client;
 
 /// <summary>
-/// An entry's payload with its layers opened: <c>[session][caller's mark][body]</c>. Any bytes can be unwrapped. Those that are no command, or have no readable
-/// session, have an empty body.
+/// An entry's payload, split into its layers: <c>[session][caller's mark][body]</c>. Any bytes can be unwrapped. The body is empty if the entry is not a
+/// command, or if its session header is unreadable.
 /// </summary>
 internal readonly struct UnwrappedCommand
 {
@@ -37,10 +37,10 @@ internal readonly struct UnwrappedCommand
 
     public ReadOnlyMemory<byte> Payload { get; }
 
-    /// <summary>It is a command, and its session's header can be read.</summary>
+    /// <summary>Whether the entry is a command with a readable session header.</summary>
     public bool HasEnvelope { get; }
 
-    /// <summary>Who sends the command, or opens the session.</summary>
+    /// <summary>The caller that sent the command or opened the session.</summary>
     public CallerMark Caller { get; }
 
     public SessionEnvelope Envelope => new(_sessionId, _sequence, _acknowledgedBelow, Marked);

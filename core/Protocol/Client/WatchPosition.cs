@@ -3,28 +3,33 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Protocol.Client;
 
-/// <summary>How far a client's watch has come, so that it goes on at any node without a gap or a repeat. Pure.</summary>
-/// <param name="asked">What the caller has asked for.</param>
+/// <summary>Tracks the position of a client's watch, so that it can resume on any node without losing or duplicating an event. Does no I/O.</summary>
+/// <param name="asked">The caller's original request.</param>
 internal sealed class WatchPosition(WatchRequest asked)
 {
     private HistoryId _history;
     private long _deliveredRevision;
 
-    /// <summary>What to ask a node for. Progress pins a watch "from now", and keeps an idle one ahead of compaction.</summary>
+    /// <summary>
+    /// The request that starts or resumes the watch on a node. It always asks for progress notifications, which fix the start revision of a watch "from now",
+    /// and keep an idle watch ahead of compaction.
+    /// </summary>
     public WatchRequest Next { get; private set; } = asked with { Options = asked.Options with { WithProgress = true } };
 
-    /// <summary>A node has sent a batch.</summary>
+    /// <summary>Whether any batch has been received.</summary>
     public bool HasBegun { get; private set; }
 
-    /// <summary>A node names its history. False: the watch has begun in another one, whose revisions mean nothing in this.</summary>
+    /// <summary>
+    /// Checks the lineage that a node reports. Returns false if the watch began in a different lineage, whose revisions are meaningless in this one.
+    /// </summary>
     public bool Admits(HistoryId history)
     {
         if (!_history.IsFormed) _history = history;
         return !history.IsFormed || (history.Root, history.Branch) == (_history.Root, _history.Branch);
     }
 
-    /// <summary>Moves behind a batch. Progress from before the position, as from a node that lags, moves nothing.</summary>
-    /// <returns>Whether the caller gets the batch.</returns>
+    /// <summary>Moves the position past a batch. A progress notification for an earlier revision, such as from a lagging node, does not move it.</summary>
+    /// <returns>True if the batch should be delivered to the caller.</returns>
     public bool Advance(WatchBatch batch)
     {
         HasBegun = true;

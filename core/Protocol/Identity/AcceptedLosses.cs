@@ -55,7 +55,7 @@ public readonly struct AcceptedLosses : IEquatable<AcceptedLosses>
     /// <inheritdoc/>
     public override string ToString() => string.Join(' ', _losses?.Select(loss => $"{loss.Kept} of {loss.Term}") ?? []);
 
-    /// <summary>Bytes that <see cref="Write"/> takes.</summary>
+    /// <summary>The number of bytes that <see cref="Write"/> writes.</summary>
     internal int Bytes => 1 + (All.Length * 3 * sizeof(long));
 
     /// <summary>Writes <c>[u8 losses]</c>, and for each <c>[i64 term][i64 term of the last entry kept][i64 its index]</c>.</summary>

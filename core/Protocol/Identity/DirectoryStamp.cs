@@ -21,10 +21,15 @@ public readonly record struct DirectoryStamp(
     NodeIdentity Directory, Incarnation Incarnation, HistoryId History, PastLives Past = default, AcceptedLosses Losses = default, uint ProtectsMs = 0,
     string? Address = null)
 {
-    /// <summary>What the node knows of logins. Peers take it from greetings only, and a change needs no new one.</summary>
+    /// <summary>
+    /// What the node knows about the cluster's authentication setting. Peers read it only from handshakes, and a change does not require a new handshake.
+    /// </summary>
     internal LoginRule Logins { get; init; }
 
-    /// <summary>The node's program reads an <see cref="Messages.Endorsement"/>. Release 0.5.0 has the same feature level, and drops a request with one.</summary>
+    /// <summary>
+    /// Whether the node's release can read an <see cref="Messages.Endorsement"/>. Release 0.5.0 has the same feature level, but drops a request that contains
+    /// one.
+    /// </summary>
     internal bool TakesEndorsements { get; init; }
 
     /// <summary>Whether the node's release can apply a batch of commands. Releases 0.5.0 and 0.6.0 have the same feature level, and halt on one.</summary>

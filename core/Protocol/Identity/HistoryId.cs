@@ -46,7 +46,7 @@ public readonly record struct HistoryId(ulong Backup, ulong Root, ulong Branch)
         ? "none"
         : IsFormed ? System.FormattableString.Invariant($"{Root:x16}.{Branch:x16}") : System.FormattableString.Invariant($"backup {Backup:x16}");
 
-    /// <summary>The finisher of SplitMix64: every bit of the argument moves every bit of the answer.</summary>
+    /// <summary>The SplitMix64 finalizer, in which every bit of the input affects every bit of the result.</summary>
     private static ulong Mix(ulong value)
     {
         value += 0x9E37_79B9_7F4A_7C15;

@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 
 namespace DEngine.Protocol.Log;
 
-/// <summary>The date as entries, snapshots and messages hold it: an <c>i64</c> of milliseconds since 1970 in UTC. 0 stands for no date.</summary>
+/// <summary>
+/// Encodes the date that entries, snapshots and messages store: an <c>i64</c> of milliseconds since 1970 in UTC. 0 means that there is no date.
+/// </summary>
 internal static class EntryDate
 {
     public const int Bytes = sizeof(long);
@@ -15,7 +17,7 @@ internal static class EntryDate
     /// <summary>Reads the date that a payload ends with.</summary>
     public static long ReadLast(ReadOnlySpan<byte> payload) => Clamp(BinaryPrimitives.ReadInt64LittleEndian(payload[^Bytes..]));
 
-    /// <summary>A copy of a payload that ends with a date.</summary>
+    /// <summary>Returns a copy of a payload with a date appended.</summary>
     public static byte[] Append(ReadOnlySpan<byte> payload, long dateMs)
     {
         byte[] dated = new byte[payload.Length + Bytes];

@@ -1,15 +1,15 @@
 namespace DEngine.Protocol.Log;
 
 /// <summary>
-/// Gives the short payloads of a log a place in shared arrays. An entry lives until a snapshot covers it, and the garbage collector would move an array for each
-/// entry twice in that time. A slab is never used again: the collector frees it with its last entry. One thread.
+/// Copies short log payloads into shared arrays (slabs). An entry lives until a snapshot covers it, and if each had its own array, the garbage collector would
+/// move that array twice in that time. A slab is never reused: the collector frees it together with its last entry. Not thread-safe.
 /// </summary>
 internal sealed class PayloadSlabs
 {
-    /// <summary>A payload of this length has an array of its own, in which the store can leave a large value.</summary>
+    /// <summary>A payload of at least this length gets its own array, in which the store can leave a large value.</summary>
     public const int OwnArrayBytesMin = 2 << 10;
 
-    /// <summary>Slabs grow up to this size, which is below that of the collector's large objects.</summary>
+    /// <summary>Slabs grow up to this size, which is below the threshold of the large object heap.</summary>
     private const int SlabBytesMax = 64 << 10;
 
     private byte[] _slab = [];

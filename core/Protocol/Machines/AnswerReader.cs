@@ -9,8 +9,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace DEngine.Protocol.Services;
 
 /// <summary>
-/// Reads a reply, a result or an event for a caller. System.Text.Json alone refuses a lone surrogate, and merges keys that are equal in the caller's culture.
-/// Any thread.
+/// Deserializes a reply, a result or an event for a caller. By itself, System.Text.Json rejects a lone surrogate, and merges keys that are equal in the
+/// caller's culture. Thread-safe.
 /// </summary>
 internal static class AnswerReader
 {
@@ -18,9 +18,9 @@ internal static class AnswerReader
 
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> ExactOptions = [];
 
-    /// <param name="json">As the state machine has written it.</param>
-    /// <param name="contract">Under the options of <see cref="ServiceJson.OfCaller"/>.</param>
-    /// <exception cref="JsonException">It does not fit the type.</exception>
+    /// <param name="json">The JSON as the state machine wrote it.</param>
+    /// <param name="contract">The type's contract, created with the options of <see cref="ServiceJson.OfCaller"/>.</param>
+    /// <exception cref="JsonException">The JSON does not match the type.</exception>
     public static T? Read<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> contract)
     {
         if (Ascii.IsValid(json) && !json.Contains((byte)'\\')) return JsonSerializer.Deserialize(json, contract);
@@ -30,7 +30,7 @@ internal static class AnswerReader
         }
         catch (Exception unfit) when (unfit is JsonException or InvalidOperationException or NotSupportedException or ArgumentException)
         {
-            // A converter knows neither references between values nor the number handling of its property.
+            // Fall back to the original contract, because a custom converter supports neither references between values nor its property's number handling.
             return JsonSerializer.Deserialize(json, contract);
         }
     }
@@ -42,7 +42,9 @@ internal static class AnswerReader
         return exact;
     }
 
-    /// <summary>The default order, as without a converter, unless that would merge keys.</summary>
+    /// <summary>
+    /// Returns null for the default comparer, which would also be used without a converter, or the ordinal comparer if the default one would merge keys.
+    /// </summary>
     private static StringComparer? OrderFor(List<string> keys) => new SortedSet<string>(keys).Count == keys.Count ? null : StringComparer.Ordinal;
 
     private abstract class Reading<T> : JsonConverter<T>

@@ -4,15 +4,18 @@ using System.Text.RegularExpressions;
 
 namespace DEngine.Protocol.Services;
 
-/// <summary>The texts in a state machine's JSON that System.Text.Json does not read by itself: those with a lone surrogate.</summary>
+/// <summary>Reads the strings in a state machine's JSON that System.Text.Json cannot read by itself, namely those with a lone surrogate.</summary>
 internal static class ExactText
 {
-    // The first item of a sorted collection may name its order. No key is written so: escapes are in upper case. A program of level 0.1 refuses the lone
-    // surrogate, so it cannot take these for keys.
+    // The first item of a sorted collection may name its sort order. No key is written this way, because escapes in keys are upper case. A release with feature
+    // level 0.1 rejects the lone surrogate, so it cannot mistake these marks for keys.
     public const string OrdinalMark = @"\udc00ordinal";
     public const string CultureMark = @"\udc00culture";
 
-    /// <summary>The reader refuses a lone surrogate. The escapes of JSON are among those of regular expressions.</summary>
+    /// <summary>
+    /// Reads a string that may contain a lone surrogate, which the JSON reader would reject. Such a string is unescaped as a regular expression, whose escapes
+    /// include all of JSON's.
+    /// </summary>
     public static string Read(ref Utf8JsonReader reader) =>
         reader.ValueIsEscaped && reader.ValueSpan.IndexOf("\\uD"u8) >= 0 ? Regex.Unescape(Encoding.UTF8.GetString(reader.ValueSpan)) : reader.GetString()!;
 

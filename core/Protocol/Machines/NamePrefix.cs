@@ -3,7 +3,9 @@ using System.Text;
 
 namespace DEngine.Protocol.Services;
 
-/// <summary>The names of state machines and their messages, and the prefix that stands for a state machine: <c>[FF FF FF FF][u8 length][name]</c>.</summary>
+/// <summary>
+/// Validates the names of state machines and their messages, and encodes the prefix that identifies a state machine: <c>[FF FF FF FF][u8 length][name]</c>.
+/// </summary>
 internal static class NamePrefix
 {
     public const int NameLengthMax = 64;
@@ -34,16 +36,16 @@ internal static class NamePrefix
 
     public static bool IsIn(ReadOnlySpan<byte> bytes) => bytes.Length > Mark.Length && bytes.StartsWith(Mark) && bytes.Length > Mark.Length + bytes[Mark.Length];
 
-    /// <summary>Returns whether the name is empty, in bytes that begin with a prefix.</summary>
+    /// <summary>Returns whether the name in the prefix is empty. The bytes must begin with a prefix.</summary>
     public static bool IsEmptyIn(ReadOnlySpan<byte> bytes) => bytes[Mark.Length] == 0;
 
-    /// <summary>The name of bytes that begin with a prefix.</summary>
+    /// <summary>Returns the name in the prefix. The bytes must begin with a prefix.</summary>
     public static string NameIn(ReadOnlySpan<byte> bytes) => Encoding.ASCII.GetString(bytes.Slice(Mark.Length + 1, bytes[Mark.Length]));
 
-    /// <summary>What follows the prefix of bytes that begin with one.</summary>
+    /// <summary>Returns the bytes after the prefix. The bytes must begin with a prefix.</summary>
     public static ReadOnlySpan<byte> After(ReadOnlySpan<byte> bytes) => bytes[(Mark.Length + 1 + bytes[Mark.Length])..];
 
-    /// <summary>The name of a type of command, query or event. This uses reflection, so callers keep the result.</summary>
+    /// <summary>Returns the message name of a command, query or event type. This uses reflection, so callers should cache the result.</summary>
     /// <exception cref="NotSupportedException">The name is not valid.</exception>
     public static string OfMessage(Type type)
     {

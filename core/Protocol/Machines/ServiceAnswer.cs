@@ -4,17 +4,19 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Protocol.Services;
 
-/// <summary>What a node says to a <see cref="ServiceRead"/>. On the wire: <c>[20][u8 kind][fields]</c>. No answer of the store begins so.</summary>
+/// <summary>
+/// A node's response to a <see cref="ServiceRead"/>. The wire format is <c>[20][u8 kind][fields]</c>. No response from the store begins with that byte.
+/// </summary>
 internal abstract record ServiceAnswer
 {
     private const byte Mark = 0x20;
 
-    // On the wire: never renumber.
+    // These values are sent on the wire, and must never change.
     private const byte ResultKind = 0, EventsKind = 1, FailureKind = 2;
 
     public static bool IsIn(ReadOnlySpan<byte> bytes) => bytes is [Mark, ..];
 
-    /// <summary>The result refers to the bytes. Null: they are no answer.</summary>
+    /// <summary>Parses a response, or returns null if the bytes are not a valid one. The result refers to the bytes without copying them.</summary>
     public static ServiceAnswer? TryRead(ReadOnlyMemory<byte> bytes)
     {
         var fields = new FieldReader(bytes);
@@ -48,7 +50,10 @@ internal abstract record ServiceAnswer
         protected override void Write(FieldWriter fields) => fields.Byte(ResultKind).Bytes(Json.Span);
     }
 
-    /// <summary>A page that a node has judged, so its status is never <see cref="EventPageStatus.Future"/>. Unless it is Ok, it goes on before the oldest event.</summary>
+    /// <summary>
+    /// A page that the node has already validated, so its status is never <see cref="EventPageStatus.Future"/>. Unless the status is Ok, its next position is
+    /// the one before the oldest event.
+    /// </summary>
     internal sealed record Events(EventPage Page) : ServiceAnswer
     {
         protected override void Write(FieldWriter fields)
@@ -60,10 +65,10 @@ internal abstract record ServiceAnswer
         }
     }
 
-    /// <summary>An exception on its way to a native client.</summary>
+    /// <summary>An exception, encoded for a native client.</summary>
     /// <param name="Code">One of <see cref="ErrorCodes"/>, or <see cref="HandlerThrew"/>.</param>
-    /// <param name="Message">For people. Of a handler that has thrown, it is like the body of <see cref="ServiceStatus.Failed"/>.</param>
-    /// <param name="IsOfThisNode">Another member can serve the request.</param>
+    /// <param name="Message">The human-readable message. If a handler threw, it has the same format as the body of <see cref="ServiceStatus.Failed"/>.</param>
+    /// <param name="IsOfThisNode">Whether the failure is specific to this node, so that another member can serve the request.</param>
     internal sealed record Failure(string Code, string Message, bool IsOfThisNode = false) : ServiceAnswer
     {
         public const string HandlerThrew = "apply_failed";

@@ -7,10 +7,12 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Protocol.Services;
 
-/// <summary>In the log: never renumber.</summary>
+/// <summary>The kind of a <see cref="ServiceCommand"/>. The values are stored in the log, and must never change.</summary>
 internal enum ServiceCommandKind : byte
 {
-    /// <summary>A call from the network. It is the only kind that a request may hold, and it is judged by its caller's rights.</summary>
+    /// <summary>
+    /// A call from the network. It is the only kind that a remote request may contain, and it is authorized against its caller's permissions.
+    /// </summary>
     RemoteCall = 1,
 
     /// <summary>A call by the application that embeds a node.</summary>
@@ -34,7 +36,7 @@ internal enum ServiceCommandKind : byte
 /// </summary>
 internal abstract record ServiceCommand
 {
-    /// <summary>Of an idempotency key, and of the key of a timer or a call, in UTF-8.</summary>
+    /// <summary>The maximum size in UTF-8 bytes of an idempotency key, and of a timer's or a call's key.</summary>
     public const int KeyBytesMax = 1024;
 
     public const int HandlersMax = 256;
@@ -46,14 +48,14 @@ internal abstract record ServiceCommand
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _scratch;
 
-    /// <summary>The body of the reply to an entry whose call has ended already, or whose failed command is gone.</summary>
+    /// <summary>The body of the reply to an entry that refers to a call which has already ended, or to a failed command which no longer exists.</summary>
     public static ReadOnlySpan<byte> TooLate => "too late"u8;
 
     protected abstract ServiceCommandKind Kind { get; }
 
-    /// <summary>Whether a command is one of these, with or without the mark of its caller in front.</summary>
-    /// <param name="command">Without its session.</param>
-    /// <param name="named">The prefix of the state machine and the body; if there is none, the whole command.</param>
+    /// <summary>Returns whether a command is a service command, with or without its caller's mark in front.</summary>
+    /// <param name="command">The command without its session header.</param>
+    /// <param name="named">The state machine's prefix followed by the body, or the whole command if it is not a service command.</param>
     public static bool TryFind(ReadOnlySpan<byte> command, out ReadOnlySpan<byte> named)
     {
         named = command;
@@ -63,7 +65,7 @@ internal abstract record ServiceCommand
         return true;
     }
 
-    /// <summary>Whether a command is one of these, and of a kind that no request from the network may hold.</summary>
+    /// <summary>Returns whether a command is a service command of a kind that a request from the network must not contain.</summary>
     public static bool IsOfNode(ReadOnlySpan<byte> command) =>
         TryFind(command, out ReadOnlySpan<byte> named) && NamePrefix.After(named) is [not (byte)ServiceCommandKind.RemoteCall, ..];
 
@@ -74,14 +76,16 @@ internal abstract record ServiceCommand
     /// <inheritdoc cref="Call.IsOfHandler"/>
     public static bool IsCallOfHandler(ReadOnlySpan<byte> body) => body is [(byte)ServiceCommandKind.HandlerCall, ..];
 
-    /// <summary>Whether a body may run a command that the service has kept: that of a timer, or the result of a call.</summary>
+    /// <summary>Returns whether a body may run a command that the service has stored: a timer's command, or the result of a call.</summary>
     public static bool IsForKept(ReadOnlySpan<byte> body) => body is [(byte)ServiceCommandKind.Fire or (byte)ServiceCommandKind.EndCall or (byte)ServiceCommandKind.Resolve, ..];
 
-    /// <summary>Whether a text can be a key: it is not empty, not too long, and comes back from UTF-8 unchanged.</summary>
+    /// <summary>Returns whether a string is a valid key: it is not empty, is not too long, and round-trips through UTF-8.</summary>
     public static bool IsKey(string key) =>
         key.Length > 0 && Utf8.FromUtf16(key, stackalloc byte[KeyBytesMax], out _, out _, replaceInvalidSequences: false) == OperationStatus.Done;
 
-    /// <summary>Reads a body. The result refers to its bytes. Null: they are malformed, or a <see cref="CommandBatch"/>.</summary>
+    /// <summary>
+    /// Parses a body, or returns null if it is malformed or is a <see cref="CommandBatch"/>. The result refers to the bytes without copying them.
+    /// </summary>
     public static ServiceCommand? TryRead(ReadOnlyMemory<byte> body)
     {
         if (CommandBatch.IsIn(body.Span)) return null;
@@ -135,14 +139,17 @@ internal abstract record ServiceCommand
         return fields.Bytes(Encoding.UTF8.TryGetBytes(text, bytes, out int length) ? bytes[..length] : Encoding.UTF8.GetBytes(text));
     }
 
-    /// <summary>A caller's command. It is answered by a <see cref="ServiceReply"/>.</summary>
+    /// <summary>A caller's command. Its reply is a <see cref="ServiceReply"/>.</summary>
     /// <param name="Message">The name under which the service has registered the command.</param>
-    /// <param name="IdempotencyKey">A repeat with this key by the same user gets the first reply; empty: none.</param>
+    /// <param name="IdempotencyKey">The idempotency key, or an empty string for none. A retry with the same key by the same user gets the first reply.</param>
     /// <param name="Json">The command.</param>
-    /// <param name="IsRemote">It has come over the network, so the service must expose it.</param>
+    /// <param name="IsRemote">Whether the command came over the network, in which case the service must expose it.</param>
     internal sealed record Call(string Message, string IdempotencyKey, ReadOnlyMemory<byte> Json, bool IsRemote) : ServiceCommand
     {
-        /// <summary>A handler of the service's events sends it. It passes the limits of events, keys and memory, or the handler that has to make room could never finish.</summary>
+        /// <summary>
+        /// Whether one of the service's event handlers sent the command. Such a command is exempt from the limits on events, keys and memory. Otherwise, a
+        /// handler that has to finish in order to free up space never could.
+        /// </summary>
         public bool IsOfHandler { get; init; }
 
         protected override ServiceCommandKind Kind => IsRemote ? ServiceCommandKind.RemoteCall : IsOfHandler ? ServiceCommandKind.HandlerCall : ServiceCommandKind.LocalCall;
@@ -150,7 +157,7 @@ internal abstract record ServiceCommand
         protected override void Write(FieldWriter fields) => WriteText(WriteText(fields, Message), IdempotencyKey).Bytes(Json.Span);
     }
 
-    /// <summary>Fires the earliest timer if that is due, and else does nothing. It names no timer, so a late copy can do no harm.</summary>
+    /// <summary>Fires the earliest timer if it has expired, and otherwise does nothing. It names no timer, so a late duplicate is harmless.</summary>
     internal sealed record Fire : ServiceCommand
     {
         protected override ServiceCommandKind Kind => ServiceCommandKind.Fire;
@@ -161,10 +168,10 @@ internal abstract record ServiceCommand
     }
 
     /// <summary>Gives the service the outcome of a call, if that call is still pending.</summary>
-    /// <param name="Message">The name of its request.</param>
-    /// <param name="Id">Of the call.</param>
-    /// <param name="Outcome">How it has ended.</param>
-    /// <param name="Body">The answer as JSON, or why it has failed as UTF-8.</param>
+    /// <param name="Message">The message name of the call's request.</param>
+    /// <param name="Id">Identifies the call.</param>
+    /// <param name="Outcome">How the call ended.</param>
+    /// <param name="Body">The response as JSON, or the reason for the failure as UTF-8.</param>
     internal sealed record EndCall(string Message, CallId Id, CallOutcome Outcome, ReadOnlyMemory<byte> Body) : ServiceCommand
     {
         protected override ServiceCommandKind Kind => ServiceCommandKind.EndCall;
@@ -172,9 +179,9 @@ internal abstract record ServiceCommand
         protected override void Write(FieldWriter fields) => WriteText(WriteText(fields, Message), Id.Key).Numbers(Id.Index, (long)Id.Origin).Byte((byte)Outcome).Bytes(Body.Span);
     }
 
-    /// <summary>An operator's order about a timer or a call's result whose command has thrown.</summary>
-    /// <param name="Index">Of the entry at which it has thrown.</param>
-    /// <param name="IsRetry">It runs again. False: it is dropped.</param>
+    /// <summary>An admin request to retry or drop a timer or a call result whose command threw an exception.</summary>
+    /// <param name="Index">The log index of the entry at which the command threw.</param>
+    /// <param name="IsRetry">True to run the command again, or false to drop it.</param>
     internal sealed record Resolve(long Index, bool IsRetry) : ServiceCommand
     {
         protected override ServiceCommandKind Kind => ServiceCommandKind.Resolve;
@@ -182,7 +189,7 @@ internal abstract record ServiceCommand
         protected override void Write(FieldWriter fields) => fields.Number(Index).Flags(IsRetry);
     }
 
-    /// <summary>Sets the bound of stored events, and adds the handlers that are new. It removes none.</summary>
+    /// <summary>Sets the limit on stored events, and adds any new handlers. It never removes a handler.</summary>
     internal sealed record Configure(long EventBytesMax, HandlerId[] Handlers) : ServiceCommand
     {
         protected override ServiceCommandKind Kind => ServiceCommandKind.Configure;
@@ -194,7 +201,7 @@ internal abstract record ServiceCommand
         }
     }
 
-    /// <summary>A handler has handled its events up to a number, or an operator has skipped them.</summary>
+    /// <summary>Records that a handler has handled its events up to a number, or that an operator has skipped them.</summary>
     /// <param name="Handler">See <see cref="HandlerId.ToString"/>.</param>
     /// <param name="Number">See <see cref="EventPosition.Number"/>.</param>
     internal sealed record Handled(string Handler, long Number) : ServiceCommand
@@ -204,7 +211,7 @@ internal abstract record ServiceCommand
         protected override void Write(FieldWriter fields) => WriteText(fields, Handler).Number(Number);
     }
 
-    /// <summary>An operator gives up the events that are kept for a handler.</summary>
+    /// <summary>An admin request to remove a handler, which releases the events that are retained for it.</summary>
     /// <param name="Handler">See <see cref="HandlerId.ToString"/>.</param>
     internal sealed record RemoveHandler(string Handler) : ServiceCommand
     {
@@ -214,17 +221,17 @@ internal abstract record ServiceCommand
     }
 }
 
-/// <summary>Names one call to the outside world. A key may be used again, and after a restore an index may, so an answer names all three.</summary>
-/// <param name="Key">The service's.</param>
-/// <param name="Index">Of the entry that has made the call.</param>
-/// <param name="Origin">The history and the term of that entry.</param>
+/// <summary>Identifies one external call. A key may be reused, and so may a log index after a restore, so an outcome names all three fields.</summary>
+/// <param name="Key">The key that the service gave the call.</param>
+/// <param name="Index">The log index of the entry that made the call.</param>
+/// <param name="Origin">Identifies the lineage and the term of that entry.</param>
 internal readonly record struct CallId(string Key, long Index, ulong Origin)
 {
-    /// <summary>Is before every call.</summary>
+    /// <summary>An ID that sorts before that of every call.</summary>
     public static CallId First { get; } = new("", 0, 0);
 }
 
-/// <summary>One handler of one type of event. A class that handles two types has two positions.</summary>
+/// <summary>Identifies one handler of one event type. A class that handles two event types has two positions.</summary>
 internal sealed record HandlerId(string Name, string Event)
 {
     /// <summary>The name that operators use, such as <c>Mailer:Sold</c>.</summary>

@@ -6,24 +6,24 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace DEngine.Protocol.Services;
 
-/// <summary>The JSON on which a state machine and its callers agree.</summary>
+/// <summary>The JSON serializer settings that a state machine and its callers share.</summary>
 internal static class ServiceJson
 {
     public const string CheckedAtStart = "A trimmed or native application passes the options of a generated context. What is trimmed away fails the read-back.";
 
-    /// <summary>How many objects and arrays of a state or a message may lie inside each other.</summary>
+    /// <summary>The maximum nesting depth of objects and arrays in a state or a message.</summary>
     public const int DepthMax = 256;
 
-    /// <summary>The options of an application that gives none; a new instance.</summary>
+    /// <summary>Creates the default options, for an application that provides none.</summary>
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]
     public static JsonSerializerOptions ByReflection() => new() { IncludeFields = true, Converters = { new JsonStringEnumConverter(allowIntegerValues: false) } };
 
     /// <summary>
-    /// The options of a caller. They write names as the state machine does, and read names in any case. They pass over members that they do not know, so a
+    /// Creates the options for a caller. They write names as the state machine does, and read names case-insensitively. They ignore unknown members, so a
     /// service can add to its replies and events before its callers are updated.
     /// </summary>
-    /// <param name="given">The application's options; null: by reflection.</param>
-    /// <param name="isPlain">All members are written, and nothing is checked. Otherwise messages are written for the log.</param>
+    /// <param name="given">The application's options, or null to use reflection.</param>
+    /// <param name="isPlain">True to write all members without any checks, or false to write messages in the form for the log.</param>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = CheckedAtStart)]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]
     public static JsonSerializerOptions OfCaller(JsonSerializerOptions? given, bool isPlain = false)
@@ -39,9 +39,9 @@ internal static class ServiceJson
         return options;
     }
 
-    /// <summary>An optional parameter is written only when it is used, so a version that adds one can run beside the version before.</summary>
-    /// <param name="type">Is changed.</param>
-    /// <param name="isIdentical">Tells apart values that are equal, such as 0 and 0.00; null: equal ones are the same.</param>
+    /// <summary>Omits optional parameters that have their default value, so that a version which adds one can run alongside the previous version.</summary>
+    /// <param name="type">The contract to modify.</param>
+    /// <param name="isIdentical">Distinguishes values that are equal but not identical, such as 0 and 0.00. If null, equal values count as identical.</param>
     [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The type is a struct, and no constructor is called.")]
     public static void LeaveOutDefaults(JsonTypeInfo type, Func<object?, object?, bool>? isIdentical)
     {
@@ -56,7 +56,7 @@ internal static class ServiceJson
             }
             else if (isIdentical is not null && isStruct && property.Get is not null)
             {
-                // JsonIgnoreCondition.WhenWritingDefault takes 0.00 for 0.
+                // JsonIgnoreCondition.WhenWritingDefault treats 0.00 as 0.
                 property.ShouldSerialize = (owner, value) => own(owner, value) || (Equals(value, zero) && !IsDefault(value, zero));
             }
         }
@@ -64,7 +64,10 @@ internal static class ServiceJson
         bool IsDefault(object? value, object? usual) => Equals(value, usual) && (isIdentical is null || isIdentical(value, usual));
     }
 
-    /// <summary>The serializer would write a derived object as its base type, and drop its other members without an error.</summary>
+    /// <summary>
+    /// Makes serialization throw if an object's type is derived from its declared type. The serializer would otherwise write it as the base type, and silently
+    /// drop its other members.
+    /// </summary>
     private static void RefuseDerived(JsonTypeInfo type)
     {
         if (type is not { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null, Type.IsSealed: false }) return;

@@ -7,13 +7,13 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Protocol.Services;
 
 /// <summary>
-/// A question about a service, which one node answers with a <see cref="ServiceAnswer"/>. From wire version 4 on it may be attached to a query's frame:
-/// <c>[20][name of the service][u8 kind][fields]</c>. No query of the store begins so.
+/// A read request for a service, to which one node responds with a <see cref="ServiceAnswer"/>. From wire version 4 on, it may be attached to a query's frame:
+/// <c>[20][name of the service][u8 kind][fields]</c>. No store query begins with that byte.
 /// </summary>
 /// <param name="Service">The name of the state machine.</param>
 internal abstract record ServiceRead(string Service)
 {
-    /// <summary>Of the JSON of a query's result.</summary>
+    /// <summary>The maximum size of a query result's JSON.</summary>
     public const int ResultBytesMax = 4 << 20;
 
     /// <summary>The longest that one request waits for an event.</summary>
@@ -21,15 +21,15 @@ internal abstract record ServiceRead(string Service)
 
     private const byte Mark = 0x20;
 
-    // On the wire: never renumber.
+    // These values are sent on the wire, and must never change.
     private const byte QueryKind = 0, EventsKind = 1, NewestKind = 2, RefusalKind = 3;
 
-    /// <summary>How the node makes sure that it is current before it answers; null: as the caller chooses.</summary>
+    /// <summary>The consistency with which the node confirms that it is current before it responds, or null if the caller chooses it.</summary>
     public virtual ReadConsistency? Confirmation => null;
 
     public static bool IsIn(ReadOnlySpan<byte> bytes) => bytes is [Mark, ..];
 
-    /// <summary>The result refers to the bytes. Null: they are no question.</summary>
+    /// <summary>Parses a request, or returns null if the bytes are not a valid one. The result refers to the bytes without copying them.</summary>
     public static ServiceRead? TryRead(ReadOnlyMemory<byte> bytes)
     {
         var fields = new FieldReader(bytes);
@@ -68,22 +68,24 @@ internal abstract record ServiceRead(string Service)
 
     protected abstract void Write(FieldWriter fields);
 
-    /// <summary>Runs the handler of a query. The answer is its result.</summary>
+    /// <summary>Runs the handler of a query, and returns its result.</summary>
     internal sealed record Query(string Service, string Message, ReadOnlyMemory<byte> Json) : ServiceRead(Service)
     {
         protected override void Write(FieldWriter fields) => WriteName(fields.Byte(QueryKind), Message).Bytes(Json.Span);
     }
 
-    /// <summary>The answer is a page of the events after a position. If there are none yet, the node waits for one.</summary>
+    /// <summary>Requests a page of the events after a position. If there are none yet, the node waits for one.</summary>
     internal sealed record Events(string Service, EventPosition After, TimeSpan Wait) : ServiceRead(Service)
     {
-        /// <summary>A remote reader must not go on waiting at a node that is cut off. A lease proves enough, and spares the leader a round.</summary>
+        /// <summary>
+        /// A remote reader must not keep waiting on a partitioned node. A lease read is enough to rule that out, and saves the leader a heartbeat round.
+        /// </summary>
         public override ReadConsistency? Confirmation => ReadConsistency.Lease;
 
         protected override void Write(FieldWriter fields) => WritePosition(fields.Byte(EventsKind), After).Number((long)Wait.TotalMilliseconds);
     }
 
-    /// <summary>The answer is an empty page, which has the position of the last event.</summary>
+    /// <summary>Requests the position of the latest event, which is returned in an empty page.</summary>
     internal sealed record Newest(string Service) : ServiceRead(Service)
     {
         public override ReadConsistency? Confirmation => ReadConsistency.Linearizable;
@@ -91,12 +93,18 @@ internal abstract record ServiceRead(string Service)
         protected override void Write(FieldWriter fields) => fields.Byte(NewestKind);
     }
 
-    /// <summary>Asks why a command was refused, because the refusal of a release before 0.5 names no cause. The answer is the failure, or an empty result if the node knows no cause.</summary>
+    /// <summary>
+    /// Asks why a command was rejected, because releases before 0.5 do not report a cause. The response is the failure, or an empty result if the node knows no
+    /// cause.
+    /// </summary>
     internal sealed record Refusal(string Service, string Message, bool HasKey, ReadOnlyMemory<byte> Json, OperationOutcome Outcome) : ServiceRead(Service)
     {
         public override ReadConsistency? Confirmation => ReadConsistency.Eventual;
 
-        /// <summary>A service is overloaded only by idempotency keys. Under any other overload the question would add to the load.</summary>
+        /// <summary>
+        /// Whether it is worth asking for the cause. A service itself reports an overload only because of idempotency keys, and under any other overload, this
+        /// request would only add to the load.
+        /// </summary>
         public bool MayHaveCause =>
             Outcome is OperationOutcome.Malformed or OperationOutcome.NoLeader or OperationOutcome.StorageFull || (Outcome == OperationOutcome.Overloaded && HasKey);
 

@@ -3,23 +3,27 @@ using System.Text;
 
 namespace DEngine.Protocol.Services;
 
-/// <summary>In sessions and on the wire: never renumber.</summary>
+/// <summary>The status of a <see cref="ServiceReply"/>. The values are stored in sessions and sent on the wire, and must never change.</summary>
 internal enum ServiceStatus : byte
 {
     /// <summary>The body is the reply, as JSON.</summary>
     Ok = 0,
 
-    /// <summary>The command has thrown, and changed nothing. The body is the name of the exception, and then ": " and its message if that is known.</summary>
+    /// <summary>
+    /// The command threw an exception, and changed nothing. The body is the exception's name, followed by ": " and its message if that is known.
+    /// </summary>
     Failed = 1,
 
-    /// <summary>The command is committed, but the replica has halted. It takes effect unless it is skipped. The body says so.</summary>
+    /// <summary>
+    /// The command is committed, but the replica has halted. It will take effect unless it is skipped. The body is a message that explains this.
+    /// </summary>
     Deferred = 2,
 
-    /// <summary>The idempotency key was used for another command, which was applied. This one has not run.</summary>
+    /// <summary>The idempotency key was already used for a different command, which was applied. This command did not run.</summary>
     KeyReused = 3,
 }
 
-/// <summary>The answer to a <see cref="ServiceCommand"/>: <c>[20][u8 status][body]</c>. No reply of the store begins so.</summary>
+/// <summary>The reply to a <see cref="ServiceCommand"/>: <c>[20][u8 status][body]</c>. No reply from the store begins with that byte.</summary>
 internal readonly record struct ServiceReply(ServiceStatus Status, ReadOnlyMemory<byte> Body)
 {
     public const int HeaderSize = 2;
@@ -31,7 +35,10 @@ internal readonly record struct ServiceReply(ServiceStatus Status, ReadOnlyMemor
     /// <summary>See <see cref="ServiceCommand.TooLate"/>.</summary>
     public bool IsTooLate => Status == ServiceStatus.Ok && Body.Span.SequenceEqual(ServiceCommand.TooLate);
 
-    /// <summary>Null: the store has answered. Either the caller's rights were lacking, or the leader runs a release without services.</summary>
+    /// <summary>
+    /// Parses a reply, or returns null if it came from the store instead. That happens if the caller lacked permission, or if the leader runs a release without
+    /// services.
+    /// </summary>
     public static ServiceReply? TryRead(ReadOnlyMemory<byte> bytes) =>
         bytes.Span is [Mark, <= (byte)ServiceStatus.KeyReused and var status, ..] ? new ServiceReply((ServiceStatus)status, bytes[HeaderSize..]) : null;
 

@@ -35,10 +35,10 @@ internal sealed class TextDictionaries
     public static bool Includes(Type type) =>
         type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ImmutableSortedDictionary<,>) && type.GenericTypeArguments[0] == typeof(string);
 
-    /// <param name="order">Null: the default.</param>
+    /// <param name="order">The key comparer, or null for the default one.</param>
     public IDictionary Empty(IComparer<string>? order) => (IDictionary)_withComparers.Invoke(_empty, [order])!;
 
-    /// <exception cref="ArgumentException">A key is there already, with another value.</exception>
+    /// <exception cref="ArgumentException">A key already exists with a different value.</exception>
     public IDictionary Append(IDictionary dictionary, List<KeyValuePair<string, object?>> items)
     {
         var builder = (IDictionary)_toBuilder.Invoke(dictionary, null)!;

@@ -4,31 +4,33 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Members;
 
-/// <summary>What an order asks for. On the wire: never renumber.</summary>
+/// <summary>The kind of an admin request. The values are sent on the wire, and must never change.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum OrderKind : byte
 {
     /// <summary>An operator adds a node as a learner, or gives a member its new address.</summary>
     Join = 1,
 
-    /// <summary>A node asks to be added as a learner. Refused if it has been removed.</summary>
+    /// <summary>A node asks to be added as a learner. The request is rejected if the node has been removed.</summary>
     JoinSelf = 2,
 
-    /// <summary>Learners become voters and members leave, in one change.</summary>
+    /// <summary>Promotes learners to voters and removes members, in a single membership change.</summary>
     Change = 3,
 
-    /// <summary>The node is to lead.</summary>
+    /// <summary>Transfers leadership to the node.</summary>
     Transfer = 4,
 
-    /// <summary>Any other voter is to lead in place of the node.</summary>
+    /// <summary>Transfers leadership from the node to any other voter.</summary>
     StepDown = 5,
 }
 
-/// <summary>What the members, or their leader, are to become. It names a state and not a step, so it may be given again. Immutable.</summary>
+/// <summary>
+/// An admin request to change the membership or the leader. It describes the desired state instead of a step, so it is safe to retry. Immutable.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberOrder
 {
-    /// <summary>So many nodes may be promoted in one order, and as many removed.</summary>
+    /// <summary>The maximum number of nodes that one request may promote, and also the maximum number that it may remove.</summary>
     public const int NodesMax = 16;
 
     internal const int BytesMax = BodyReader.AddressBytesMax + (2 * NodesMax * sizeof(uint));
@@ -39,22 +41,22 @@ public sealed record MemberOrder
     private MemberOrder(OrderKind kind, NodeId node, string? address, NodeId[] promoted, NodeId[] removed) =>
         (Kind, Node, Address, _promoted, _removed) = (kind, node, address, promoted, removed);
 
-    /// <summary>What it asks for.</summary>
+    /// <summary>The kind of change that is requested.</summary>
     public OrderKind Kind { get; }
 
-    /// <summary>The node that joins, is to lead, or is to step down.</summary>
+    /// <summary>The node that should join, become the leader or step down.</summary>
     public NodeId Node { get; }
 
-    /// <summary>Where the node that joins is reached; null: where it says.</summary>
+    /// <summary>The address of the joining node, or null to use the address that the node itself reports.</summary>
     public string? Address { get; }
 
-    /// <summary>Learners that become voters.</summary>
+    /// <summary>The learners to promote to voters.</summary>
     public ReadOnlySpan<NodeId> Promoted => _promoted;
 
-    /// <summary>Members that leave.</summary>
+    /// <summary>The members to remove.</summary>
     public ReadOnlySpan<NodeId> Removed => _removed;
 
-    /// <summary>It names the nodes that its kind needs, none of them twice, and not too many.</summary>
+    /// <summary>Whether the request names the nodes that its kind requires, without duplicates and within <see cref="NodesMax"/>.</summary>
     public bool IsWellFormed
     {
         get
@@ -80,7 +82,7 @@ public sealed record MemberOrder
     public static MemberOrder Transfer(NodeId node) => new(OrderKind.Transfer, node, null, [], []);
 
     /// <inheritdoc cref="OrderKind.StepDown"/>
-    /// <param name="leader">None: the first leader that answers.</param>
+    /// <param name="leader">The leader that should step down, or None for the first leader that responds.</param>
     public static MemberOrder StepDown(NodeId leader) => new(OrderKind.StepDown, leader, null, [], []);
 
     public bool Equals(MemberOrder? other) =>

@@ -4,90 +4,98 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Members;
 
-/// <summary>How far an order is. On the wire: never renumber.</summary>
+/// <summary>The status of an admin request. The values are sent on the wire, and must never change.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum OrderStatus : byte
 {
-    /// <summary>Waits: the node that was asked does not lead. It names the leader, if it knows one.</summary>
+    /// <summary>The request is pending because the node that received it is not the leader. The response names the leader, if it is known.</summary>
     NoLeader = 0,
 
-    /// <summary>Waits: a quorum has yet to confirm the leader.</summary>
+    /// <summary>The request is pending until a quorum confirms the leader.</summary>
     Confirming = 1,
 
-    /// <summary>Waits: the request's token is not known. Another copy of the request may have used it.</summary>
+    /// <summary>The request is pending because its token is unknown. A duplicate of the request may have used the token.</summary>
     Expired = 2,
 
-    /// <summary>Waits: the leader has proposed the change, or begun to hand over.</summary>
+    /// <summary>The request is pending. The leader has proposed the change, or has started the leadership transfer.</summary>
     Begun = 3,
 
-    /// <summary>Waits: another change of the members or a transfer is under way.</summary>
+    /// <summary>The request is pending because another membership change or a leadership transfer is in progress.</summary>
     Busy = 4,
 
-    /// <summary>Waits: the node has not answered since the order was given.</summary>
+    /// <summary>The request is pending because the node has not responded since the request was made.</summary>
     NotHeard = 5,
 
-    /// <summary>Waits: the node is too far behind, or does not count.</summary>
+    /// <summary>The request is pending because the node lags too far behind, or does not count toward a quorum.</summary>
     NotCaughtUp = 6,
 
-    /// <summary>Waits: too few of the voters that would remain have answered.</summary>
+    /// <summary>The request is pending because too few of the remaining voters have responded.</summary>
     NoQuorum = 7,
 
-    /// <summary>Waits: the node that is to be promoted is no member, and may be about to join.</summary>
+    /// <summary>The request is pending because the node to promote is not a member. It may be about to join.</summary>
     NotJoined = 8,
 
-    /// <summary>It is as ordered, and committed.</summary>
+    /// <summary>The requested state has been reached, and is committed.</summary>
     Done = 32,
 
-    /// <summary>Refused: the node is no member.</summary>
+    /// <summary>The request is rejected because the node is not a member.</summary>
     NotMember = 33,
 
-    /// <summary>Refused: a learner cannot lead.</summary>
+    /// <summary>The request is rejected because a learner cannot be the leader.</summary>
     NotVoter = 34,
 
-    /// <summary>Refused: the learner is never to vote.</summary>
+    /// <summary>The request is rejected because the learner is read-only, and must never vote.</summary>
     ReadOnly = 35,
 
-    /// <summary>Refused: no other voter with data is left, or witnesses would be a majority.</summary>
+    /// <summary>The request is rejected because no other voter with data would remain, or because witnesses would form a majority.</summary>
     LastVoter = 36,
 
-    /// <summary>Refused: a member has the number, at the address that the answer names.</summary>
+    /// <summary>The request is rejected because a member already has this node ID. The response contains that member's address.</summary>
     NumberTaken = 37,
 
-    /// <summary>Refused: the member that the answer names has the address.</summary>
+    /// <summary>The request is rejected because a member already has this address. The response names that member.</summary>
     AddressTaken = 38,
 
-    /// <summary>Refused: the node gives another address as its own, which the answer names.</summary>
+    /// <summary>The request is rejected because the node reports a different address as its own. The response contains that address.</summary>
     OtherAddress = 39,
 
-    /// <summary>Refused: the node has been removed, and only an operator adds it again.</summary>
+    /// <summary>The request is rejected because the node has been removed, and only an operator can add it again.</summary>
     WasRemoved = 40,
 
-    /// <summary>Refused: a witness cannot lead.</summary>
+    /// <summary>The request is rejected because a witness cannot be the leader.</summary>
     Witness = 41,
 
-    /// <summary>Refused: the node's program does not know the cluster's feature level, which the answer names. From level 0.2 on.</summary>
+    /// <summary>
+    /// The request is rejected because the node's release does not support the cluster's feature level. The response contains that level. Used from level 0.2
+    /// on.
+    /// </summary>
     Outdated = 42,
 
-    /// <summary>Refused: authentication is on, and the node that was asked has no users to check its caller by. From level 0.2 on.</summary>
+    /// <summary>
+    /// The request is rejected because authentication is enabled, and the node that received it has no users to check the caller against. Used from level 0.2
+    /// on.
+    /// </summary>
     Unchecked = 43,
 
-    /// <summary>Refused: the caller's user is gone, or has another password. Only for a request that names its caller.</summary>
+    /// <summary>
+    /// The request is rejected because the caller's user has been deleted, or its password has changed. Used only for a request that names its caller.
+    /// </summary>
     Unauthenticated = 44,
 
-    /// <summary>Refused: the caller lacks the role root. Only for a request that names its caller.</summary>
+    /// <summary>The request is rejected because the caller lacks the root role. Used only for a request that names its caller.</summary>
     Denied = 45,
 }
 
-/// <summary>What a node says about an order.</summary>
-/// <param name="Status">How far it is.</param>
-/// <param name="Node">The node that the status is about; none: no single one.</param>
-/// <param name="Address">That node's, where the status says so.</param>
+/// <summary>A node's response to an admin request.</summary>
+/// <param name="Status">The status of the request.</param>
+/// <param name="Node">The node that the status refers to, or None if it refers to no particular node.</param>
+/// <param name="Address">That node's address, if the status includes one.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OrderAnswer(OrderStatus Status, NodeId Node = default, string? Address = null)
 {
     /// <summary>The cluster's feature level, where the status is <see cref="OrderStatus.Outdated"/>.</summary>
     public FeatureLevel Level { get; init; }
 
-    /// <summary>The order is done or refused: asking again changes nothing.</summary>
+    /// <summary>Whether the request has completed or been rejected, so that a retry would change nothing.</summary>
     public bool IsFinal => Status >= OrderStatus.Done;
 }

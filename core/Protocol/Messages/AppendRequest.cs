@@ -17,7 +17,7 @@ public readonly record struct AppendRequest(long Term, LogPosition Previous, lon
 {
     public static MessageKind Kind => MessageKind.AppendRequest;
 
-    // A leader that was deposed later in the same pass has nothing to say any more, and its log may have been cut.
+    // A leader that was deposed later in the same pass must not send this message, because its log may have been truncated.
     public TermRule SentIn => TermRule.Only(Term);
 
     public static AppendRequest Read(ref BodyReader body)
@@ -33,15 +33,17 @@ public readonly record struct AppendRequest(long Term, LogPosition Previous, lon
     public string Describe() => $"term {Term}, after {Previous}, entries {EntryCount}, commit {CommitIndex}";
 }
 
-/// <summary>The follower holds, as durably as it promises, everything up to <paramref name="Match"/>.</summary>
+/// <summary>Acknowledges that the follower has all entries up to <paramref name="Match"/>, with the durability that it promises.</summary>
 /// <param name="Term">The follower's term.</param>
 /// <param name="Match">
-/// The last entry up to which it claims to agree with the leader. The leader compares it with its own log before it believes anything (Y6).
+/// The last entry up to which the follower claims to match the leader. The leader verifies this against its own log before it trusts the message (Y6).
 /// </param>
-/// <param name="Round">As in <see cref="AppendRequest.Round"/>; negative of a follower that does not count: it has heard the round, and confirms
-/// nothing.</param>
-/// <param name="Recovery">0: it counts. Else the follower is recovering, and this is that recovery's id: it does not count.</param>
-/// <param name="Follower">The follower's directory.</param>
+/// <param name="Round">
+/// The <see cref="AppendRequest.Round"/> of the request. It is negative if the follower does not count toward a quorum, which means that it received the round
+/// but does not confirm it.
+/// </param>
+/// <param name="Recovery">The ID of the follower's recovery, during which it does not count toward a quorum, or 0 if it is not recovering.</param>
+/// <param name="Follower">The identity of the follower's data directory.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct AppendAccepted(long Term, LogPosition Match, long Round, ulong Recovery = 0, NodeIdentity Follower = default)
     : IPeerMessage<AppendAccepted>
@@ -61,20 +63,23 @@ public readonly record struct AppendAccepted(long Term, LogPosition Match, long 
 
     public string Describe() => $"term {Term}, match {Match}";
 
-    /// <summary>A late copy of an old append is acknowledged last and takes nothing back. Match of 9, then of 4: 9 is acknowledged.</summary>
+    /// <summary>
+    /// Merges two acknowledgments, and keeps the higher match within a term. A delayed duplicate of an old append is acknowledged last, and must not lower the
+    /// match. For example, a match of 9 followed by a match of 4 acknowledges 9.
+    /// </summary>
     public static AppendAccepted Renew(in AppendAccepted earlier, in AppendAccepted later) =>
         earlier.Term == later.Term && earlier.Match > later.Match ? later with { Match = earlier.Match } : later;
 }
 
 /// <summary>The follower's log does not hold the request's previous position.</summary>
 /// <param name="Term">The follower's term.</param>
-/// <param name="PreviousIndex">Index of the request's previous position, echoed so that stale refusals are told apart (BUGS L8).</param>
+/// <param name="PreviousIndex">The index of the request's previous position. It is echoed so that the leader can recognize stale rejections (BUGS L8).</param>
 /// <param name="Hint">
 /// Where the two logs may still agree: the follower's last entry at or below the request's previous index whose term is not above the
 /// term asked for. The leader skips whole terms with it (Raft §5.3, last paragraphs).
 /// </param>
-/// <param name="Round">As in <see cref="AppendRequest.Round"/>: even a refusal confirms the leader.</param>
-/// <param name="Follower">The follower's directory.</param>
+/// <param name="Round">The <see cref="AppendRequest.Round"/> of the request. Even a rejection confirms the leadership.</param>
+/// <param name="Follower">The identity of the follower's data directory.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct AppendRejected(long Term, long PreviousIndex, LogPosition Hint, long Round, NodeIdentity Follower = default)
     : IPeerMessage<AppendRejected>

@@ -5,11 +5,13 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>A leader tells the members with data how far the archive reaches. From feature level 0.4 on; without an answer.</summary>
+/// <summary>
+/// Sent by the leader to the members that store data, to report how much of the log is archived. Used from feature level 0.4 on. It has no response.
+/// </summary>
 /// <param name="Term">The leader's term.</param>
-/// <param name="History">The folder that it writes.</param>
-/// <param name="Tip">No entry up to here has to be kept for the archive.</param>
-/// <param name="RestorableIndex">The last entry that can be restored; 0: none is known.</param>
+/// <param name="History">The archive folder that the leader writes to.</param>
+/// <param name="Tip">Entries up to this point no longer need to be retained for the archive.</param>
+/// <param name="RestorableIndex">The index of the last entry that can be restored, or 0 if none is known.</param>
 internal readonly record struct ArchiveNotice(long Term, ArchiveHistory History, ArchivePoint Tip, long RestorableIndex) : IPeerMessage<ArchiveNotice>
 {
     public static MessageKind Kind => MessageKind.ArchiveNotice;

@@ -9,9 +9,9 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>
-/// Native client to any node: later requests of this connection are of the user whose name and password are attached. A <see cref="ClientResult"/> answers,
-/// with the reason as its reply if the login has failed, and as overloaded if the password was not looked at. An empty name logs no user in, and only has the
-/// node catch up with its leader.
+/// Sent by a native client to any node, to authenticate the connection's later requests with the attached user name and password. The response is a
+/// <see cref="ClientResult"/>. Its reply contains the reason if authentication failed, and its status is Overloaded if the password was not checked. An empty
+/// name authenticates no user, and only makes the node catch up with its leader.
 /// </summary>
 /// <param name="Id">Chosen by the client; echoed.</param>
 internal readonly record struct ClientLogin(ulong Id) : IMessage<ClientLogin>
@@ -32,7 +32,7 @@ internal readonly record struct ClientLogin(ulong Id) : IMessage<ClientLogin>
         return bytes.WrittenSpan.ToArray();
     }
 
-    /// <summary>Total.</summary>
+    /// <summary>Parses the attached credentials. Returns false, and never throws, if they are malformed.</summary>
     public static bool TryRead(ReadOnlySpan<byte> attached, out string user, out string password)
     {
         var fields = new FieldReader(attached.ToArray());

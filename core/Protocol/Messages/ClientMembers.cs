@@ -5,7 +5,7 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>Native client to any node: send a <see cref="ClientMembers"/> now, and with every change.</summary>
+/// <summary>Sent by a native client to any node, to request a <see cref="ClientMembers"/> message now and after every change.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientWatchMembers : IMessage<ClientWatchMembers>
 {
@@ -18,12 +18,12 @@ public readonly record struct ClientWatchMembers : IMessage<ClientWatchMembers>
     }
 }
 
-/// <summary>Node to native client: the committed members that serve requests.</summary>
+/// <summary>Sent by a node to a native client, to list the committed members that serve requests.</summary>
 /// <param name="Members">At most <see cref="CountMax"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientMembers(IReadOnlyList<MemberEndpoint> Members) : IMessage<ClientMembers>
 {
-    /// <summary>A client needs no more ways into a cluster.</summary>
+    /// <summary>The maximum number of members in the list. A client does not need more endpoints than this.</summary>
     public const int CountMax = 16;
 
     public static MessageKind Kind => MessageKind.ClientMembers;
@@ -51,8 +51,11 @@ public readonly record struct ClientMembers(IReadOnlyList<MemberEndpoint> Member
     public override string ToString() => string.Join(", ", Members);
 }
 
-/// <summary>Where a client finds a member.</summary>
-/// <param name="Directory">What the member says in its greeting. For a client, the address may lead to another cluster. None: any node will do.</param>
+/// <summary>The endpoint at which a client can reach a member.</summary>
+/// <param name="Directory">
+/// The directory identity that the member must report in its handshake, or None to accept any node. It is needed because, from the client's side, the address
+/// may lead to a different cluster.
+/// </param>
 /// <param name="Address">HOST:PORT.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct MemberEndpoint(NodeIdentity Directory, string Address);

@@ -25,10 +25,10 @@ public readonly record struct ClientCommand(ulong Id, EntryKind Kind) : IMessage
     public void Write(ref BodyWriter body) => body.UInt64(Id).Byte((byte)Kind);
 }
 
-/// <summary>Answer to <see cref="ClientCommand"/>; the state machine's reply is attached.</summary>
+/// <summary>The response to a <see cref="ClientCommand"/>. The state machine's reply is attached.</summary>
 /// <param name="Id">Id of the request.</param>
-/// <param name="Status">What became of this attempt.</param>
-/// <param name="Leader">The leader as the answering node knows it, or <see cref="NodeId.None"/>.</param>
+/// <param name="Status">The outcome of this attempt.</param>
+/// <param name="Leader">The leader as known to the responding node, or <see cref="NodeId.None"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientResult(ulong Id, CommandStatus Status, NodeId Leader) : IMessage<ClientResult>
 {
@@ -60,7 +60,7 @@ public readonly record struct ClientGet(ulong Id, ReadConsistency Consistency) :
     public void Write(ref BodyWriter body) => body.UInt64(Id).Byte((byte)Consistency);
 }
 
-/// <summary>Answer to <see cref="ClientGet"/>; the value is attached.</summary>
+/// <summary>The response to a <see cref="ClientGet"/>. The value is attached.</summary>
 /// <param name="Id">Id of the request.</param>
 /// <param name="Status">Whether the read was served.</param>
 /// <param name="Found">Whether the key exists.</param>
@@ -81,27 +81,27 @@ public readonly record struct ClientGetResult(ulong Id, ReadStatus Status, bool 
     public void Write(ref BodyWriter body) => body.UInt64(Id).Byte((byte)Status).Boolean(Found).Int64(Revision);
 }
 
-/// <summary>Native client to any node: read keys in order. Prefix and after-key travel beside this header.</summary>
+/// <summary>Native client to any node: read keys in order. The prefix and the key to start after are sent together with this header.</summary>
 /// <param name="Id">Chosen by the client; echoed.</param>
-/// <param name="Consistency">How strong a read.</param>
-/// <param name="Limit">Most entries to return, 1 and up.</param>
+/// <param name="Consistency">The consistency of the read.</param>
+/// <param name="Limit">The maximum number of entries to return, at least 1.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientScan(ulong Id, ReadConsistency Consistency, int Limit);
 
-/// <summary>Answer to <see cref="ClientScan"/>; the records travel beside this header.</summary>
+/// <summary>The response to a <see cref="ClientScan"/>. The records are sent together with this header.</summary>
 /// <param name="Id">Id of the request.</param>
 /// <param name="Status">Whether the read was served.</param>
-/// <param name="More">Whether there are more keys behind the last one returned.</param>
+/// <param name="More">Whether there are more keys after the last one returned.</param>
 /// <param name="Revision">Applied index of the view that was read.</param>
 /// <param name="Count">How many records follow.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientScanResult(ulong Id, ReadStatus Status, bool More, long Revision, int Count);
 
-/// <summary>Whether a read may be served. On the wire: never renumber.</summary>
+/// <summary>Specifies whether a read may be served. The values are sent on the wire, and must never change.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReadStatus : byte
 {
-    /// <summary>Yes: the node's own state machine is recent enough.</summary>
+    /// <summary>The read may be served, because the node's state machine is recent enough.</summary>
     Ready = 0,
 
     /// <summary>No leader could confirm the read in time.</summary>
@@ -113,7 +113,7 @@ public enum ReadStatus : byte
     /// <summary>The node is stopping.</summary>
     Stopping = 3,
 
-    /// <summary>The key is longer than any that the node takes, or the answer would not fit into a frame.</summary>
+    /// <summary>The key is longer than the node accepts, or the response would not fit in a frame.</summary>
     TooLarge = 4,
 
     /// <summary>The node cannot read the value from its disk.</summary>
@@ -122,7 +122,7 @@ public enum ReadStatus : byte
     /// <summary>The node has no key-value store.</summary>
     NoStore = 6,
 
-    /// <summary>The connection has no valid login, and needs one. From wire version 3.</summary>
+    /// <summary>The connection must be authenticated, and has no valid credentials. Used from wire version 3 on.</summary>
     Unauthenticated = 7,
 
     /// <summary>The user's roles do not allow the read. From wire version 3.</summary>

@@ -5,7 +5,7 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>Native client to any node: answer the <see cref="StoreQuery"/> that is attached.</summary>
+/// <summary>Native client to any node: execute the attached <see cref="StoreQuery"/>.</summary>
 internal readonly record struct ClientQuery(ulong Id, ReadConsistency Consistency) : IMessage<ClientQuery>
 {
     public static MessageKind Kind => MessageKind.ClientQuery;
@@ -21,8 +21,8 @@ internal readonly record struct ClientQuery(ulong Id, ReadConsistency Consistenc
 }
 
 /// <summary>
-/// Answer to <see cref="ClientQuery"/>, or with one page to <see cref="ClientScan"/>. If the read was served, a <see cref="StoreAnswer"/> is attached. From wire
-/// version 5 on it also answers any read that a quota has refused, with the <see cref="Refusal"/> attached.
+/// The response to a <see cref="ClientQuery"/>, or one page of the response to a <see cref="ClientScan"/>. If the read was served, a <see cref="StoreAnswer"/>
+/// is attached. From wire version 5 on, it is also the response to any read that a quota rejected, with the <see cref="Refusal"/> attached.
 /// </summary>
 internal readonly record struct ClientAnswer(ulong Id, ReadStatus Status) : IMessage<ClientAnswer>
 {
@@ -38,7 +38,7 @@ internal readonly record struct ClientAnswer(ulong Id, ReadStatus Status) : IMes
     public void Write(ref BodyWriter body) => body.UInt64(Id).Byte((byte)Status);
 }
 
-/// <summary>Answer to a <see cref="ClientGet"/> that has found its key, with all fields of <see cref="KeyValueEntry"/>. The value is attached.</summary>
+/// <summary>The response to a <see cref="ClientGet"/> that found its key, with all fields of <see cref="KeyValueEntry"/>. The value is attached.</summary>
 internal readonly record struct ClientEntry(ulong Id, long Revision, long CreateRevision, long Version, long Lease) : IMessage<ClientEntry>
 {
     public static MessageKind Kind => MessageKind.ClientEntry;
@@ -69,7 +69,10 @@ internal readonly record struct ClientWatch(ulong Id) : IMessage<ClientWatch>
     public void Write(ref BodyWriter body) => body.UInt64(Id);
 }
 
-/// <summary>Native client to node: the watch's reader has taken batches of so much <see cref="WatchWindow.WeightOf(WatchBatch)"/>.</summary>
+/// <summary>
+/// Native client to node: grants flow control credit for the batches that the watch's reader has consumed, as measured by
+/// <see cref="WatchWindow.WeightOf(WatchBatch)"/>.
+/// </summary>
 internal readonly record struct ClientWatchCredit(ulong Id, int Weight) : IMessage<ClientWatchCredit>
 {
     public static MessageKind Kind => MessageKind.ClientWatchCredit;
@@ -79,7 +82,7 @@ internal readonly record struct ClientWatchCredit(ulong Id, int Weight) : IMessa
     public void Write(ref BodyWriter body) => body.UInt64(Id).Int32(Weight);
 }
 
-/// <summary>Native client to node: free the watch. It has no answer.</summary>
+/// <summary>Native client to node: cancel the watch. This message has no response.</summary>
 internal readonly record struct ClientWatchCancel(ulong Id) : IMessage<ClientWatchCancel>
 {
     public static MessageKind Kind => MessageKind.ClientWatchCancel;
@@ -89,7 +92,10 @@ internal readonly record struct ClientWatchCancel(ulong Id) : IMessage<ClientWat
     public void Write(ref BodyWriter body) => body.UInt64(Id);
 }
 
-/// <summary>Node to native client, first of every watch and with each change: the history that the watch's revisions belong to.</summary>
+/// <summary>
+/// Node to native client: reports the lineage that the watch's revisions belong to. It is the first message of every watch, and is sent again whenever the
+/// lineage changes.
+/// </summary>
 internal readonly record struct ClientWatchHistory(ulong Id, HistoryId History) : IMessage<ClientWatchHistory>
 {
     public static MessageKind Kind => MessageKind.ClientWatchHistory;
@@ -114,10 +120,10 @@ internal readonly record struct ClientWatchBatch(ulong Id) : IMessage<ClientWatc
     public void Write(ref BodyWriter body) => body.UInt64(Id);
 }
 
-/// <summary>Node to native client: the node has freed the watch. Its words for people are attached, in UTF-8.</summary>
-/// <param name="Id">Of the watch.</param>
-/// <param name="Reason">What the client does next.</param>
-/// <param name="CompactRevision">With <see cref="WatchEnd.Compacted"/>; else 0.</param>
+/// <summary>Node to native client: the node has ended the watch. A human-readable message is attached, in UTF-8.</summary>
+/// <param name="Id">The ID of the watch.</param>
+/// <param name="Reason">Why the watch ended, which determines what the client does next.</param>
+/// <param name="CompactRevision">The compaction revision if the reason is <see cref="WatchEnd.Compacted"/>, and otherwise 0.</param>
 internal readonly record struct ClientWatchEnd(ulong Id, WatchEnd Reason, long CompactRevision) : IMessage<ClientWatchEnd>
 {
     public static MessageKind Kind => MessageKind.ClientWatchEnd;
@@ -132,13 +138,16 @@ internal readonly record struct ClientWatchEnd(ulong Id, WatchEnd Reason, long C
     public void Write(ref BodyWriter body) => body.UInt64(Id).Byte((byte)Reason).Int64(CompactRevision);
 }
 
-/// <summary>Why a node has ended a watch. The client resumes after the first two. On the wire: never renumber.</summary>
+/// <summary>
+/// The reason why a node ended a watch. The client resumes the watch after <see cref="Again"/> and <see cref="Elsewhere"/>. The values are sent on the wire,
+/// and must never change.
+/// </summary>
 internal enum WatchEnd : byte
 {
     /// <summary>The node is short of memory at the moment.</summary>
     Again = 0,
 
-    /// <summary>The node stops, is cut off from its cluster, or cannot read its disk.</summary>
+    /// <summary>The node is stopping, is partitioned from its cluster, or cannot read its disk.</summary>
     Elsewhere = 1,
 
     Compacted = 2,

@@ -3,10 +3,12 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>Native client to any node: the caller's span of the next command or read on this connection. It is not answered.</summary>
-/// <param name="TraceId">On the wire its bytes are in the order of W3C Trace Context.</param>
-/// <param name="SpanId">Likewise.</param>
-/// <param name="IsSampled">The caller records its span.</param>
+/// <summary>
+/// Native client to any node: identifies the caller's trace span for the next command or read on this connection. This message has no response.
+/// </summary>
+/// <param name="TraceId">The trace ID. On the wire, its bytes are in the order of W3C Trace Context.</param>
+/// <param name="SpanId">The span ID, in the same byte order.</param>
+/// <param name="IsSampled">Whether the caller records its span.</param>
 internal readonly record struct ClientTrace(UInt128 TraceId, ulong SpanId, bool IsSampled) : IMessage<ClientTrace>
 {
     public static MessageKind Kind => MessageKind.ClientTrace;

@@ -2,34 +2,40 @@ using System.ComponentModel;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>What became of one attempt to execute a command. On the wire: never renumber.</summary>
+/// <summary>The outcome of one attempt to execute a command. The values are sent on the wire, and must never change.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum CommandStatus : byte
 {
-    /// <summary>Committed and applied; the reply is the state machine's.</summary>
+    /// <summary>The command was committed and applied. The reply comes from the state machine.</summary>
     Applied = 0,
 
-    /// <summary>Certainly not proposed: the node that was asked is not the leader and knows none.</summary>
+    /// <summary>The command was definitely not proposed, because the node is not the leader and knows of no leader.</summary>
     NoLeader = 1,
 
-    /// <summary>Certainly not proposed: too much is waiting already. Try again later.</summary>
+    /// <summary>The command was definitely not proposed, because too many requests are already waiting. Try again later.</summary>
     Overloaded = 2,
 
-    /// <summary>It may have been proposed, and may still be applied or not: leadership or the connection was lost before an answer.</summary>
+    /// <summary>
+    /// The command may have been proposed, and may or may not be applied, because leadership or the connection was lost before a response arrived.
+    /// </summary>
     Unknown = 3,
 
-    /// <summary>Certainly not applied by this attempt: the session is not known (evicted or never opened). Open a new one.</summary>
+    /// <summary>This attempt definitely did not apply the command, because the session is unknown (evicted or never opened). Open a new session.</summary>
     SessionExpired = 4,
 
-    /// <summary>Certainly not applied by this attempt: the sequence number was used before with another command, or is already acknowledged.</summary>
+    /// <summary>
+    /// This attempt definitely did not apply the command, because its sequence number was already used for another command, or is already acknowledged.
+    /// </summary>
     SequenceInvalid = 5,
 
-    /// <summary>Certainly not applied by this attempt: more commands of the session are outstanding than it may remember replies for.</summary>
+    /// <summary>
+    /// This attempt definitely did not apply the command, because the session has more outstanding commands than it can remember replies for.
+    /// </summary>
     SessionWindowExceeded = 6,
 
     /// <summary>The state machine could not read the command.</summary>
     Malformed = 7,
 
-    /// <summary>Certainly not proposed: no room on the leader's disk, or in a voter's memory.</summary>
+    /// <summary>The command was definitely not proposed, because the leader's disk or a voter's memory is full.</summary>
     StorageFull = 8,
 }

@@ -4,11 +4,13 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>From a leader, now and then: what has been applied up to an index comes to this digest (S2). Answered by <see cref="DigestReport"/>.</summary>
+/// <summary>
+/// Sent periodically by the leader, to announce the digest of everything that it has applied up to an index (S2). The response is a <see cref="DigestReport"/>.
+/// </summary>
 /// <param name="Term">The leader's term.</param>
-/// <param name="Index">Index of an entry that the leader has applied; 1 and up.</param>
-/// <param name="Digest">The leader's own, see <c>Applier.Digest</c>.</param>
-/// <param name="ByMajority">A majority of the voters has this digest, the leader among them: a node with another one is wrong.</param>
+/// <param name="Index">The index of an entry that the leader has applied, at least 1.</param>
+/// <param name="Digest">The leader's digest at that index. See <c>Applier.Digest</c>.</param>
+/// <param name="ByMajority">Whether a majority of the voters, including the leader, has this digest. If so, a node with a different digest is wrong.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DigestNotice(long Term, long Index, ulong Digest, bool ByMajority) : IPeerMessage<DigestNotice>
 {
@@ -23,10 +25,10 @@ public readonly record struct DigestNotice(long Term, long Index, ulong Digest, 
     public string Describe() => $"term {Term}, {(ByMajority ? "a majority has " : "")}{Digest >> 32:x8} at {Index}";
 }
 
-/// <summary>What a follower's own digest is at the index of a <see cref="DigestNotice"/>, once it has applied that far.</summary>
+/// <summary>Reports a follower's digest at the index of a <see cref="DigestNotice"/>, once the follower has applied that index.</summary>
 /// <param name="Term">The follower's term.</param>
-/// <param name="Index">Of the notice.</param>
-/// <param name="Digest">The follower's own.</param>
+/// <param name="Index">The index from the notice.</param>
+/// <param name="Digest">The follower's digest at that index.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DigestReport(long Term, long Index, ulong Digest) : IPeerMessage<DigestReport>
 {

@@ -6,11 +6,12 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>
-/// A node whose disk has lost part of its log asks a peer for what comes before an entry that it still has. Of no term: what precedes an entry of a given index
-/// and term is the same for ever and everywhere (log matching), so a late copy of the answer is as good as the answer.
+/// Sent by a node whose disk has lost part of its log, to ask a peer for the entries that precede an entry which the node still has. The request belongs to no
+/// term. By the log matching property, the entries before a given index and term are the same on every node and at all times, so a delayed or duplicate
+/// response is still valid.
 /// </summary>
-/// <param name="Anchor">The entry.</param>
-/// <param name="From">Nothing before this index is wanted; 1 and up, at most the anchor's.</param>
+/// <param name="Anchor">The position of the entry that the node still has.</param>
+/// <param name="From">The lowest index that is requested. It is at least 1, and at most the anchor's index.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FillRequest(LogPosition Anchor, long From) : IPeerMessage<FillRequest>
 {
@@ -30,10 +31,14 @@ public readonly record struct FillRequest(LogPosition Anchor, long From) : IPeer
     public string Describe() => $"what is before {Anchor}, from {From}?";
 }
 
-/// <summary>The entries that come before one, as many as fit, down to where the sender knows them. They are attached.</summary>
-/// <param name="Anchor">As it was asked for.</param>
-/// <param name="Previous">What precedes the first entry of the answer; its term is 0 when the sender does not know that.</param>
-/// <param name="EntryCount">Entries in the message; with them it reaches from behind <paramref name="Previous"/> to before <paramref name="Anchor"/>.</param>
+/// <summary>
+/// The response to a <see cref="FillRequest"/>. The entries that precede the anchor are attached, as many as fit and as far back as the sender has them.
+/// </summary>
+/// <param name="Anchor">The anchor from the request.</param>
+/// <param name="Previous">The position just before the first attached entry. Its term is 0 if the sender does not know it.</param>
+/// <param name="EntryCount">
+/// The number of attached entries. They are all the entries between <paramref name="Previous"/> and <paramref name="Anchor"/>, excluding both.
+/// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FillAnswer(LogPosition Anchor, LogPosition Previous, int EntryCount) : IPeerMessage<FillAnswer>
 {
@@ -41,7 +46,7 @@ public readonly record struct FillAnswer(LogPosition Anchor, LogPosition Previou
 
     public TermRule SentIn => TermRule.Any;
 
-    /// <summary>The sender knows what precedes the first entry.</summary>
+    /// <summary>Whether the sender knows the position that precedes the first entry.</summary>
     public bool KnowsPrevious => Previous.Term > 0 || Previous.Index == 0;
 
     public static FillAnswer Read(ref BodyReader body)

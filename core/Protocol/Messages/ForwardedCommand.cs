@@ -7,9 +7,9 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>A follower hands a client's command to the leader. The payload (a <see cref="SessionEnvelope"/> or empty) is attached.</summary>
-/// <param name="Id">Chosen by the follower, one more than the one before, never reused by it.</param>
+/// <param name="Id">An ID that the follower increments for each command, and never reuses.</param>
 /// <param name="Kind"><see cref="EntryKind.Command"/> or <see cref="EntryKind.RegisterSession"/>.</param>
-/// <param name="LeaderTerm">The only term in which it may be proposed.</param>
+/// <param name="LeaderTerm">The only term in which the command may be proposed.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ForwardedCommand(ulong Id, EntryKind Kind, long LeaderTerm) : IPeerMessage<ForwardedCommand>
 {
@@ -30,7 +30,7 @@ public readonly record struct ForwardedCommand(ulong Id, EntryKind Kind, long Le
     public string Describe() => $"{Kind}";
 }
 
-/// <summary>Answer to <see cref="ForwardedCommand"/>; the state machine's reply is attached.</summary>
+/// <summary>The response to a <see cref="ForwardedCommand"/>. The state machine's reply is attached.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ForwardedResult(ulong Id, CommandStatus Status) : IPeerMessage<ForwardedResult>
 {

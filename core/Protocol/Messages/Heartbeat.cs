@@ -6,9 +6,12 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>Keeps followers following, carries the commit index and asks for a round of confirmation. Says nothing about the log.</summary>
+/// <summary>
+/// Keeps followers from starting an election, carries the commit index, and requests a round of leadership confirmation. It carries no log entries or log
+/// position.
+/// </summary>
 /// <param name="Term">The leader's term.</param>
-/// <param name="CommitIndex">Never above what the follower is known to hold, so it is safe to believe (BUGS L2).</param>
+/// <param name="CommitIndex">The commit index, capped at what the follower is known to have, so that the follower can safely adopt it (BUGS L2).</param>
 /// <param name="Round">The confirmation round; fresh for every broadcast, never reused in a term.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Heartbeat(long Term, long CommitIndex, long Round) : IPeerMessage<Heartbeat>
@@ -17,7 +20,7 @@ public readonly record struct Heartbeat(long Term, long CommitIndex, long Round)
 
     public TermRule SentIn => TermRule.From(Term);
 
-    /// <summary>The leader's elapsed time, from feature level 0.4 on; zero: not said.</summary>
+    /// <summary>The leader's elapsed time, or zero if it is not sent. It is sent from feature level 0.4 on.</summary>
     internal TimeSpan Time { get; init; }
 
     public static Heartbeat Read(ref BodyReader body)
@@ -38,10 +41,13 @@ public readonly record struct Heartbeat(long Term, long CommitIndex, long Round)
     public string Describe() => $"term {Term}, commit {CommitIndex}, round {Round}";
 }
 
-/// <summary>Answer to <see cref="Heartbeat"/>.</summary>
+/// <summary>The response to a <see cref="Heartbeat"/>.</summary>
 /// <param name="Term">The follower's term.</param>
-/// <param name="Round">As in <see cref="Heartbeat.Round"/>; negative of a follower that does not count: it has heard the round, and confirms nothing.</param>
-/// <param name="Follower">The follower's directory.</param>
+/// <param name="Round">
+/// The <see cref="Heartbeat.Round"/> of the request. It is negative if the follower does not count toward a quorum, which means that it received the round but
+/// does not confirm it.
+/// </param>
+/// <param name="Follower">The identity of the follower's data directory.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct HeartbeatResponse(long Term, long Round, NodeIdentity Follower = default) : IPeerMessage<HeartbeatResponse>
 {
@@ -49,7 +55,7 @@ public readonly record struct HeartbeatResponse(long Term, long Round, NodeIdent
 
     public TermRule SentIn => TermRule.From(Term);
 
-    /// <summary>The follower's wall clock, for a leader that knows feature level 0.4; 0: not said.</summary>
+    /// <summary>The follower's wall-clock time, or 0 if it is not sent. It is sent only to a leader that supports feature level 0.4.</summary>
     internal long DateMs { get; init; }
 
     public static HeartbeatResponse Read(ref BodyReader body)

@@ -6,11 +6,11 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>To a node whose word does not count: as which directory the members know it.</summary>
-/// <param name="Term">The sender's.</param>
-/// <param name="Known">The directory that they know the receiver by; none: the receiver is no member.</param>
-/// <param name="Life">The newest life of that directory that the sender has heard of; none: of none.</param>
-/// <param name="At">The last entry that the sender holds as committed: as of there it is so.</param>
+/// <summary>Sent to a node that does not count toward a quorum, to report which data directory the members have on record for it.</summary>
+/// <param name="Term">The sender's term.</param>
+/// <param name="Known">The directory identity that the members have on record for the receiver, or None if the receiver is not a member.</param>
+/// <param name="Life">The latest incarnation of that directory that the sender knows of, or None if it knows of none.</param>
+/// <param name="At">The last entry that the sender knows to be committed. The notice is accurate as of that entry.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct IdentityNotice(long Term, NodeIdentity Known, Incarnation Life, LogPosition At) : IPeerMessage<IdentityNotice>
 {

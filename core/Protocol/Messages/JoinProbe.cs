@@ -4,12 +4,15 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>A leader tries the way to a node before it enters the node's address into the log. The node sends it back with what its file says.</summary>
-/// <param name="Id">Chosen by the leader, one for each order.</param>
-/// <param name="Address">The node's own; null in the leader's question.</param>
-/// <param name="IsReadOnly">The node is never to vote.</param>
-/// <param name="IsPromotable">The node is to vote when it has caught up.</param>
-/// <param name="IsWitness">The node keeps no data.</param>
+/// <summary>
+/// Sent by the leader to check that a node is reachable, before it records the node's address in the log. The node sends the probe back with the settings from
+/// its configuration file.
+/// </summary>
+/// <param name="Id">An ID that the leader chooses for each admin request.</param>
+/// <param name="Address">The node's own address, or null in the leader's request.</param>
+/// <param name="IsReadOnly">Whether the node must never vote.</param>
+/// <param name="IsPromotable">Whether the node should become a voter once it has caught up.</param>
+/// <param name="IsWitness">Whether the node is a witness, which stores no data.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct JoinProbe(ulong Id, string? Address = null, bool IsReadOnly = false, bool IsPromotable = false, bool IsWitness = false)
     : IPeerMessage<JoinProbe>

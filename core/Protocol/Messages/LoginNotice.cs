@@ -4,7 +4,10 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>A member with data tells another of the attached <see cref="LoginProof"/>s. From feature level 0.3 on; of no term, and without an answer.</summary>
+/// <summary>
+/// Sent by one member that stores data to another, to share the attached <see cref="LoginProof"/>s. Used from feature level 0.3 on. It belongs to no term, and
+/// has no response.
+/// </summary>
 internal readonly record struct LoginNotice : IPeerMessage<LoginNotice>
 {
     public static MessageKind Kind => MessageKind.LoginNotice;

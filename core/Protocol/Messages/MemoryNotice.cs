@@ -4,13 +4,16 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>From a member with data to its leader, once in an election timeout and at each change: its memory budget (S5). From feature level 0.3.</summary>
+/// <summary>
+/// Reports a member's memory budget to its leader (S5). A member that stores data sends it once per election timeout, and on every change. Used from feature
+/// level 0.3 on.
+/// </summary>
 /// <param name="Term">The member's term.</param>
-/// <param name="Bytes">The whole budget.</param>
-/// <param name="DataBytes">What keys, values and leases may take.</param>
-/// <param name="CountsValues">Whether its values are in memory.</param>
-/// <param name="IsOutgrown">Writers have outrun its snapshot, and it will soon take no more entries.</param>
-/// <param name="HasPages">Its snapshots are checkpoints, which do not grow with history.</param>
+/// <param name="Bytes">The total memory budget, in bytes.</param>
+/// <param name="DataBytes">The number of bytes that keys, values and leases may use.</param>
+/// <param name="CountsValues">Whether the member keeps its values in memory.</param>
+/// <param name="IsOutgrown">Whether writes have outpaced the member's snapshot, so that it will soon stop accepting entries.</param>
+/// <param name="HasPages">Whether the member's snapshots are checkpoints, which do not grow with the history.</param>
 internal readonly record struct MemoryNotice(long Term, long Bytes, long DataBytes, bool CountsValues, bool IsOutgrown, bool HasPages) : IPeerMessage<MemoryNotice>
 {
     private const byte DiskFullTag = 1;
@@ -19,13 +22,16 @@ internal readonly record struct MemoryNotice(long Term, long Bytes, long DataByt
 
     public TermRule SentIn => TermRule.From(Term);
 
-    /// <summary>The sender's disk takes no new data. An extension, from feature level 0.5 on.</summary>
+    /// <summary>Whether the sender's disk accepts no new data. This extension field is used from feature level 0.5 on.</summary>
     public bool IsDiskFull { get; init; }
 
     /// <summary>Whether the notice reports a full disk, in either form.</summary>
     public bool ReportsFullDisk => IsDiskFull || (IsOutgrown && (Bytes & 1) == 1);
 
-    /// <summary>The notice as a report of a full disk. Below level 0.5 a released node may read it, which takes an outrun snapshot with an odd size for that.</summary>
+    /// <summary>
+    /// Returns a copy of the notice that reports a full disk. Below level 0.5, the receiver may run an earlier release, which reads <see cref="IsOutgrown"/>
+    /// together with an odd <see cref="Bytes"/> as a full disk.
+    /// </summary>
     public MemoryNotice OfFullDisk(FeatureLevel level) =>
         level >= FeatureLevel.Fifth ? this with { IsDiskFull = true } : this with { Bytes = Bytes | 1, IsOutgrown = true };
 

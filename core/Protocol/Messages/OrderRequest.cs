@@ -8,10 +8,12 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>A node asks the leader to take the next step of an order.</summary>
-/// <param name="Id">Chosen by the sender, never reused by it, random at its start.</param>
-/// <param name="Token">Of the leader's last answer; 0: there is none. A leader acts only on a token of its own, and once (Z12).</param>
-/// <param name="Order">What is asked for.</param>
+/// <summary>Asks the leader to take the next step of an admin request.</summary>
+/// <param name="Id">An ID that the sender never reuses. The sender's IDs start from a random value at startup.</param>
+/// <param name="Token">
+/// The token from the leader's last response, or 0 if there is none. A leader acts only on a token that it issued itself, and only once (Z12).
+/// </param>
+/// <param name="Order">The admin request.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OrderRequest(ulong Id, ulong Token, MemberOrder Order) : IPeerMessage<OrderRequest>
 {
@@ -21,10 +23,16 @@ public readonly record struct OrderRequest(ulong Id, ulong Token, MemberOrder Or
 
     public TermRule SentIn => TermRule.Any;
 
-    /// <summary>The sender knew that authentication is on when it took the order, and so has checked its caller. Never below level 0.2.</summary>
+    /// <summary>
+    /// Whether the sender knew that authentication was enabled when it accepted the admin request, and has therefore authorized its caller. Never set below
+    /// level 0.2.
+    /// </summary>
     internal bool IsChecked { get; init; }
 
-    /// <summary>Who has given the order, for a leader that knows level 0.3; <c>default</c>: not said. It implies <see cref="IsChecked"/>.</summary>
+    /// <summary>
+    /// The caller that made the admin request, or <c>default</c> if it is not sent. It is sent only to a leader that supports level 0.3, and implies
+    /// <see cref="IsChecked"/>.
+    /// </summary>
     internal CallerMark Caller { get; init; }
 
     public static OrderRequest Read(ref BodyReader body)
@@ -47,10 +55,10 @@ public readonly record struct OrderRequest(ulong Id, ulong Token, MemberOrder Or
     public string Describe() => $"{Order}";
 }
 
-/// <summary>Answer to <see cref="OrderRequest"/>.</summary>
+/// <summary>The response to an <see cref="OrderRequest"/>.</summary>
 /// <param name="Id">Id of the request.</param>
-/// <param name="Token">For the next request; 0: the responder does not lead, or the answer is final.</param>
-/// <param name="Answer">How far the order is.</param>
+/// <param name="Token">The token for the next request, or 0 if the responder is not the leader or the response is final.</param>
+/// <param name="Answer">The status of the admin request.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OrderResponse(ulong Id, ulong Token, OrderAnswer Answer) : IPeerMessage<OrderResponse>
 {

@@ -9,8 +9,8 @@ namespace DEngine.Protocol.Messages;
 /// <summary>Asks whether a campaign would succeed, before any term is raised for it (thesis §9.6).</summary>
 /// <param name="Term">The term the sender would campaign in: its own plus one.</param>
 /// <param name="LastLog">Position of the sender's last entry.</param>
-/// <param name="Candidate">The sender's directory.</param>
-/// <param name="Voter">The directory that the sender knows the receiver as; none: not known.</param>
+/// <param name="Candidate">The identity of the sender's data directory.</param>
+/// <param name="Voter">The directory identity that the sender has on record for the receiver, or None if it is unknown.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PreVoteRequest(long Term, LogPosition LastLog, NodeIdentity Candidate = default, NodeIdentity Voter = default)
     : IPeerMessage<PreVoteRequest>
@@ -31,13 +31,13 @@ public readonly record struct PreVoteRequest(long Term, LogPosition LastLog, Nod
     public string Describe() => $"term {Term}, last {LastLog}";
 }
 
-/// <summary>Answer to <see cref="PreVoteRequest"/>.</summary>
+/// <summary>The response to a <see cref="PreVoteRequest"/>.</summary>
 /// <param name="Term">
-/// Granted: the term of the request, so that the asker can match it (BUGS P1). Refused: the responder's own term, so that a node left
-/// behind catches up.
+/// If the pre-vote is granted, the term of the request, so that the candidate can match the response to it (BUGS P1). If it is rejected, the responder's own
+/// term, so that a lagging node catches up.
 /// </param>
 /// <param name="Granted">Whether the responder would vote.</param>
-/// <param name="Candidate">The directory that had asked, echoed: a copy may be very late.</param>
+/// <param name="Candidate">The directory identity from the request. It is echoed because a duplicate response may arrive very late.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PreVoteResponse(long Term, bool Granted, NodeIdentity Candidate = default) : IPeerMessage<PreVoteResponse>
 {

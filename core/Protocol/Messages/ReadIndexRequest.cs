@@ -5,7 +5,7 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>A follower asks the leader from which index on it may serve its waiting reads.</summary>
-/// <param name="Id">Chosen by the follower, never reused by it, random at its start (BUGS R5).</param>
+/// <param name="Id">An ID that the follower never reuses. The follower's IDs start from a random value at startup (BUGS R5).</param>
 /// <param name="Consistency"><see cref="ReadConsistency.Linearizable"/> or <see cref="ReadConsistency.Lease"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReadIndexRequest(ulong Id, ReadConsistency Consistency) : IPeerMessage<ReadIndexRequest>
@@ -16,7 +16,7 @@ public readonly record struct ReadIndexRequest(ulong Id, ReadConsistency Consist
 
     public TermRule SentIn => TermRule.Any;
 
-    /// <summary>An extension, for a leader that takes it; null: the leader has to ask a quorum.</summary>
+    /// <summary>An extension field that is sent to a leader which supports it. If it is null, the leader has to confirm its leadership with a quorum.</summary>
     internal Endorsement? Endorsement { get; init; }
 
     public static ReadIndexRequest Read(ref BodyReader body)
@@ -45,7 +45,7 @@ public readonly record struct ReadIndexRequest(ulong Id, ReadConsistency Consist
     public string Describe() => Endorsement is { } word ? $"{Consistency}, endorses term {word.Term}" : $"{Consistency}";
 }
 
-/// <summary>Answer to <see cref="ReadIndexRequest"/>.</summary>
+/// <summary>The response to a <see cref="ReadIndexRequest"/>.</summary>
 /// <param name="Id">Id of the request.</param>
 /// <param name="Index">Reads may be served once this index is applied; -1 when the responder is not (or no longer) leader.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

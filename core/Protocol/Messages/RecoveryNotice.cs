@@ -6,49 +6,63 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>What a <see cref="RecoveryNotice"/> says.</summary>
+/// <summary>The kind of a <see cref="RecoveryNotice"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum RecoveryStep : byte
 {
-    /// <summary>To a leader: my past is incomplete; up to which index must you bring me?</summary>
+    /// <summary>Tells the leader that the sender may have lost entries, and asks for the index that it must catch up to.</summary>
     Request = 0,
 
-    /// <summary>From the leader: up to <see cref="RecoveryNotice.Last"/>, where my log ended when I first heard of this recovery.</summary>
+    /// <summary>
+    /// The leader's response to a request. The node must catch up to <see cref="RecoveryNotice.Last"/>, where the leader's log ended when it first learned of
+    /// this recovery.
+    /// </summary>
     Target = 1,
 
-    /// <summary>To a leader: that recovery is over.</summary>
+    /// <summary>Tells the leader that the recovery has finished.</summary>
     Over = 2,
 
-    /// <summary>To all members, where there is no leader: this is where I stand; and you?</summary>
+    /// <summary>Sent to all members when there is no leader. Reports the sender's status, and asks for theirs.</summary>
     Report = 3,
 
-    /// <summary>Answer to <see cref="Report"/>: this is where I stand.</summary>
+    /// <summary>The response to a <see cref="Report"/>, with the responder's status.</summary>
     Answer = 4,
 
     /// <summary>
-    /// From a leader: my log does not have the entry that you claim to hold as committed. <see cref="RecoveryNotice.Last"/> is what I have at that index, or
-    /// where my log ends if it ends before.
+    /// Sent by a leader whose log lacks an entry that the receiver claims is committed. <see cref="RecoveryNotice.Last"/> is the leader's entry at that index,
+    /// or the end of its log if the log is shorter.
     /// </summary>
     Contradiction = 5,
 
-    /// <summary>To a leader: I hold as committed, up to <see cref="RecoveryNotice.Last"/>, what your log has given up (Y6). I do not count.</summary>
+    /// <summary>
+    /// Tells the leader that the sender has committed entries, up to <see cref="RecoveryNotice.Last"/>, which the leader's log has discarded (Y6). The sender
+    /// does not count toward a quorum.
+    /// </summary>
     Abandoned = 6,
 
-    /// <summary>From a witness to a candidate: I have witnessed entries up to <see cref="RecoveryNotice.Last"/>, which you lack and I cannot give.</summary>
+    /// <summary>
+    /// Tells a candidate that a witness has recorded entries up to <see cref="RecoveryNotice.Last"/>, which the candidate lacks and the witness cannot supply.
+    /// </summary>
     Witnessed = 7,
 }
 
-/// <summary>What nodes say to one another about a recovery (docs/internals/repair.md).</summary>
+/// <summary>A message that nodes exchange about a recovery (docs/internals/repair.md).</summary>
 /// <param name="Term">The sender's term.</param>
-/// <param name="Step">What it says.</param>
-/// <param name="Id">The recovery that the step is about, drawn anew at each start that begins one; of a report: the question, echoed by its answer.</param>
-/// <param name="Last">Where the sender's log ends; of <see cref="RecoveryStep.Target"/>: where it ended then.</param>
-/// <param name="Reason">Why the sender is recovering.</param>
-/// <param name="KnowsLeader">The sender leads, or has heard from a leader within an election timeout.</param>
-/// <param name="MayLead">
-/// The sender would campaign as soon as its word counts: by its own log it is a voter, and its directory is neither old nor abandoned.
+/// <param name="Step">The kind of notice.</param>
+/// <param name="Id">
+/// The ID of the recovery, which is generated at random at each startup that begins one. In a report, it identifies the request instead, and the response
+/// echoes it.
 /// </param>
-/// <param name="Sender">The sender's directory.</param>
+/// <param name="Last">
+/// The end of the sender's log. For <see cref="RecoveryStep.Target"/>, it is where the log ended when the leader first learned of the recovery.
+/// </param>
+/// <param name="Reason">Why the sender is recovering.</param>
+/// <param name="KnowsLeader">Whether the sender is the leader, or has heard from a leader within an election timeout.</param>
+/// <param name="MayLead">
+/// Whether the sender would campaign as soon as it counts toward a quorum again. That requires that it is a voter according to its own log, and that its
+/// directory is neither stale nor abandoned.
+/// </param>
+/// <param name="Sender">The identity of the sender's data directory.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RecoveryNotice(
     long Term,

@@ -8,8 +8,8 @@ namespace DEngine.Protocol.Messages;
 
 /// <summary>Part of a snapshot, from the leader (InstallSnapshot, paper §7). The bytes are attached.</summary>
 /// <param name="Term">The leader's term.</param>
-/// <param name="Snapshot">Which snapshot.</param>
-/// <param name="Offset">Where the bytes belong; with no bytes at all it only asks how much has come.</param>
+/// <param name="Snapshot">Identifies the snapshot.</param>
+/// <param name="Offset">The offset of the attached bytes in the snapshot. A chunk without bytes only asks how much the follower has received.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SnapshotChunk(long Term, SnapshotId Snapshot, long Offset) : IPeerMessage<SnapshotChunk>
 {
@@ -30,11 +30,14 @@ public readonly record struct SnapshotChunk(long Term, SnapshotId Snapshot, long
     public string Describe() => $"term {Term}, snapshot {Snapshot.Last} at {Offset} of {Snapshot.Bytes}";
 }
 
-/// <summary>How much of a snapshot the follower has. That it is whole and in place is told by <see cref="AppendAccepted"/>.</summary>
+/// <summary>
+/// Reports how much of a snapshot the follower has received. Once the snapshot is complete and installed, the follower reports that with an
+/// <see cref="AppendAccepted"/>.
+/// </summary>
 /// <param name="Term">The follower's term.</param>
-/// <param name="Snapshot">Which snapshot.</param>
-/// <param name="NextOffset">Where the bytes that it wants next belong.</param>
-/// <param name="Follower">The follower's directory.</param>
+/// <param name="Snapshot">Identifies the snapshot.</param>
+/// <param name="NextOffset">The offset of the bytes that the follower needs next.</param>
+/// <param name="Follower">The identity of the follower's data directory.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SnapshotProgress(long Term, SnapshotId Snapshot, long NextOffset, NodeIdentity Follower = default)
     : IPeerMessage<SnapshotProgress>

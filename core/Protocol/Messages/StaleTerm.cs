@@ -4,7 +4,7 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>"Your term is behind mine": the answer to a leader's message of an older term, so that it steps down.</summary>
+/// <summary>The response to a message from a leader of an older term. It reports the newer term, so that the leader steps down.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StaleTerm(long Term) : IPeerMessage<StaleTerm>
 {

@@ -4,12 +4,17 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>A node whose state machine has halted asks a peer for a part of its state. From feature level 0.2 on; of no term, for it is committed state.</summary>
-/// <param name="Name">Of the state machine.</param>
+/// <summary>
+/// Sent by a node whose state machine has halted, to ask a peer for a part of its state. Used from feature level 0.2 on. It belongs to no term, because the
+/// state is committed.
+/// </summary>
+/// <param name="Name">The name of the state machine.</param>
 /// <param name="MinIndex">The state must be as of this entry or a later one.</param>
-/// <param name="Index">The entry as of which the earlier parts were; 0: none has come. A peer that no longer has that state begins another.</param>
-/// <param name="Piece">Which of its snapshot pieces.</param>
-/// <param name="Offset">From where in that piece.</param>
+/// <param name="Index">
+/// The index of the state that the earlier parts came from, or 0 if none has been received. A peer that no longer has that state starts over with another one.
+/// </param>
+/// <param name="Piece">The number of the requested snapshot piece.</param>
+/// <param name="Offset">The offset in that piece to start from.</param>
 internal readonly record struct StateRequest(string Name, long MinIndex, long Index, int Piece, int Offset) : IPeerMessage<StateRequest>
 {
     public static MessageKind Kind => MessageKind.StateRequest;
@@ -26,15 +31,15 @@ internal readonly record struct StateRequest(string Name, long MinIndex, long In
     public string Describe() => $"{Name} from {MinIndex} on, piece {Piece} at {Offset}?";
 }
 
-/// <summary>The answer to a <see cref="StateRequest"/>. The bytes are attached.</summary>
-/// <param name="Name">Of the state machine.</param>
-/// <param name="Last">The entry as of which the state is; the origin: the peer is still writing it out.</param>
-/// <param name="Replies">The chain over the state machine's replies up to there.</param>
-/// <param name="StateDigest">The state machine's own digest there.</param>
-/// <param name="Pieces">How many pieces the state has.</param>
-/// <param name="Piece">Which of them the bytes belong to.</param>
-/// <param name="Offset">Where in that piece.</param>
-/// <param name="EndsPiece">They are its last.</param>
+/// <summary>The response to a <see cref="StateRequest"/>. The bytes are attached.</summary>
+/// <param name="Name">The name of the state machine.</param>
+/// <param name="Last">The last entry that the state includes, or the log's origin if the peer is still serializing the state.</param>
+/// <param name="Replies">The chained hash of the state machine's replies up to that entry.</param>
+/// <param name="StateDigest">The state machine's own digest at that entry.</param>
+/// <param name="Pieces">The number of pieces in the state.</param>
+/// <param name="Piece">The piece that the attached bytes belong to.</param>
+/// <param name="Offset">The offset of the bytes in that piece.</param>
+/// <param name="EndsPiece">Whether the bytes are the last ones of that piece.</param>
 internal readonly record struct StateChunk(string Name, LogPosition Last, ulong Replies, ulong StateDigest, int Pieces, int Piece, int Offset, bool EndsPiece)
     : IPeerMessage<StateChunk>
 {

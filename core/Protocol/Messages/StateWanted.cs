@@ -3,7 +3,10 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>From a member whose pages are damaged to its leader, once in an election timeout: it needs a snapshot, though its log is whole (K6). From feature level 0.3.</summary>
+/// <summary>
+/// Tells the leader that a member needs a snapshot because its pages are corrupted, although its log is intact (K6). The member sends it once per election
+/// timeout. Used from feature level 0.3 on.
+/// </summary>
 /// <param name="Term">The member's term.</param>
 internal readonly record struct StateWanted(long Term) : IPeerMessage<StateWanted>
 {

@@ -4,7 +4,9 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>From a leader to the node it hands leadership to: campaign now (thesis §3.10). Obeyed only in the same term.</summary>
+/// <summary>
+/// Sent by the leader to the target of a leadership transfer, to make it campaign immediately (thesis §3.10). The receiver acts on it only in the same term.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct TimeoutNow(long Term) : IPeerMessage<TimeoutNow>
 {

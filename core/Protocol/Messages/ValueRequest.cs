@@ -4,11 +4,12 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>
-/// A member asks the others for a value that is damaged in its pages (K6). The key is attached. From feature level 0.3 on; of no term, for it is committed state.
+/// Asks the other members for a value that is corrupted in the sender's pages (K6). The key is attached. Used from feature level 0.3 on. It belongs to no term,
+/// because the value is committed state.
 /// </summary>
-/// <param name="Revision">At which the key got the value.</param>
-/// <param name="Digest">Of that version.</param>
-/// <param name="Length">Bytes of the value.</param>
+/// <param name="Revision">The revision at which the key was set to the value.</param>
+/// <param name="Digest">The digest of that version of the key.</param>
+/// <param name="Length">The length of the value, in bytes.</param>
 internal readonly record struct ValueRequest(long Revision, ulong Digest, int Length) : IPeerMessage<ValueRequest>
 {
     public static MessageKind Kind => MessageKind.ValueRequest;
@@ -27,8 +28,8 @@ internal readonly record struct ValueRequest(long Revision, ulong Digest, int Le
     public string Describe() => $"{Length} bytes of revision {Revision}?";
 }
 
-/// <summary>The answer to a <see cref="ValueRequest"/>, from a member that has the version. The value is attached.</summary>
-/// <param name="Digest">As in the request.</param>
+/// <summary>The response to a <see cref="ValueRequest"/>, from a member that has the version. The value is attached.</summary>
+/// <param name="Digest">The digest from the request.</param>
 internal readonly record struct ValueAnswer(ulong Digest) : IPeerMessage<ValueAnswer>
 {
     public static MessageKind Kind => MessageKind.ValueAnswer;

@@ -9,9 +9,11 @@ namespace DEngine.Protocol.Messages;
 /// <summary>RequestVote (Raft §5.2).</summary>
 /// <param name="Term">The candidate's term.</param>
 /// <param name="LastLog">Position of the candidate's last entry that it holds durably.</param>
-/// <param name="LeadershipTransfer">The leader itself asked for this campaign: it passes the guard of check-quorum and leases (thesis §4.2.3).</param>
-/// <param name="Candidate">The candidate's directory.</param>
-/// <param name="Voter">The directory that the candidate knows the receiver as; none: not known.</param>
+/// <param name="LeadershipTransfer">
+/// Whether the leader itself requested this campaign. If so, the request bypasses the protection of check-quorum and leases (thesis §4.2.3).
+/// </param>
+/// <param name="Candidate">The identity of the candidate's data directory.</param>
+/// <param name="Voter">The directory identity that the candidate has on record for the receiver, or None if it is unknown.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct VoteRequest(
     long Term, LogPosition LastLog, bool LeadershipTransfer, NodeIdentity Candidate = default, NodeIdentity Voter = default) : IPeerMessage<VoteRequest>
@@ -32,14 +34,14 @@ public readonly record struct VoteRequest(
     public string Describe() => $"term {Term}, last {LastLog}{(LeadershipTransfer ? ", transfer" : "")}";
 }
 
-/// <summary>Answer to <see cref="VoteRequest"/>; leaves the node only when the vote is durable.</summary>
+/// <summary>The response to a <see cref="VoteRequest"/>. It is sent only after the vote is durable.</summary>
 /// <param name="Term">The voter's term.</param>
 /// <param name="Granted">Whether the candidate has the vote.</param>
-/// <param name="Candidate">The directory that had asked, echoed: a copy may be very late.</param>
-/// <param name="Voter">The voter's directory.</param>
+/// <param name="Candidate">The directory identity from the request. It is echoed because a duplicate response may arrive very late.</param>
+/// <param name="Voter">The identity of the voter's data directory.</param>
 /// <param name="GivenUpTerm">
-/// Null, or the voter has accepted a loss that no leader has entered into the log yet: the history branches off here. Committed entries of this term and before
-/// may be given up that another node holds; 0: there are none.
+/// Null unless the voter has accepted a data loss that no leader has recorded in the log yet, in which case the lineage branches here. Committed entries of
+/// this term or earlier that another node holds may be discarded. The value is 0 if there are no such entries.
 /// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct VoteResponse(

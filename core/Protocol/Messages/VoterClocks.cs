@@ -3,10 +3,13 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
-/// <summary>What a voter tells a candidate of both times, at the end of its answer. Only between programs that know feature level 0.4.</summary>
-/// <param name="DateMs">The voter's wall clock; 0: it has none.</param>
-/// <param name="Term">The term of the leader from which it has <paramref name="Time"/>; 0: it tells no time.</param>
-/// <param name="Time">The latest elapsed time that it has heard from that leader.</param>
+/// <summary>
+/// A voter's wall-clock time and elapsed cluster time, which it appends to its response to a candidate. Exchanged only between releases that support feature
+/// level 0.4.
+/// </summary>
+/// <param name="DateMs">The voter's wall-clock time, or 0 if it has none.</param>
+/// <param name="Term">The term of the leader from which the voter received <paramref name="Time"/>, or 0 if it reports no time.</param>
+/// <param name="Time">The latest elapsed time that the voter received from that leader.</param>
 internal readonly record struct VoterClocks(long DateMs, long Term, TimeSpan Time)
 {
     public const int Bytes = 3 * sizeof(long);

@@ -5,8 +5,8 @@ using System.Numerics;
 namespace DEngine.Protocol.Primitives;
 
 /// <summary>
-/// CRC-32C (Castagnoli; RFC 3720 appendix B.4): finds every error within 32 consecutive bits, and any one to three flipped bits in
-/// less than 256 MiB. Callable from any thread.
+/// Computes CRC-32C (Castagnoli; RFC 3720 appendix B.4). It detects every error within 32 consecutive bits, and any one to three flipped bits in less than 256
+/// MiB. Thread-safe.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Crc32C
@@ -14,8 +14,8 @@ public static class Crc32C
     /// <summary>
     /// Checksum of <paramref name="data"/>. Incremental: <c>Compute(b, Compute(a))</c> is the checksum of a followed by b.
     /// </summary>
-    /// <param name="data">What to cover; may be empty, which gives <paramref name="seed"/> back.</param>
-    /// <param name="seed">Checksum of what came before; 0 at the start.</param>
+    /// <param name="data">The bytes to checksum. If they are empty, the result is <paramref name="seed"/>.</param>
+    /// <param name="seed">The checksum of the preceding bytes, or 0 at the start.</param>
     public static uint Compute(ReadOnlySpan<byte> data, uint seed = 0)
     {
         uint crc = ~seed;

@@ -38,7 +38,9 @@ public static class Invariant
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static void Broken(string what) => throw new InvariantViolationException($"broken: {what}");
 
-    /// <summary>Not a part of the callers: formatting would make large and slow what only compares two numbers.</summary>
+    /// <summary>
+    /// Formats the message and throws. It is not inlined, because the formatting would make callers that only compare two numbers large and slow.
+    /// </summary>
     [DoesNotReturn]
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void Broken<T1, T2>(string what, string firstName, T1 first, string secondName, T2 second) =>

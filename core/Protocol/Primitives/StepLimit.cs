@@ -1,6 +1,9 @@
 namespace DEngine.Protocol.Primitives;
 
-/// <summary>Bounds on the work of one step, or on the choice between two ways to do it. The simulator may lower any, alike on all nodes of a run.</summary>
+/// <summary>
+/// Identifies a limit on the work of one step, or a threshold that chooses between two ways to do it. The simulator may lower any of them, to the same value on
+/// all nodes of a run.
+/// </summary>
 internal enum StepLimit : byte
 {
     DroppedChanges,
@@ -27,19 +30,19 @@ internal enum StepLimit : byte
     GateValues,
     GateBytes,
 
-    // These decide about replicated state, so a feature level fixes them, and the simulator's models know them.
+    // These limits affect replicated state, so a feature level fixes them, and the simulator's models take them into account.
     Expiries,
     IdempotencyBytes,
     IdempotencyMsMin,
     IdempotencyMsMax,
 
-    // These tell a thin link from a wide one, and an outage from a few failures.
+    // These thresholds distinguish a slow link from a fast one, and an outage from a few failures.
     UnprovenBytes,
     DownFailures,
 
-    // This tells a small state of a state machine from a large one.
+    // This threshold distinguishes a state machine with a small state from one with a large state.
     HeldImageBytes,
 
-    // This tells a store that stays in memory while a snapshot is installed from one that is released first.
+    // This threshold decides whether a store stays in memory while a snapshot is installed, or is released first.
     KeptStoreBytes,
 }

@@ -3,7 +3,7 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Protocol.Quotas;
 
-/// <summary>What a quota is for. In the log: never renumber.</summary>
+/// <summary>What a quota applies to. The values are stored in the log, and must never change.</summary>
 internal enum QuotaKind : byte
 {
     User = 0,
@@ -11,27 +11,27 @@ internal enum QuotaKind : byte
 }
 
 /// <summary>The limits of one user, or of the keys with one prefix. A limit that is null is not set.</summary>
-/// <param name="Kind">A user has the first two limits, and a prefix the other two.</param>
-/// <param name="Name">Of the user, or the prefix as text. The empty prefix covers all keys.</param>
+/// <param name="Kind">What the quota applies to. A user's quota limits requests and leases, and a prefix's quota limits bytes and keys.</param>
+/// <param name="Name">The user's name, or the prefix as text. The empty prefix covers all keys.</param>
 internal sealed record Quota(QuotaKind Kind, string Name)
 {
-    /// <summary>So many quotas exist at most. It decides what entries do: never change it.</summary>
+    /// <summary>The maximum number of quotas. It affects how log entries are applied, so it must never change.</summary>
     public const int CountMax = 4096;
 
-    /// <summary>At each node.</summary>
+    /// <summary>The maximum number of requests per second, enforced separately on each node.</summary>
     public long? RequestsPerSecond { get; init; }
 
-    /// <summary>That the user has granted.</summary>
+    /// <summary>The maximum number of leases granted by the user.</summary>
     public long? Leases { get; init; }
 
-    /// <summary>Of the keys that exist and their values.</summary>
+    /// <summary>The maximum total size of the existing keys and their values.</summary>
     public long? Bytes { get; init; }
 
     public long? Keys { get; init; }
 
     public bool HasLimit => (RequestsPerSecond ?? Leases ?? Bytes ?? Keys) is not null;
 
-    /// <summary>Why there can be no such quota; null: there can.</summary>
+    /// <summary>A message that explains why the quota is invalid, or null if it is valid.</summary>
     public string? Mistake => Kind == QuotaKind.User
         ? AccessFields.MistakeOfName("user", Name) ?? ((Bytes ?? Keys) is not null ? "Byte and key limits apply only to a prefix, not to a user." : null)
             ?? (RequestsPerSecond < 1 ? "A rate limit must be at least 1 request per second." : null)
@@ -39,7 +39,7 @@ internal sealed record Quota(QuotaKind Kind, string Name)
             ? $"The prefix of a quota must be at most {AccessFields.NameBytesMax} bytes of text without control characters."
         : (RequestsPerSecond ?? Leases) is not null ? "Request and lease limits apply only to a user, not to a prefix." : null;
 
-    /// <summary>Bytes that are no quota leave the reader invalid.</summary>
+    /// <summary>Reads a quota. If the bytes are not a valid quota, the reader becomes invalid.</summary>
     public static Quota Read(FieldReader fields)
     {
         var quota = new Quota((QuotaKind)fields.Byte((byte)QuotaKind.Prefix), fields.Name());
@@ -60,7 +60,7 @@ internal sealed record Quota(QuotaKind Kind, string Name)
         }
     }
 
-    /// <summary>These limits, and those of an earlier quota that these leave open.</summary>
+    /// <summary>Returns this quota with its unset limits taken from an earlier quota.</summary>
     public Quota Over(Quota? earlier) => this with
     {
         RequestsPerSecond = RequestsPerSecond ?? earlier?.RequestsPerSecond,

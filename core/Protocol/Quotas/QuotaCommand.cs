@@ -5,8 +5,8 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Protocol.Quotas;
 
 /// <summary>
-/// Sets the limits that a quota names, from feature level 0.5 on; one without a limit deletes its quota. A <see cref="StoreReply"/> answers it. That has not
-/// succeeded if there was nothing to delete, or if there are <see cref="Quota.CountMax"/> others.
+/// Encodes the command that sets the limits which a quota specifies, from feature level 0.5 on. A command without any limit deletes the quota. The reply is a
+/// <see cref="StoreReply"/>, which reports failure if there was nothing to delete, or if <see cref="Quota.CountMax"/> other quotas already exist.
 /// </summary>
 internal static class QuotaCommand
 {
@@ -14,7 +14,7 @@ internal static class QuotaCommand
 
     public static bool IsIn(ReadOnlySpan<byte> command) => command is [Kind, ..];
 
-    /// <summary>Total: any bytes give a quota without a <see cref="Quota.Mistake"/>, or null.</summary>
+    /// <summary>Parses the command. Returns a quota that has no <see cref="Quota.Mistake"/>, or null if the bytes are invalid. Never throws.</summary>
     public static Quota? TryRead(ReadOnlySpan<byte> command)
     {
         if (!IsIn(command)) return null;

@@ -4,11 +4,14 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>
-/// Why a command was certainly not taken, as the one that refused it knows. It travels to the caller in place of the command's reply
-/// (<see cref="RefusalCodec"/>), and only there becomes a text.
+/// Describes why a command was definitely not accepted, as known to the component that rejected it. It travels to the caller in place of the command's reply
+/// (<see cref="RefusalCodec"/>), and is turned into a message only there.
 /// </summary>
-/// <param name="Status">What the caller's session does: it tries again after <see cref="CommandStatus.NoLeader"/>. It also serves for a cause that the caller does not know.</param>
-/// <param name="Cause">Says what the other facts mean.</param>
+/// <param name="Status">
+/// The status, which determines what the caller's session does. For example, it retries after <see cref="CommandStatus.NoLeader"/>. The status is also the
+/// fallback if the caller does not recognize the cause.
+/// </param>
+/// <param name="Cause">The cause, which determines what the other properties mean.</param>
 internal sealed record Refusal(CommandStatus Status, RefusalCause Cause)
 {
     public static Refusal NoLeader { get; } = new(CommandStatus.NoLeader, RefusalCause.NoLeader);
@@ -31,16 +34,18 @@ internal sealed record Refusal(CommandStatus Status, RefusalCause Cause)
 
     public static Refusal QuotasNeedUpgrade { get; } = NeedsLevel("Quotas", FeatureLevel.Fifth);
 
-    /// <summary>A quota or an owner's share has refused, and not a limit of the cluster.</summary>
+    /// <summary>Whether the rejection is due to a quota or an owner's share, and not to a cluster-wide limit.</summary>
     public bool IsOfQuota => Cause is >= RefusalCause.LeaseShare and <= RefusalCause.QuotaUndecided;
 
     /// <inheritdoc cref="IsOwnQuota"/>
     public bool IsOfOwnQuota => IsOwnQuota(Cause);
 
-    /// <summary>Where the obstacle is.</summary>
+    /// <summary>The node on which the problem is.</summary>
     public NodeId Node { get; init; }
 
-    /// <summary>The application's state machine that the command is for; empty: the store, or it does not matter.</summary>
+    /// <summary>
+    /// The application's state machine that the command is for, or an empty string if it is for the store or the state machine is irrelevant.
+    /// </summary>
     public string Machine { get; init; } = "";
 
     public string Subject { get; init; } = "";
@@ -49,12 +54,12 @@ internal sealed record Refusal(CommandStatus Status, RefusalCause Cause)
 
     public long Limit { get; init; }
 
-    /// <summary>False: a release before 0.5 has refused, so the cause is missing or coarse.</summary>
+    /// <summary>False if the rejection came from a release before 0.5, so that the cause is missing or imprecise.</summary>
     public bool IsStated { get; init; } = true;
 
     /// <summary>
-    /// A quota that an administrator has set has refused, so the cluster is well. An owner's share is no such quota: a share runs out only when
-    /// the cluster is short of room.
+    /// Returns whether the cause is a quota that an administrator has set, which means that the cluster itself is healthy. An owner's share is not such a
+    /// quota, because a share runs out only when the cluster is short of capacity.
     /// </summary>
     public static bool IsOwnQuota(RefusalCause cause) => cause is >= RefusalCause.RateQuota and <= RefusalCause.QuotaUndecided;
 
@@ -64,10 +69,10 @@ internal sealed record Refusal(CommandStatus Status, RefusalCause Cause)
 
     public static Refusal UnknownService(string service) => new(CommandStatus.Malformed, RefusalCause.UnknownService) { Machine = service };
 
-    /// <param name="features">In the plural.</param>
-    /// <param name="level">That they need.</param>
+    /// <param name="features">The name of the feature, in the plural.</param>
+    /// <param name="level">The feature level that it requires.</param>
     public static Refusal NeedsLevel(string features, FeatureLevel level) => new(CommandStatus.Malformed, RefusalCause.LevelTooLow) { Subject = features, Amount = level.Value };
 
-    /// <summary>The obstacle is at this node, unless another one is named already.</summary>
+    /// <summary>Returns the rejection with <paramref name="node"/> as the node on which the problem is, unless it already names one.</summary>
     public Refusal At(NodeId node) => Node.IsNone ? this with { Node = node } : this;
 }

@@ -1,42 +1,45 @@
 namespace DEngine.Protocol.Messages;
 
-/// <summary>Why a command does not enter the log. The comments name the facts of <see cref="Refusal"/> that go with it. On the wire: never renumber.</summary>
+/// <summary>
+/// The reason why a command is not appended to the log. Each member's comment says which properties of <see cref="Refusal"/> go with it. The values are sent on
+/// the wire, and must never change.
+/// </summary>
 internal enum RefusalCause : byte
 {
-    /// <summary>A release before 0.5 has refused, and only the status is known.</summary>
+    /// <summary>The rejection came from a release before 0.5, so only the status is known.</summary>
     Unstated = 0,
 
-    /// <summary>The node stops, knows no leader, or is a leader that reaches no majority or hands over.</summary>
+    /// <summary>The node is stopping, knows no leader, or is a leader that cannot reach a majority or is transferring leadership.</summary>
     NoLeader = 1,
 
-    /// <summary>The leader cannot judge the command before it has applied the entries of earlier leaders.</summary>
+    /// <summary>The leader cannot check the command until it has applied the entries of earlier leaders.</summary>
     LeaderCatchingUp = 2,
 
-    /// <summary>The command reads a value that a lone node cannot read. The subject is its key.</summary>
+    /// <summary>The command needs a value that a lone node cannot read. The subject is its key.</summary>
     LostValue = 3,
 
-    /// <summary>The node's limit of waiting writes is reached. Without a node: the limit of the caller's own session.</summary>
+    /// <summary>The node's limit on pending writes is reached. If no node is named, it is the limit of the caller's own session.</summary>
     TooManyWrites = 4,
 
-    /// <summary>The commands that wait for a state machine would take it too long.</summary>
+    /// <summary>The commands that are queued for a state machine would take too long to apply.</summary>
     SlowMachine = 5,
 
     /// <summary>A snapshot, a compaction or an earlier deletion is about to free memory.</summary>
     MemoryInUse = 6,
 
-    /// <summary>The node's memory budget has no room for more data.</summary>
+    /// <summary>The node's memory budget has no space for more data.</summary>
     MemoryBudget = 7,
 
-    /// <summary>The command deletes more keys than a voter's memory takes at once.</summary>
+    /// <summary>The command deletes more keys than a voter's memory can handle in one command.</summary>
     LargeDeletion = 8,
 
-    /// <summary>The node's disk takes no new data, and still takes deletions.</summary>
+    /// <summary>The node's disk accepts no new data, but still accepts deletions.</summary>
     DiskFull = 9,
 
-    /// <summary>The node's disk takes no command at all.</summary>
+    /// <summary>The node's disk accepts no command at all.</summary>
     DiskExhausted = 10,
 
-    /// <summary>The command needs the feature level whose value is the amount. The subject names the feature.</summary>
+    /// <summary>The command requires a higher feature level. The amount is the value of that level, and the subject names the feature.</summary>
     LevelTooLow = 11,
 
     /// <summary>The command exceeds a limit of the node, which the subject names.</summary>
@@ -48,34 +51,39 @@ internal enum RefusalCause : byte
     /// <summary>The node has no key-value store.</summary>
     NoStore = 14,
 
-    /// <summary>The node's program lacks the state machine.</summary>
+    /// <summary>The node's application does not have the state machine.</summary>
     MachineMissing = 15,
 
-    /// <summary>The node has not said yet which state machines it has.</summary>
+    /// <summary>The node has not announced its state machines yet.</summary>
     MachinesUnannounced = 16,
 
     /// <summary>The state machine has halted, for the reason that the subject gives.</summary>
     Halted = 17,
 
-    /// <summary>The command needs the version in the amount, and the limit is the cluster's. The subject is the word that needs it, if that is known.</summary>
+    /// <summary>
+    /// The command requires a newer version of the state machine. The amount is that version, and the limit is the cluster's version. The subject, if known, is
+    /// the name in the command that requires it.
+    /// </summary>
     VersionNotRaised = 18,
 
-    /// <summary>The command uses the word in the subject, which the code has gained without a new version. The limit is the cluster's version.</summary>
+    /// <summary>
+    /// The command uses a name that was added to the code without a new version. The subject is that name, and the limit is the cluster's version.
+    /// </summary>
     VersionNotDeclared = 19,
 
-    /// <summary>The command uses the word in the subject, which the node's code lacks.</summary>
+    /// <summary>The command uses a name that the node's code does not know. The subject is that name.</summary>
     MemberOutdated = 20,
 
     /// <summary>The node's heap is nearly full, and it is measuring the state machine.</summary>
     HeapBeingMeasured = 21,
 
-    /// <summary>The state machine fills the node's heap, whose bytes are the limit.</summary>
+    /// <summary>The state machine has filled the node's heap. The limit is the size of the heap in bytes.</summary>
     HeapFull = 22,
 
     /// <summary>The log does not name the service's event handlers yet.</summary>
     HandlersUnregistered = 23,
 
-    /// <summary>The handler in the subject has not handled an amount of events, and their bytes have reached the limit.</summary>
+    /// <summary>A handler's unhandled events have reached the limit in bytes. The subject is the handler, and the amount is the number of events.</summary>
     EventBound = 24,
 
     /// <summary>The service's idempotency keys have reached the limit in bytes.</summary>
@@ -87,28 +95,38 @@ internal enum RefusalCause : byte
     /// <summary>The service has no such command for this caller. The subject lists those that it has.</summary>
     UnknownMessage = 27,
 
-    /// <summary>The JSON does not fit the command's type, for the reason that the subject gives.</summary>
+    /// <summary>The JSON does not match the command's type. The subject gives the reason.</summary>
     UnfitJson = 28,
 
     /// <summary>The leader cannot read the command, and the node runs newer code that may. The subject says what the leader could not read, if that is known.</summary>
     LeaderOutdated = 29,
 
-    /// <summary>The state machine's handlers feed the one in the subject, which has reached its bound of events or fills a heap.</summary>
+    /// <summary>
+    /// The state machine's handlers send commands to another state machine, which has reached its limit on events or has filled a heap. The subject is that
+    /// other state machine.
+    /// </summary>
     FedMachineFull = 30,
 
-    /// <summary>The user in the subject has an amount of leases, which is its share of the room for them. Without a subject: the leases that have no owner.</summary>
+    /// <summary>
+    /// A user has used up its share of the capacity for leases. The subject is the user, and the amount is its number of leases. An empty subject stands for
+    /// the leases that have no owner.
+    /// </summary>
     LeaseShare = 31,
 
-    /// <summary>The user in the subject has sent the node its limit of requests a second.</summary>
+    /// <summary>A user has reached its limit of requests per second on the node. The subject is the user.</summary>
     RateQuota = 32,
 
-    /// <summary>The user in the subject has an amount of leases, and its quota is the limit.</summary>
+    /// <summary>A user has reached its lease quota. The subject is the user, the amount is its number of leases, and the limit is the quota.</summary>
     LeaseQuota = 33,
 
-    /// <summary>The prefix in the subject has an amount of bytes, and the command would take it beyond the limit.</summary>
+    /// <summary>
+    /// The command would exceed a prefix's byte quota. The subject is the prefix, the amount is its current size in bytes, and the limit is the quota.
+    /// </summary>
     BytesQuota = 34,
 
-    /// <summary>The same for its number of keys.</summary>
+    /// <summary>
+    /// The command would exceed a prefix's key quota. The subject is the prefix, the amount is its current number of keys, and the limit is the quota.
+    /// </summary>
     KeysQuota = 35,
 
     /// <summary>Entries that are not applied yet may use up or change the quota of the user or prefix in the subject.</summary>

@@ -7,17 +7,17 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>
-/// A <see cref="Refusal"/> as the reply that goes with a refusing status: <c>[FE][u8 cause]</c> and <see cref="TaggedFields"/>. Releases before 0.5 know two
-/// causes, each as a word. Reading is total.
+/// Encodes a <see cref="Refusal"/> as the reply that accompanies a rejection status: <c>[FE][u8 cause]</c> followed by <see cref="TaggedFields"/>. Releases
+/// before 0.5 know only two causes, each encoded as a word. Decoding never throws.
 /// </summary>
 internal static class RefusalCodec
 {
-    /// <summary>A subject may quote what a caller has sent, and the refusal must stay small.</summary>
+    /// <summary>The maximum length of a text field, in characters. A subject may quote the caller's input, and the rejection must stay small.</summary>
     private const int TextLengthMax = 4096;
 
     private const byte Mark = 0xFE;
 
-    // On the wire: never renumber.
+    // These values are sent on the wire, and must never change.
     private const byte NodeTag = 1, MachineTag = 2, SubjectTag = 3, AmountTag = 4, LimitTag = 5;
 
     private static ReadOnlySpan<byte> MemoryWord => "memory"u8;
@@ -38,10 +38,10 @@ internal static class RefusalCodec
         return bytes[..^body.Remaining].ToArray();
     }
 
-    /// <summary>Null: the operation was applied, or may have been.</summary>
+    /// <summary>Decodes the rejection for an outcome, or returns null if the operation was or may have been applied.</summary>
     public static Refusal? Read(OperationOutcome outcome, ReadOnlySpan<byte> reply) => StatusOf(outcome) is { } status ? Read(status, reply) : null;
 
-    /// <summary>The status of the refusal behind an outcome; null: there is none.</summary>
+    /// <summary>Returns the rejection status that corresponds to an outcome, or null if the outcome is not a rejection.</summary>
     public static CommandStatus? StatusOf(OperationOutcome outcome) => outcome switch
     {
         OperationOutcome.NoLeader => CommandStatus.NoLeader,
@@ -51,7 +51,7 @@ internal static class RefusalCodec
         _ => null,
     };
 
-    /// <summary>The cause alone, without an allocation. The reply to an applied command has none, whatever it looks like.</summary>
+    /// <summary>Returns only the cause, without allocating. The reply to an applied command has no cause, whatever its bytes are.</summary>
     public static RefusalCause CauseIn(CommandStatus status, ReadOnlySpan<byte> reply) => status switch
     {
         _ when IsStated(status, reply) => (RefusalCause)reply[1],
@@ -61,13 +61,16 @@ internal static class RefusalCodec
         _ => RefusalCause.Unstated,
     };
 
-    /// <summary>What a node or a client of a release before 0.5 gets in place of a reply. Any reply but a stated refusal stays as it is.</summary>
+    /// <summary>
+    /// Converts a reply for a node or a client of a release before 0.5. Only a rejection with an explicit cause is converted, and any other reply is returned
+    /// unchanged.
+    /// </summary>
     public static ReadOnlySpan<byte> ForRelease(CommandStatus status, ReadOnlySpan<byte> reply) => !IsStated(status, reply) ? reply : (RefusalCause)reply[1] switch
     {
         RefusalCause.MemoryInUse or RefusalCause.MemoryBudget or RefusalCause.HeapFull or RefusalCause.EventBound or RefusalCause.FedMachineFull => MemoryWord,
         RefusalCause.LargeDeletion => DeletionWord,
 
-        // The word makes a released session back off after "overloaded", and keeps it from blaming the disk after "storage full".
+        // This word makes an earlier release's session back off after "overloaded", and keeps it from blaming the disk after "storage full".
         >= RefusalCause.LeaseShare and <= RefusalCause.QuotaUndecided => MemoryWord,
         _ => default,
     };

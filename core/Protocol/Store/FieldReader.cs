@@ -1,7 +1,9 @@
 namespace DEngine.Protocol.KeyValue;
 
-/// <summary>Reads what <see cref="FieldWriter"/> writes. It never throws: after the first mistake every field is empty, and <see cref="IsValid"/> is false.</summary>
-/// <param name="source">Bytes that are read refer to it.</param>
+/// <summary>
+/// Reads what <see cref="FieldWriter"/> writes. It never throws. After the first error, every field reads as empty, and <see cref="IsValid"/> is false.
+/// </summary>
+/// <param name="source">The input. Byte fields that are read refer to it without copying.</param>
 internal sealed class FieldReader(ReadOnlyMemory<byte> source)
 {
     private ReadOnlyMemory<byte> _rest = source;
@@ -35,7 +37,7 @@ internal sealed class FieldReader(ReadOnlyMemory<byte> source)
         return true;
     }
 
-    /// <summary>Any 64 bits, such as a lease's id.</summary>
+    /// <summary>Reads any 64-bit value, such as a lease ID.</summary>
     public long Number()
     {
         ReadOnlySpan<byte> rest = _rest.Span;
@@ -59,10 +61,13 @@ internal sealed class FieldReader(ReadOnlyMemory<byte> source)
         return IsValid ? value : min;
     }
 
-    /// <summary>How many items follow. Each has a byte at least, so a damaged count allocates no more than the input is long.</summary>
+    /// <summary>
+    /// Reads the number of items that follow. Each item takes at least one byte, so the count is limited to the remaining input, and a corrupted count cannot
+    /// cause a huge allocation.
+    /// </summary>
     public int Count(int max = int.MaxValue) => (int)Number(0, Math.Min(max, _rest.Length));
 
-    /// <summary>A byte with so many flags, the first in its lowest bit.</summary>
+    /// <summary>Reads a byte that holds <paramref name="count"/> flags, with the first in the lowest bit.</summary>
     public FieldFlags Flags(int count) => new(Byte((byte)((1 << count) - 1)));
 
     public ReadOnlyMemory<byte> Bytes()

@@ -8,7 +8,7 @@ internal readonly struct FieldWriter(IBufferWriter<byte> output)
 {
     private const int NumberBytesMax = 10;
 
-    /// <summary>How many <see cref="Number"/> writes.</summary>
+    /// <summary>Returns the number of bytes that <see cref="Number"/> writes for a value.</summary>
     public static int BytesOf(long number) => (BitOperations.Log2((ulong)number) / 7) + 1;
 
     public FieldWriter Byte(byte value)
@@ -35,7 +35,7 @@ internal readonly struct FieldWriter(IBufferWriter<byte> output)
         return this;
     }
 
-    /// <summary>One byte, with the first flag in its lowest bit.</summary>
+    /// <summary>Writes the flags as one byte, with the first flag in the lowest bit.</summary>
     public FieldWriter Flags(params ReadOnlySpan<bool> flags)
     {
         int bits = 0;

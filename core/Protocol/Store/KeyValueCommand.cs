@@ -5,7 +5,8 @@ using System.ComponentModel;
 namespace DEngine.Protocol.KeyValue;
 
 /// <summary>
-/// First byte of a command, naming operation and layout together: a new layout is a new number. In the log: never renumber.
+/// The first byte of a command. It identifies both the operation and the layout, so a new layout needs a new value. The values are stored in the log, and must
+/// never change.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum KeyValueOperation : byte
@@ -24,8 +25,8 @@ public enum KeyValueOperation : byte
 }
 
 /// <summary>
-/// A command to the <c>KeyValueStore</c>, over bytes that it does not own: valid as long as they are. Numbers are little-endian. Every command has
-/// exactly one encoding, and every byte string is a command or is refused.
+/// A command for the <c>KeyValueStore</c>. It refers to bytes that it does not own, and is valid only as long as they are. Numbers are little-endian. Every
+/// command has exactly one encoding, and any other bytes are rejected.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct KeyValueCommand
@@ -45,20 +46,20 @@ public readonly ref struct KeyValueCommand
 
     public KeyValueOperation Operation { get; }
 
-    /// <summary>Never empty in a command that was read.</summary>
+    /// <summary>The key. It is never empty in a command that was parsed.</summary>
     public ReadOnlySpan<byte> Key { get; }
 
-    /// <summary>Of a <see cref="KeyValueOperation.CompareAndSwap"/>: the key must not exist. <see cref="Expected"/> is empty then.</summary>
+    /// <summary>For a <see cref="KeyValueOperation.CompareAndSwap"/>, whether the key must not exist. If so, <see cref="Expected"/> is empty.</summary>
     public bool ExpectsAbsent { get; }
 
-    /// <summary>Of a <see cref="KeyValueOperation.CompareAndSwap"/>: the value that the key must have, which may be empty.</summary>
+    /// <summary>For a <see cref="KeyValueOperation.CompareAndSwap"/>, the value that the key must have. It may be empty.</summary>
     public ReadOnlySpan<byte> Expected { get; }
 
     /// <summary>The new value; may be empty. Empty for <see cref="KeyValueOperation.Delete"/>.</summary>
     public ReadOnlySpan<byte> Value { get; }
 
     /// <summary>Exact number of bytes that <see cref="Write(Span{byte})"/> needs.</summary>
-    /// <exception cref="InvalidOperationException">The command is the default value, which is none.</exception>
+    /// <exception cref="InvalidOperationException">The command is the default value, which has no operation.</exception>
     /// <exception cref="OverflowException">Key and values together exceed 2 GiB.</exception>
     public int Size => Operation switch
     {
@@ -81,8 +82,8 @@ public readonly ref struct KeyValueCommand
     public static KeyValueCommand PutIfAbsent(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         new(KeyValueOperation.CompareAndSwap, key, true, default, value);
 
-    /// <summary>Reads a command. Total: any bytes give an answer and never an exception.</summary>
-    /// <returns>False when the bytes are no command: unknown operation, lengths that do not fit, an empty key.</returns>
+    /// <summary>Reads a command. Never throws, whatever the input.</summary>
+    /// <returns>False if the operation is unknown, the lengths are inconsistent, or the key is empty.</returns>
     public static bool TryRead(ReadOnlySpan<byte> source, out KeyValueCommand command)
     {
         command = default;

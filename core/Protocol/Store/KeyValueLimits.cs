@@ -9,12 +9,14 @@ namespace DEngine.Protocol.KeyValue;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class KeyValueLimits
 {
-    /// <summary>Bytes of a key; it has at least one.</summary>
+    /// <summary>The maximum size of a key, in bytes. A key has at least one byte.</summary>
     public const int MaxKeyBytes = 4096;
 
-    /// <summary>Bytes of a value that every release takes by default.</summary>
+    /// <summary>The size of a value, in bytes, that every release accepts by default.</summary>
     public const int MaxValueBytes = 1024 * 1024;
 
-    /// <summary>The default limit of a value: etcd's limit of a request. Kubernetes counts on it, for it adds metadata to a megabyte of data.</summary>
+    /// <summary>
+    /// The default maximum size of a value, which equals etcd's request limit. Kubernetes relies on it, because it adds metadata to a megabyte of data.
+    /// </summary>
     internal const int DefaultValueBytesMax = 1536 * 1024;
 }

@@ -4,7 +4,9 @@ using System.ComponentModel;
 
 namespace DEngine.Protocol.KeyValue;
 
-/// <summary>Whether a command was one. In sessions and on the wire: never renumber.</summary>
+/// <summary>
+/// Specifies whether a command was evaluated, or why it was rejected. The values are stored in sessions and sent on the wire, and must never change.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum KeyValueStatus : byte
 {
@@ -17,19 +19,21 @@ public enum KeyValueStatus : byte
     /// <summary>The put would take the store beyond its quota. Nothing was changed. From feature level 0.2 on.</summary>
     QuotaExceeded = 3,
 
-    /// <summary>The command has no valid login, and needs one. Nothing was changed. From feature level 0.2 on.</summary>
+    /// <summary>The command requires authentication, and has no valid credentials. Nothing was changed. From feature level 0.2 on.</summary>
     Unauthenticated = 4,
 
     /// <summary>The roles of the command's user do not allow it. Nothing was changed. From feature level 0.2 on.</summary>
     PermissionDenied = 5,
 }
 
-/// <summary>The store's answer to one <see cref="KeyValueCommand"/>. Ten bytes: status, succeeded (0 or 1), revision (u64, little-endian).</summary>
-/// <param name="Status">Whether the command could be read.</param>
-/// <param name="Succeeded">Put: true. Delete: the key existed. CompareAndSwap: the expectation held and the value was set. False when invalid.</param>
+/// <summary>The store's reply to one <see cref="KeyValueCommand"/>. It has ten bytes: status, succeeded (0 or 1) and revision (u64, little-endian).</summary>
+/// <param name="Status">Whether the command was evaluated, or why it was rejected.</param>
+/// <param name="Succeeded">
+/// True for a put, for a delete whose key existed, and for a compare-and-swap that set the value. False unless the status is Ok.
+/// </param>
 /// <param name="Revision">
-/// The applied index at which the command was evaluated, whatever came of it. When the command changed a key, this is that key's new revision; when
-/// it did not, a view whose applied index is at least this shows the state that it failed on or a later one.
+/// The applied index at which the command was evaluated, whatever its outcome. If the command changed a key, this is the key's new revision. If not, a view
+/// whose applied index is at least this value shows the state on which the command failed, or a later state.
 /// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct KeyValueReply(KeyValueStatus Status, bool Succeeded, long Revision)
@@ -37,7 +41,7 @@ public readonly record struct KeyValueReply(KeyValueStatus Status, bool Succeede
     /// <summary>Size of every reply in bytes.</summary>
     public const int Size = 10;
 
-    /// <summary>Reads a reply. Total: any bytes give an answer and never an exception.</summary>
+    /// <summary>Reads a reply. Never throws, whatever the input.</summary>
     public static bool TryRead(ReadOnlySpan<byte> source, out KeyValueReply reply)
     {
         reply = default;

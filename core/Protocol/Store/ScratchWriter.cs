@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace DEngine.Protocol.KeyValue;
 
-/// <summary>Gathers bytes whose length is not known yet in a pooled array, so that only their final copy is allocated.</summary>
+/// <summary>Collects bytes of unknown total length in a pooled array, so that only their final copy is allocated.</summary>
 internal sealed class ScratchWriter : IBufferWriter<byte>, IDisposable
 {
     private const int BytesMin = 16 << 10;

@@ -1,16 +1,26 @@
 namespace DEngine.Protocol.KeyValue;
 
-/// <summary>Limits of transactions, leases and answers. Those that a command is measured against when it is applied belong to feature level 0.2: never change one.</summary>
+/// <summary>
+/// The limits on transactions, leases and responses. The limits that are checked when a command is applied are part of feature level 0.2, and must never
+/// change.
+/// </summary>
 internal static class StoreLimits
 {
-    /// <summary>Conditions of a transaction, and operations of each branch. A nested transaction gets what its parent's longest list leaves, as in etcd.</summary>
-    /// <remarks>It is the default of a setting, and the limit of the log below feature level 0.5.</remarks>
+    /// <summary>
+    /// The maximum number of conditions in a transaction, and of operations in each branch. As in etcd, a nested transaction may use only what its parent's
+    /// longest list leaves over.
+    /// </summary>
+    /// <remarks>This is the default of a setting, and the limit for log entries below feature level 0.5.</remarks>
     public const int OperationsMax = 128;
 
-    /// <summary>The highest value of that setting, and the limit of the log from feature level 0.5 on.</summary>
+    /// <summary>
+    /// The highest value of the setting whose default is <see cref="OperationsMax"/>, and the limit for log entries from feature level 0.5 on.
+    /// </summary>
     public const int OperationsCeiling = 4096;
 
-    /// <summary>Conditions and operations of a transaction with all that is nested in it. This bounds the reply that a session remembers.</summary>
+    /// <summary>
+    /// The maximum number of conditions and operations in a transaction, including all nested ones. This bounds the size of the reply that a session remembers.
+    /// </summary>
     /// <remarks>It grows with the setting of <see cref="OperationsMax"/>.</remarks>
     public const int PartsMax = PartsPerOperation * OperationsMax;
 
@@ -20,13 +30,21 @@ internal static class StoreLimits
 
     public const int DepthMax = 16;
 
-    /// <summary>Keys that one transaction compares and deletes, and keys of one lease: the loop does nothing else while it goes through them.</summary>
+    /// <summary>
+    /// The maximum number of keys that one transaction compares and deletes, and of keys that one lease has. The event loop does nothing else while it
+    /// processes them.
+    /// </summary>
     public const int KeysPerRevisionMax = 200_000;
 
-    /// <summary>Bytes of stored values that one transaction compares or keeps, beyond the last. A short command could else make the loop read and copy gigabytes.</summary>
+    /// <summary>
+    /// The maximum size of the stored values that one transaction compares or keeps, not counting the last value. Without this limit, a short command could
+    /// make the event loop read and copy gigabytes.
+    /// </summary>
     public const int StoredBytesMax = 8 << 20;
 
-    /// <summary>Granted leases above which none is granted. A put with a time to live is not refused, for its lease is bounded by its key.</summary>
+    /// <summary>
+    /// The maximum number of granted leases. A put with a time to live is not subject to it, because such leases are bounded by the number of keys.
+    /// </summary>
     public const int LeasesMax = 1_000_000;
 
     public const int RenewalsMax = 512;
@@ -37,12 +55,12 @@ internal static class StoreLimits
 
     public const int PageEntriesMax = 10_000;
 
-    /// <summary>Bytes of keys and values of one page, beyond its first entry.</summary>
+    /// <summary>The maximum size of the keys and values in one page, not counting its first entry.</summary>
     public const int PageBytesMax = 4 << 20;
 
-    /// <summary>Bytes of all entries that one transaction answers with.</summary>
+    /// <summary>The maximum total size of the entries that one transaction returns.</summary>
     public const int ResultBytesMax = 64 << 20;
 
-    /// <summary>A transaction may always have so many bytes, however small the configured limits of keys and values are.</summary>
+    /// <summary>The size in bytes that a transaction may always have, however small the configured limits on keys and values are.</summary>
     public const int TransactionBytesLeast = 2 << 20;
 }

@@ -3,26 +3,31 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Protocol.Wire;
 
-/// <summary>What travels behind the fields of a message: entries, or bytes, or nothing. Valid during the call only; copies of entries may be kept.</summary>
+/// <summary>
+/// The data that follows a message's fields: entries, bytes or nothing. It is valid only during the call, but copies of the entries may be kept.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct Attachment
 {
     /// <summary>Attaches bytes.</summary>
     public Attachment(ReadOnlySpan<byte> bytes) => Bytes = bytes;
 
-    /// <summary>Attaches entries, in up to two pieces, as a log that is kept in a ring hands them out.</summary>
+    /// <summary>Attaches entries. They may be in two pieces, because a log that is stored in a ring buffer returns them that way.</summary>
     public Attachment(ReadOnlySpan<Entry> entries, ReadOnlySpan<Entry> moreEntries = default)
     {
         Entries = entries;
         MoreEntries = moreEntries;
     }
 
-    /// <summary>A part of a snapshot, a command, a reply; to be copied if kept.</summary>
+    /// <summary>The attached bytes, such as a part of a snapshot, a command or a reply. Copy them to keep them.</summary>
     public ReadOnlySpan<byte> Bytes { get; }
 
-    /// <summary>As many as the message says, contiguous, their terms neither sinking nor above the message's. Their payloads belong to the receiver.</summary>
+    /// <summary>
+    /// The attached entries, as many as the message announces. Their indexes are contiguous, and their terms never decrease or exceed the message's term. The
+    /// receiver owns their payloads.
+    /// </summary>
     public ReadOnlySpan<Entry> Entries { get; }
 
-    /// <summary>The entries behind those; none in what was received.</summary>
+    /// <summary>The entries that follow <see cref="Entries"/>. Always empty in a received message.</summary>
     public ReadOnlySpan<Entry> MoreEntries { get; }
 }

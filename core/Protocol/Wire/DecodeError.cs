@@ -3,8 +3,8 @@ using System.ComponentModel;
 namespace DEngine.Protocol.Wire;
 
 /// <summary>
-/// Why a frame with good checksums is still not a message. Never line noise: the sender has a bug or speaks another version. Close the
-/// connection and report it.
+/// The reason why a frame with valid checksums is not a valid message. It is never a transmission error: the sender has a bug or uses a different version.
+/// Close the connection and report the error.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum DecodeError : byte
@@ -18,7 +18,7 @@ public enum DecodeError : byte
     /// <summary>The body is longer than its message.</summary>
     TrailingBytes = 2,
 
-    /// <summary>The frame's length field is not the length of what was handed in.</summary>
+    /// <summary>The frame's length field does not match the length of the input.</summary>
     LengthMismatch = 3,
 
     /// <summary>A kind that this version does not know.</summary>
@@ -30,12 +30,12 @@ public enum DecodeError : byte
     /// <summary>A field is out of its range.</summary>
     InvalidField = 6,
 
-    /// <summary>Entries with a gap, or with a term or a time that sinks, or with a term above the message's.</summary>
+    /// <summary>The entries have a gap, a decreasing term or time, or a term above the message's term.</summary>
     EntriesOutOfOrder = 7,
 
     /// <summary>A frame or an entry of a feature level that this version does not know: the cluster has been raised to a newer one.</summary>
     NewerLevel = 8,
 
-    /// <summary>The frame is for a group of nodes that this process has no part in.</summary>
+    /// <summary>The frame is for a group of nodes that this process does not belong to.</summary>
     OtherGroup = 9,
 }

@@ -15,9 +15,9 @@ public interface IClientRequestHandler
 
     /// <summary>Receives a <see cref="ClientScan"/>.</summary>
     /// <param name="message">The header.</param>
-    /// <param name="prefix">Only keys that begin so; empty for all keys.</param>
-    /// <param name="hasAfter">Whether to begin behind <paramref name="after"/> rather than at the prefix.</param>
-    /// <param name="after">Last key of the page before; empty unless <paramref name="hasAfter"/>.</param>
+    /// <param name="prefix">The prefix that the keys must start with, or empty for all keys.</param>
+    /// <param name="hasAfter">Whether to start after <paramref name="after"/> instead of at the prefix.</param>
+    /// <param name="after">The last key of the previous page. It is empty unless <paramref name="hasAfter"/> is true.</param>
     void OnClientScan(in ClientScan message, ReadOnlySpan<byte> prefix, bool hasAfter, ReadOnlySpan<byte> after);
 
     /// <summary>Receives a <see cref="ClientWatchMembers"/>.</summary>

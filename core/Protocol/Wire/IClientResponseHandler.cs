@@ -4,7 +4,7 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Wire;
 
-/// <summary>Receives, in a native client, what nodes answer. Spans are valid during the call only.</summary>
+/// <summary>Receives the responses of nodes in a native client. Spans are valid only during the call.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IClientResponseHandler
 {
@@ -14,7 +14,7 @@ public interface IClientResponseHandler
     /// <summary>Receives a <see cref="ClientGetResult"/>; the value is empty when the key was not found.</summary>
     void OnClientGetResult(in ClientGetResult message, ReadOnlySpan<byte> value);
 
-    /// <summary>Receives a <see cref="ClientScanResult"/>; as many records as the header says, all verified.</summary>
+    /// <summary>Receives a <see cref="ClientScanResult"/>. There are as many records as the header announces, and all have been validated.</summary>
     void OnClientScanResult(in ClientScanResult message, ScanRecords records);
 
     /// <summary>Receives a <see cref="ClientMembers"/>.</summary>

@@ -3,7 +3,9 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Wire;
 
-/// <content>Messages from and to native clients. Two methods, because neither side must accept what only the other may send.</content>
+/// <content>
+/// Decodes messages from and to native clients. Each direction has its own method, because neither side may accept a message that only it is supposed to send.
+/// </content>
 public sealed partial class MessageDecoder
 {
     /// <summary>Decodes, on a node, what a native client sent.</summary>
@@ -31,7 +33,7 @@ public sealed partial class MessageDecoder
         }
     }
 
-    /// <summary>Decodes, in a native client, what a node answered.</summary>
+    /// <summary>Decodes a node's response in a native client.</summary>
     /// <inheritdoc cref="DecodePeerMessage"/>
     public static DecodeError DecodeClientResponse<THandler>(ReadOnlySpan<byte> frame, ref THandler handler)
         where THandler : struct, IClientResponseHandler, allows ref struct

@@ -3,7 +3,9 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Wire;
 
-/// <content>The client messages that wire version 3 adds. The methods for older ones refuse them as <see cref="DecodeError.UnexpectedKind"/>.</content>
+/// <content>
+/// Decodes the client messages that wire version 3 adds. The methods for the older messages reject them with <see cref="DecodeError.UnexpectedKind"/>.
+/// </content>
 public sealed partial class MessageDecoder
 {
     internal static DecodeError DecodeStoreRequest(ReadOnlySpan<byte> frame, IStoreRequestHandler handler)

@@ -10,14 +10,14 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Protocol.Wire;
 
 /// <summary>
-/// Turns frames into calls of a handler. Knows no connection. Total: for any bytes whatever it either calls the handler once or returns
-/// an error, and never throws. Nothing is allocated before the counts have been held against the bytes that are there. One decoder serves
-/// any number of connections of one thread; a handler must not call back into the decoder that is calling it.
+/// Decodes frames and passes the messages to a handler. It keeps no connection state. For any input, it either calls the handler once or returns an error, and
+/// it never throws. Nothing is allocated until the counts have been checked against the available bytes. One decoder can serve any number of connections on one
+/// thread. A handler must not call back into the decoder that is calling it.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class MessageDecoder
 {
-    /// <summary>A larger array of entries is let go after the frame that needed it.</summary>
+    /// <summary>The maximum length of the entry array that is kept between frames. A larger array is released after the frame that needed it.</summary>
     private const int EntriesKeptMax = 16 * 1024;
 
     private Entry[] _entries = new Entry[64];
@@ -25,14 +25,14 @@ public sealed partial class MessageDecoder
     /// <summary>Holds the short commands of the decoded entries.</summary>
     internal PayloadSlabs Slabs { get; } = new();
 
-    /// <summary>The highest term that a peer may speak of.</summary>
+    /// <summary>The highest term that a peer's message may contain.</summary>
     public long TermMax { get; set; } = BodyReader.NumberMax;
 
-    /// <summary>The latest time that an entry of a peer's may have.</summary>
+    /// <summary>The latest time that an entry from a peer may have.</summary>
     public TimeSpan TimeMax { get; set; } = EntryStamp.TimeMax;
 
     /// <summary>Decodes a message between nodes.</summary>
-    /// <param name="frame">One whole frame, as <see cref="FrameParser"/> found it: its checksums are not looked at again.</param>
+    /// <param name="frame">One complete frame, as found by <see cref="FrameParser"/>. Its checksums are not verified again.</param>
     /// <param name="handler">Called once if, and only if, <see cref="DecodeError.None"/> is returned.</param>
     public DecodeError DecodePeerMessage<THandler>(ReadOnlySpan<byte> frame, ref THandler handler)
         where THandler : struct, IPeerMessageHandler, allows ref struct
@@ -104,7 +104,10 @@ public sealed partial class MessageDecoder
         return body.End();
     }
 
-    /// <summary>Each payload is copied, for it outlives the frame in the log. Only commands go into slabs: a configuration is kept for long.</summary>
+    /// <summary>
+    /// Decodes the attached entries, and returns their number. Each payload is copied, because it stays in the log after the frame is gone. Only commands go
+    /// into slabs, because a configuration is kept for a long time.
+    /// </summary>
     private int ReadEntries(ReadOnlySpan<byte> headers, ReadOnlySpan<byte> payloads)
     {
         int count = headers.Length / Entry.HeaderSize;

@@ -8,12 +8,13 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Protocol.Wire;
 
 /// <summary>
-/// Writes messages, each as one frame behind those already in the buffer. Allocates nothing once the buffer has grown. See docs/internals/wire-format.md for the bytes.
+/// Encodes messages, and appends each one to a buffer as one frame. Allocates nothing once the buffer has grown. See docs/internals/wire-format.md for the
+/// format.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MessageEncoder
 {
-    /// <summary>The fields of any message fit: <see cref="FrameFormat.MessageOverheadBytesMax"/>.</summary>
+    /// <summary>The space reserved for the fields of a message. See <see cref="FrameFormat.MessageOverheadBytesMax"/>.</summary>
     private const int FieldBytesMax = FrameFormat.MessageOverheadBytesMax - FrameFormat.OverheadBytes;
 
     /// <summary>Writes a message and what is attached to it.</summary>
@@ -31,11 +32,11 @@ public static class MessageEncoder
     }
 
     /// <summary>Writes a <see cref="ClientScan"/>.</summary>
-    /// <param name="buffer">Where to.</param>
+    /// <param name="buffer">The destination buffer.</param>
     /// <param name="message">The header.</param>
-    /// <param name="prefix">Only keys that begin so; empty for all keys.</param>
-    /// <param name="hasAfter">Whether to begin behind <paramref name="after"/> rather than at the prefix.</param>
-    /// <param name="after">Last key of the page before; empty unless <paramref name="hasAfter"/>.</param>
+    /// <param name="prefix">The prefix that the keys must start with, or empty for all keys.</param>
+    /// <param name="hasAfter">Whether to start after <paramref name="after"/> instead of at the prefix.</param>
+    /// <param name="after">The last key of the previous page. It is empty unless <paramref name="hasAfter"/> is true.</param>
     public static void Write(
         FrameBuffer buffer, in ClientScan message, ReadOnlySpan<byte> prefix, bool hasAfter = false, ReadOnlySpan<byte> after = default)
     {
@@ -45,8 +46,11 @@ public static class MessageEncoder
         buffer.End();
     }
 
-    /// <summary>Begins a <see cref="ClientScanResult"/>; records are added one by one. The buffer is the writer's until it ends.</summary>
-    /// <param name="buffer">Where to.</param>
+    /// <summary>
+    /// Begins a <see cref="ClientScanResult"/>, to which records are then added one by one. The returned writer has exclusive use of the buffer until it ends
+    /// the frame.
+    /// </summary>
+    /// <param name="buffer">The destination buffer.</param>
     /// <param name="id">Id of the request.</param>
     public static ScanResultWriter BeginScanResult(FrameBuffer buffer, ulong id) => new(buffer, id);
 

@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace DEngine.Protocol.Wire;
 
-/// <summary>What a frame carries. On the wire: never renumber, never reuse a number.</summary>
+/// <summary>The kind of message in a frame. The values are sent on the wire, and must never be changed or reused.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum MessageKind : byte
 {
@@ -153,7 +153,7 @@ public enum MessageKind : byte
     /// <summary><see cref="Messages.ClientEntry"/> with the value, node to client; from wire version 3.</summary>
     ClientEntry = 84,
 
-    /// <summary><see cref="Messages.ClientAnswer"/> with the answer, node to client; from wire version 3.</summary>
+    /// <summary><see cref="Messages.ClientAnswer"/> with the query's result, node to client; from wire version 3.</summary>
     ClientAnswer = 85,
 
     /// <summary><see cref="Messages.ClientWatchHistory"/>, node to client; from wire version 3.</summary>
@@ -166,12 +166,13 @@ public enum MessageKind : byte
     ClientWatchEnd = 88,
 }
 
-/// <summary>What a node must know of a message before it reads it.</summary>
+/// <summary>Classifies messages by kind, for decisions that a node makes before it reads a message.</summary>
 internal static class MessageKinds
 {
     /// <summary>
-    /// Whether a message counts only if its sender is a member: an answer to a leader or a candidate, or a question that only a member may ask. What a leader
-    /// or a candidate sends counts by its term and log: the receiver may not know the latest members yet (BUGS M5).
+    /// Returns whether a message is accepted only from a member. That applies to responses to a leader or a candidate, and to requests that only a member may
+    /// make. Messages from a leader or a candidate are evaluated by their term and log instead, because the receiver may not know the latest membership yet
+    /// (BUGS M5).
     /// </summary>
     public static bool IsAnswer(this MessageKind kind) => kind is MessageKind.PreVoteResponse or MessageKind.VoteResponse or MessageKind.StaleTerm
         or MessageKind.AppendAccepted or MessageKind.AppendRejected or MessageKind.HeartbeatResponse or MessageKind.SnapshotProgress

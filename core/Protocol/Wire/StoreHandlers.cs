@@ -2,13 +2,15 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Protocol.Wire;
 
-/// <summary>Receives what a client says about its next request. That asks for nothing, so it needs no permission.</summary>
+/// <summary>Receives the trace context for a client's next request. The message requests nothing, so it needs no permission.</summary>
 internal interface ITraceHandler
 {
     void OnTrace(in ClientTrace message);
 }
 
-/// <summary>Receives, on a node, the requests of wire version 3. Spans are valid during the call only. False: what is attached cannot be read.</summary>
+/// <summary>
+/// Receives the requests of wire version 3 on a node. Spans are valid only during the call. A method returns false if the attachment cannot be parsed.
+/// </summary>
 internal interface IStoreRequestHandler : ITraceHandler
 {
     bool OnQuery(in ClientQuery message, ReadOnlySpan<byte> query);
@@ -22,7 +24,10 @@ internal interface IStoreRequestHandler : ITraceHandler
     bool OnLogin(in ClientLogin message, ReadOnlySpan<byte> credentials);
 }
 
-/// <summary>Receives, in a native client, the answers of wire version 3. Spans are valid during the call only. False: what is attached cannot be read.</summary>
+/// <summary>
+/// Receives the responses of wire version 3 in a native client. Spans are valid only during the call. A method returns false if the attachment cannot be
+/// parsed.
+/// </summary>
 internal interface IStoreResponseHandler
 {
     void OnEntry(in ClientEntry message, ReadOnlySpan<byte> value);

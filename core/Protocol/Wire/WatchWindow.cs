@@ -1,21 +1,25 @@
 namespace DEngine.Protocol.Wire;
 
-/// <summary>Flow control of one watch. Node and client must weigh alike, so these numbers belong to the wire format.</summary>
+/// <summary>The flow control of one watch. Node and client must compute the same weights, so these numbers are part of the wire format.</summary>
 internal static class WatchWindow
 {
-    /// <summary>A node begins no batch while batches of this weight wait for credit.</summary>
+    /// <summary>The size of the window. A node starts no new batch while the batches that await credit have at least this weight.</summary>
     public const int Weight = 256 << 10;
 
-    /// <summary>A client may widen a watch's window up to this, by credit in advance. A node before release 0.6.0 ignores such credit.</summary>
+    /// <summary>
+    /// The maximum size to which a client may widen a watch's window, by granting credit in advance. Nodes before release 0.6.0 ignore such credit.
+    /// </summary>
     public const int WeightMax = 4 << 20;
 
-    /// <summary>From wire version 4 on, a credit of this weight asks for a batch of progress. No batch is so light, so it is never meant as credit.</summary>
+    /// <summary>
+    /// From wire version 4 on, a credit of this weight requests a progress batch. No batch weighs this little, so it cannot be mistaken for real credit.
+    /// </summary>
     public const int ProgressRequest = 1;
 
-    /// <summary>What a batch, and each of its events, weighs beside keys and values.</summary>
+    /// <summary>The weight of a batch, and of each of its events, in addition to keys and values.</summary>
     private const int ItemWeight = 128;
 
-    /// <summary>About the bytes of memory that a batch holds.</summary>
+    /// <summary>Returns the weight of a batch, which approximates the bytes of memory that it uses.</summary>
     public static int WeightOf(WatchBatch batch)
     {
         if (batch.Unread is { } unread) return unread.Weight;
@@ -24,7 +28,7 @@ internal static class WatchWindow
         return WeightOf(batch.Events.Count, bytes);
     }
 
-    /// <summary>Of a batch of so many events, with so many bytes of keys and values.</summary>
+    /// <summary>Returns the weight of a batch with the specified number of events, and bytes of keys and values.</summary>
     public static int WeightOf(int events, int bytes) => ((1 + events) * ItemWeight) + bytes;
 
     private static int BytesOf(in KeyValueEntry entry) => entry.Key.Length + entry.Value.Length;

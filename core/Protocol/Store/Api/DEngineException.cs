@@ -14,7 +14,7 @@ public abstract class DEngineException : Exception
     /// <summary>Gets the machine-readable error code, which is one of the <see cref="ErrorCodes"/>. The HTTP API uses the same codes.</summary>
     public string Code { get; }
 
-    /// <summary>The outcome of a command whose refusal has named no cause, as that of a release before 0.5; otherwise null.</summary>
+    /// <summary>The outcome of a command that was rejected without a cause, as releases before 0.5 do. Null in all other cases.</summary>
     internal OperationOutcome? UnexplainedOutcome { get; set; }
 
     /// <inheritdoc cref="Protocol.Messages.Refusal.IsOfQuota"/>
@@ -29,6 +29,6 @@ public abstract class DEngineException : Exception
 /// <param name="code">The error code, which is one of the <see cref="ErrorCodes"/>.</param>
 public sealed class InvalidRequestException(string message, string code = ErrorCodes.InvalidRequest) : DEngineException(code, message)
 {
-    /// <summary>The message names what the application has stored or set up, so it is not for the application's visitors.</summary>
+    /// <summary>Whether the message reveals the application's data or configuration, and so must not be shown to its end users.</summary>
     internal bool IsConfidential { get; init; }
 }

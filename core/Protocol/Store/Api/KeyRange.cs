@@ -56,9 +56,9 @@ public readonly struct KeyRange
         ? key.SequenceEqual(Start.Span)
         : key.SequenceCompareTo(Start.Span) >= 0 && (End.IsEmpty || key.SequenceCompareTo(End.Span) < 0);
 
-    /// <summary>The same range on bytes of its own, for whatever outlives the caller's buffers.</summary>
+    /// <summary>Returns the same range with copies of its bounds, for use after the caller's buffers may have changed.</summary>
     internal KeyRange Copy() => new(Start.ToArray(), End.ToArray(), _isInterval);
 
-    /// <summary>What is left of an interval behind one of its keys: the next page of a read.</summary>
+    /// <summary>Returns the part of an interval that follows one of its keys in the order of the read. That is the range for the next page.</summary>
     internal KeyRange Behind(ReadOnlyMemory<byte> key, bool descending) => descending ? Between(Start, key) : Between((byte[])[.. key.Span, 0], End);
 }

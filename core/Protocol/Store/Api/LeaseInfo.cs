@@ -14,13 +14,16 @@ public sealed record LeaseInfo(long Id, TimeSpan TimeToLive, TimeSpan Remaining)
     /// <summary>Gets the keys that are attached to the lease, in ascending order. The list is empty unless the keys were requested.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Keys { get; init; } = [];
 
-    /// <summary>The user who has granted it; empty: none. It is not on the native wire.</summary>
+    /// <summary>The user that granted the lease, or an empty string if there is none. The native protocol does not transmit it.</summary>
     internal string Owner { get; init; } = "";
 
-    /// <summary>Of a grant: the client that has made it, which an application's decorator would hide from the lease's keeper.</summary>
+    /// <summary>
+    /// In the result of a grant, the client that made the grant. An application's decorator would otherwise hide that client from the code that renews the
+    /// lease.
+    /// </summary>
     internal LeaseOrigin Origin { get; init; }
 
-    /// <summary>No part of a lease's value.</summary>
+    /// <summary>Wraps the client so that it does not affect the equality of leases.</summary>
     internal readonly record struct LeaseOrigin(object? Channel)
     {
         public bool Equals(LeaseOrigin other) => true;

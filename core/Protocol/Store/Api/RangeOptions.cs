@@ -79,6 +79,6 @@ public sealed record RangeResult(IReadOnlyList<KeyValueEntry> Entries, bool More
     /// <summary>Gets the revision of the store's latest change at the time of the read.</summary>
     public long StoreRevision { get; init; }
 
-    /// <summary>In place of <see cref="Entries"/>, if the query's <see cref="StoreQuery.Memory"/> has declined them.</summary>
+    /// <summary>Replaces <see cref="Entries"/> if the query's <see cref="StoreQuery.Memory"/> declined to hold them.</summary>
     internal UnreadPage? Unread { get; init; }
 }

@@ -13,7 +13,9 @@ namespace DEngine;
 /// <param name="memory">The bytes of the key or value. They are not copied.</param>
 public readonly struct StoreBytes(ReadOnlyMemory<byte> memory)
 {
-    /// <summary>The default encoder writes U+FFFD for every lone surrogate, so that different strings would be one key.</summary>
+    /// <summary>
+    /// An encoder that throws on a lone surrogate. The default encoder writes U+FFFD instead, so different strings would map to the same key.
+    /// </summary>
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Gets the bytes of the key or value.</summary>

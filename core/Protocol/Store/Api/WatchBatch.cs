@@ -32,19 +32,24 @@ public sealed record KeyWatchOptions
     /// </summary>
     public bool EndWhenStale { get; init; }
 
-    /// <summary>Not on the wire.</summary>
+    /// <summary>The handle through which the reader queries its running watch. It is not sent on the wire.</summary>
     internal WatchHandle? Handle { get; init; }
 
-    /// <summary>Not on the wire.</summary>
+    /// <summary>The probe through which a reader inside the node follows the watch's progress. It is not sent on the wire.</summary>
     internal IWatchProbe? Probe { get; init; }
 
-    /// <summary>Its reader is a face of the node, which can send batches from history: see <see cref="WatchBatch.Unread"/>. Not on the wire.</summary>
+    /// <summary>
+    /// Whether the reader is one of the node's front ends, which can send batches directly from the history (see <see cref="WatchBatch.Unread"/>). It is not
+    /// sent on the wire.
+    /// </summary>
     internal bool LeavesLongUnread { get; init; }
 
-    /// <summary>A watch that is cancelled while it waits for events just ends, and throws no exception.</summary>
+    /// <summary>Whether the watch ends without an exception if it is cancelled while it waits for events.</summary>
     internal bool EndsQuietly { get; init; }
 
-    /// <summary>A watch from now starts after what its node has applied, as in etcd, instead of catching up with the leader first. Not on the wire.</summary>
+    /// <summary>
+    /// Whether a watch "from now" starts after what its node has applied, as in etcd, instead of catching up with the leader first. It is not sent on the wire.
+    /// </summary>
     internal bool StartsLocally { get; init; }
 }
 
@@ -59,10 +64,13 @@ public sealed record WatchBatch(long Revision, IReadOnlyList<KeyEvent> Events)
     /// <summary>Gets whether the next batch continues this revision, because the revision has more than 10,000 events or 4 MiB of data.</summary>
     public bool More => Offset > 0;
 
-    /// <summary>Changes of the revision, matching or not, that lie before the next batch; 0: the revision is complete.</summary>
+    /// <summary>The number of the revision's changes, matching or not, that precede the next batch, or 0 if the revision is complete.</summary>
     internal int Offset { get; init; }
 
-    /// <summary>In place of <see cref="Events"/>, if the watch's <see cref="IAnswerMemory"/> has declined them. Of one revision either all batches have it, or none.</summary>
+    /// <summary>
+    /// Replaces <see cref="Events"/> if the watch's <see cref="IAnswerMemory"/> declined to hold them. It is set either for all batches of a revision, or for
+    /// none.
+    /// </summary>
     internal UnreadEvents? Unread { get; init; }
 }
 

@@ -1,6 +1,9 @@
 namespace DEngine.Protocol.KeyValue;
 
-/// <summary>What came of a command or a query. Anything but <see cref="Ok"/> has changed nothing. In sessions and on the wire: never renumber.</summary>
+/// <summary>
+/// The outcome of a command or a query. With any status other than <see cref="Ok"/>, nothing was changed. The values are stored in sessions and sent on the
+/// wire, and must never change.
+/// </summary>
 internal enum StoreStatus : byte
 {
     Ok = 0,
@@ -11,7 +14,7 @@ internal enum StoreStatus : byte
     /// <summary>The detail is the lease's id.</summary>
     LeaseExists = 2,
 
-    /// <summary>A put that keeps value or lease has no key to keep them of.</summary>
+    /// <summary>A put tried to keep the value or lease of a key that does not exist.</summary>
     KeyNotFound = 3,
 
     /// <summary>The detail is the oldest revision that can be read.</summary>
@@ -33,20 +36,22 @@ internal enum StoreStatus : byte
     UpgradeRequired = 9,
 }
 
-/// <summary>The answer to a <see cref="StoreCommand"/>. It holds no key and no value, because sessions remember it.</summary>
+/// <summary>The reply to a <see cref="StoreCommand"/>. It contains no keys or values, because sessions store it.</summary>
 /// <param name="Status">Whether the command was carried out.</param>
-/// <param name="Succeeded">Of a transaction: its conditions held.</param>
-/// <param name="Index">Of the command's entry, which is the revision of its changes.</param>
-/// <param name="StoreRevision">Of the store's last change, this one included.</param>
-/// <param name="Numbers">What the command says; of a refusal its detail.</param>
+/// <param name="Succeeded">For a transaction, whether its conditions were true.</param>
+/// <param name="Index">The log index of the command's entry, which is also the revision of its changes.</param>
+/// <param name="StoreRevision">The revision of the store's latest change, including this command.</param>
+/// <param name="Numbers">The command's results or, if it was rejected, the detail of its status.</param>
 internal sealed record StoreReply(StoreStatus Status, bool Succeeded, long Index, long StoreRevision, long[] Numbers)
 {
-    /// <summary>No <see cref="KeyValueReply"/> begins with it.</summary>
+    /// <summary>The first byte of the reply. No <see cref="KeyValueReply"/> begins with it.</summary>
     private const byte Mark = 0x10;
 
     public long Detail => Numbers is [var first, ..] ? first : 0;
 
-    /// <summary>Null: the bytes are none, as when a store below feature level 0.2 has answered.</summary>
+    /// <summary>
+    /// Parses a reply, or returns null if the bytes are not a <see cref="StoreReply"/>, such as when they come from a store below feature level 0.2.
+    /// </summary>
     public static StoreReply? TryRead(ReadOnlyMemory<byte> bytes)
     {
         var fields = new FieldReader(bytes);
@@ -54,7 +59,7 @@ internal sealed record StoreReply(StoreStatus Status, bool Succeeded, long Index
         return fields.IsComplete ? reply : null;
     }
 
-    /// <summary>Null: the bytes are no such reply.</summary>
+    /// <summary>Reads only the status, or returns null if the bytes are not a <see cref="StoreReply"/>.</summary>
     public static StoreStatus? StatusIn(ReadOnlySpan<byte> bytes) => bytes is [Mark, var status, ..] ? (StoreStatus)status : null;
 
     /// <summary>Reads only the <see cref="Index"/>, without allocating. Returns 0 if the bytes are not such a reply.</summary>

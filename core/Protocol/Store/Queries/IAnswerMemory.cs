@@ -1,14 +1,14 @@
 namespace DEngine.Protocol.KeyValue;
 
 /// <summary>
-/// The memory of an answer that leaves the node. The store asks it before it reads values. What it declines stays in the store, as an <see cref="UnreadPage"/>
-/// or as <see cref="UnreadEvents"/>.
+/// The memory budget of a response that is sent out of the node. The store reserves memory from it before it reads values. If the reservation is declined, the
+/// data stays in the store, and is represented by an <see cref="UnreadPage"/> or by <see cref="UnreadEvents"/>.
 /// </summary>
 internal interface IAnswerMemory
 {
-    /// <summary>The answer is sent as one frame, so its unread pages count towards its limit of bytes too.</summary>
+    /// <summary>Whether the response is sent as a single frame, so that its unread pages also count toward its size limit.</summary>
     bool IsOneFrame => false;
 
-    /// <summary>Takes so many bytes more, or declines.</summary>
+    /// <summary>Reserves <paramref name="bytes"/> more bytes. Returns false if the reservation is declined.</summary>
     bool TryHold(long bytes);
 }

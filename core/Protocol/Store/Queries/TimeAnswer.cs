@@ -1,18 +1,18 @@
 namespace DEngine.Protocol.KeyValue;
 
-/// <summary>What a <see cref="TimeAnswer"/> says. On the wire: never renumber.</summary>
+/// <summary>The kind of result in a <see cref="TimeAnswer"/>. The values are sent on the wire, and must never change.</summary>
 internal enum TimeVerdict : byte
 {
-    /// <summary>The store had the answer's revision at the time that was asked for.</summary>
+    /// <summary>The store had the returned revision at the requested time.</summary>
     Exact = 0,
 
-    /// <summary>The revision that was asked for was made between the answer's two times, both included. They are 0 if its time is not known.</summary>
+    /// <summary>The requested revision was created between the two returned times, inclusive. Both are 0 if its time is unknown.</summary>
     Span = 1,
 
-    /// <summary>The time is before the oldest that is known, or the date has stepped over it more than once.</summary>
+    /// <summary>The time is earlier than the oldest known date, or the cluster's date has jumped over it more than once.</summary>
     NoDate = 2,
 
-    /// <summary>The date has stepped back, and has passed the time more than once.</summary>
+    /// <summary>The cluster's date has jumped back, and has passed the time more than once.</summary>
     Ambiguous = 3,
 
     /// <summary>The time lies inside a group of changes that are dated together.</summary>
@@ -22,9 +22,11 @@ internal enum TimeVerdict : byte
     Future = 5,
 }
 
-/// <summary>The answer to <see cref="StoreQuery.RevisionAt"/> or <see cref="StoreQuery.TimeOf"/>. Times are milliseconds since 1970, and 0 stands for none.</summary>
-/// <param name="Verdict">Which of the others count.</param>
-/// <param name="Revision">Of an exact answer.</param>
-/// <param name="EarlierMs">Where a span begins. In a refusal, the nearest earlier time that has an exact answer.</param>
-/// <param name="LaterMs">Where a span ends. In a refusal, the nearest later time that has an exact answer.</param>
+/// <summary>
+/// The response to <see cref="StoreQuery.RevisionAt"/> or <see cref="StoreQuery.TimeOf"/>. Times are in milliseconds since 1970, and 0 means none.
+/// </summary>
+/// <param name="Verdict">The kind of result, which determines which other fields are valid.</param>
+/// <param name="Revision">The revision, if the result is exact.</param>
+/// <param name="EarlierMs">The start of a span. In a rejection, the nearest earlier time that has an exact result.</param>
+/// <param name="LaterMs">The end of a span. In a rejection, the nearest later time that has an exact result.</param>
 internal sealed record TimeAnswer(TimeVerdict Verdict, long Revision = 0, long EarlierMs = 0, long LaterMs = 0);

@@ -1,8 +1,8 @@
 namespace DEngine.Protocol.KeyValue;
 
-/// <summary>Stands for the events of a batch, which stay in history until they can be sent. Not on the wire.</summary>
-/// <param name="Watch">Says which changes match.</param>
-/// <param name="Offset">Changes of the revision that lie before these events.</param>
-/// <param name="Count">Of the events.</param>
-/// <param name="Weight">Of the batch with its events, as <see cref="Wire.WatchWindow"/> counts.</param>
+/// <summary>A placeholder for the events of a batch, which stay in the history until they can be sent. It is not sent on the wire.</summary>
+/// <param name="Watch">The watch request, which determines which changes match.</param>
+/// <param name="Offset">The number of the revision's changes that precede these events.</param>
+/// <param name="Count">The number of events.</param>
+/// <param name="Weight">The weight of the batch with its events, as <see cref="Wire.WatchWindow"/> counts it.</param>
 internal sealed record UnreadEvents(WatchRequest Watch, int Offset, int Count, int Weight);

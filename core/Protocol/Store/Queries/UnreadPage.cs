@@ -1,7 +1,7 @@
 namespace DEngine.Protocol.KeyValue;
 
-/// <summary>Stands for the entries of a page, which stay in the view that has answered the query. Not on the wire.</summary>
-/// <param name="Query">Names its revision, and owns its keys.</param>
-/// <param name="Count">Of the entries; 1 or more.</param>
-/// <param name="Bytes">Of the entries, as a page counts them.</param>
+/// <summary>A placeholder for the entries of a page, which stay in the view that served the query. It is not sent on the wire.</summary>
+/// <param name="Query">The query for the page. It specifies its revision explicitly, and owns its keys.</param>
+/// <param name="Count">The number of entries, at least 1.</param>
+/// <param name="Bytes">The size of the entries, as counted toward a page's limit.</param>
 internal sealed record UnreadPage(RangeQuery Query, int Count, long Bytes);

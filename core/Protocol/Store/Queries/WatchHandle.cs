@@ -3,8 +3,8 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Protocol.KeyValue;
 
 /// <summary>
-/// Lets a reader put questions to its running watch. It travels in the watch's options, so it passes through an application's decorator of the client. A client
-/// that DEngine has not written ignores it: then a request has no effect, and the history never changes.
+/// Lets a reader query its running watch. The handle is part of the watch's options, so it passes through an application's decorator of the client. A
+/// third-party client ignores it, in which case a progress request has no effect, and the lineage never appears to change.
 /// </summary>
 internal sealed class WatchHandle
 {
@@ -12,20 +12,22 @@ internal sealed class WatchHandle
     private HistoryId _firstHistory;
 
     /// <summary>
-    /// Makes the watch deliver a batch soon: events if it has any, or else progress. It gives false if the node does not know the request. Set by whatever serves
-    /// the watch at the moment. Any thread.
+    /// A thread-safe callback that makes the watch deliver a batch soon, with events if it has any, and otherwise with progress. It returns false if the node
+    /// does not support the request. It is set by whatever currently serves the watch.
     /// </summary>
     public Func<bool>? RequestProgress { get; set; }
 
-    /// <summary>Whether the client works with the history in which the watch began. False also while the client has no node, and so cannot tell.</summary>
+    /// <summary>
+    /// Whether the client is using the lineage in which the watch began. Also false while the client is not connected to a node, and so cannot tell.
+    /// </summary>
     public bool IsOfPresentHistory => _presentHistory is null || IsFirst(_presentHistory());
 
-    /// <summary>Whether the client has met another history since the watch began.</summary>
+    /// <summary>Whether the client now sees a different lineage from the one in which the watch began.</summary>
     public bool HasHistoryChanged => _presentHistory?.Invoke() is { IsNone: false } present && !IsFirst(present);
 
-    /// <summary>The client calls this before the watch's first batch. The first call counts.</summary>
-    /// <param name="first">The history that the client last worked with.</param>
-    /// <param name="present">Gives the history of the client's node; none while it has no node.</param>
+    /// <summary>Records the lineage in which the watch begins. The client calls it before the watch's first batch. Only the first call has an effect.</summary>
+    /// <param name="first">The lineage that the client last used.</param>
+    /// <param name="present">Returns the lineage of the client's current node, or None while the client has no node.</param>
     public void OnBegin(HistoryId first, Func<HistoryId> present)
     {
         if (_presentHistory is null) (_firstHistory, _presentHistory) = (first, present);

@@ -46,7 +46,7 @@ public sealed class Txn : TxnOperation
 
     internal TxnOperation[] Failure { get; }
 
-    /// <summary>Neither branch writes, so it needs no entry in the log.</summary>
+    /// <summary>Whether neither branch writes, so that the transaction needs no log entry.</summary>
     internal bool IsReadOnly => Array.TrueForAll(Success, OnlyReads) && Array.TrueForAll(Failure, OnlyReads);
 
     /// <summary>

@@ -1,6 +1,8 @@
 namespace DEngine.Protocol.KeyValue;
 
-/// <summary>A transaction in the log and on the wire: its conditions, then both branches, each a count and the items. See docs/internals/wal-format.md.</summary>
+/// <summary>
+/// Encodes a transaction for the log and the wire: its conditions, then both branches, each as a count followed by the items. See docs/internals/wal-format.md.
+/// </summary>
 internal static class TxnCodec
 {
     private const byte Put = 0, Delete = 1, Get = 2, Nested = 3;
@@ -19,14 +21,16 @@ internal static class TxnCodec
         Write(fields, transaction.Failure);
     }
 
-    /// <summary>Reads the layout only; <see cref="TxnRules"/> judges the content.</summary>
+    /// <summary>Parses a transaction, and checks only its layout. <see cref="TxnRules"/> validates the content.</summary>
     public static Txn Read(FieldReader fields)
     {
         int partsLeft = StoreLimits.PartsCeiling;
         return Read(fields, depth: 1, ref partsLeft);
     }
 
-    /// <summary>The key of the first condition, or else of the first operation. It allocates nothing, and gives an empty key for bytes that have none.</summary>
+    /// <summary>
+    /// Returns the key of the first condition or, if there is none, of the first operation. Returns an empty key if the bytes contain none. Does not allocate.
+    /// </summary>
     public static ReadOnlySpan<byte> FirstKeyIn(ReadOnlySpan<byte> bytes)
     {
         while (TakeNumber(ref bytes) == 0)
@@ -37,7 +41,7 @@ internal static class TxnCodec
             if (kind != Nested) break;
         }
 
-        // A range begins with a byte that tells a single key from two bounds.
+        // A range begins with a byte that says whether it is a single key or has two bounds.
         _ = TakeNumber(ref bytes);
         return TakeBytes(bytes);
 
@@ -57,7 +61,7 @@ internal static class TxnCodec
         }
     }
 
-    /// <summary>Rounded up, so that no lease ends early.</summary>
+    /// <summary>Converts a duration to milliseconds, rounding up so that no lease ends early.</summary>
     public static long Milliseconds(TimeSpan time) => (time.Ticks / TimeSpan.TicksPerMillisecond) + (time.Ticks % TimeSpan.TicksPerMillisecond > 0 ? 1 : 0);
 
     private static void Write(FieldWriter fields, TxnOperation[] branch)

@@ -1,6 +1,6 @@
 namespace DEngine.Protocol.KeyValue;
 
-/// <summary>What a condition looks at. In the log: never renumber.</summary>
+/// <summary>The field that a condition compares. The values are stored in the log, and must never change.</summary>
 internal enum CompareTarget : byte
 {
     Version = 0,
@@ -10,7 +10,7 @@ internal enum CompareTarget : byte
     Lease = 4,
 }
 
-/// <summary>What a condition demands. In the log: never renumber.</summary>
+/// <summary>The comparison that a condition requires. The values are stored in the log, and must never change.</summary>
 internal enum CompareResult : byte
 {
     Equal = 0,

@@ -13,7 +13,7 @@ internal sealed class TxnOutcome
     private readonly bool _isReadOnly;
     private readonly List<RangeQuery> _reads = [];
 
-    /// <exception cref="InvalidDataException">The reply is not of this transaction.</exception>
+    /// <exception cref="InvalidDataException">The reply does not belong to this transaction.</exception>
     public TxnOutcome(Txn transaction, StoreReply reply)
     {
         (_transaction, _reply, _isReadOnly) = (transaction, reply, transaction.IsReadOnly);
@@ -21,10 +21,10 @@ internal sealed class TxnOutcome
         GatherReads(transaction.Branch(reply.Succeeded), ref step);
     }
 
-    /// <summary>What has to be read for the result, in the order of the steps.</summary>
+    /// <summary>The ranges that must be read to build the result, in the order of the steps.</summary>
     public IReadOnlyList<RangeQuery> Reads => _reads;
 
-    /// <param name="pages">One for each of <see cref="Reads"/>; null: they are unavailable.</param>
+    /// <param name="pages">One page for each of <see cref="Reads"/>, or null if the pages are unavailable.</param>
     public TxnResult ToResult(IReadOnlyList<RangeResult>? pages)
     {
         (int step, int page) = (0, 0);
@@ -45,7 +45,10 @@ internal sealed class TxnOutcome
         _ => null,
     };
 
-    /// <summary>A transaction that only reads has no entry of its own, and sees all of the revision that it was evaluated at.</summary>
+    /// <summary>
+    /// Returns a query for the state just before a step. A read-only transaction has no entry of its own, so it sees the whole revision at which it was
+    /// evaluated.
+    /// </summary>
     private RangeQuery Before(int step, KeyRange keys, RangeOptions options) =>
         new(keys, options with { Revision = _reply.Index }) { BeforeStep = _isReadOnly ? RangeQuery.WholeRevision : step };
 

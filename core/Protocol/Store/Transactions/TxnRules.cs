@@ -2,9 +2,9 @@ using System.Globalization;
 
 namespace DEngine.Protocol.KeyValue;
 
-/// <summary>Why a request is refused, whatever the store holds.</summary>
-/// <param name="Kind">For faces that have their own texts.</param>
-/// <param name="Message">For people.</param>
+/// <summary>Describes why a request is invalid, regardless of the store's contents.</summary>
+/// <param name="Kind">The kind of error, for front ends that have their own messages.</param>
+/// <param name="Message">The human-readable message.</param>
 internal sealed record RequestMistake(MistakeKind Kind, string Message)
 {
     public InvalidRequestException ToException() => new(Message, Kind == MistakeKind.TooLarge ? ErrorCodes.TooLarge : ErrorCodes.InvalidRequest);
@@ -20,13 +20,15 @@ internal enum MistakeKind
     TimeToLive,
 }
 
-/// <summary>Judges transactions and ranges: for the caller before it sends one, and again when one is applied.</summary>
-/// <param name="keyBytesMax">Configured; see <see cref="OfLog"/>.</param>
-/// <param name="valueBytesMax">The same.</param>
-/// <param name="operationsMax">The same; see <see cref="StoreLimits.OperationsMax"/>.</param>
+/// <summary>Validates transactions and ranges. The caller does so before it sends one, and the check is repeated when it is applied.</summary>
+/// <param name="keyBytesMax">The configured maximum size of a key. See <see cref="OfLog"/>.</param>
+/// <param name="valueBytesMax">The configured maximum size of a value.</param>
+/// <param name="operationsMax">The configured maximum number of operations. See <see cref="StoreLimits.OperationsMax"/>.</param>
 internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operationsMax = StoreLimits.OperationsMax)
 {
-    /// <summary>Sizes may differ between nodes, so they must not decide what a committed entry does.</summary>
+    /// <summary>
+    /// The rules for committed entries. They ignore the configured limits, which may differ between nodes and so must not affect what an entry does.
+    /// </summary>
     public static TxnRules OfLog { get; } = new(int.MaxValue, int.MaxValue, StoreLimits.OperationsCeiling);
 
     private static TxnRules BelowFifthLevel { get; } = new(int.MaxValue, int.MaxValue);
@@ -36,7 +38,7 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
     /// <summary>See <see cref="StoreLimits.PartsMax"/>.</summary>
     public int PartsMax => StoreLimits.PartsPerOperation * operationsMax;
 
-    /// <summary>Bytes of an encoded transaction. The largest compare-and-swap has as many, so frames have room for it.</summary>
+    /// <summary>The maximum size of an encoded transaction. The largest compare-and-swap has the same size, so it fits in a frame.</summary>
     public long TransactionBytesMax { get; } = Math.Max(StoreLimits.TransactionBytesLeast, keyBytesMax + (2L * valueBytesMax));
 
     public static RequestMistake? MistakeOf(TimeSpan timeToLive) =>
@@ -55,20 +57,20 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
         _ => null,
     };
 
-    /// <summary>Whether a command that <see cref="OfLog"/> lets pass is a transaction that is too long for releases before 0.5.</summary>
+    /// <summary>Returns whether a command that <see cref="OfLog"/> accepts is a transaction that is too long for releases before 0.5.</summary>
     public static bool NeedsFifthLevel(StoreCommand? command) => command is StoreCommand.Transact transact && BelowFifthLevel.MistakeOfShape(transact.Transaction) is not null;
 
     public RequestMistake? MistakeOf(Txn transaction) => MistakeOfShape(transaction) ?? (!WriteConflicts.AreIn(transaction) ? null
         : new(MistakeKind.DuplicateKey, "A transaction branch puts the same key twice, or both puts and deletes it. A key can change only once per revision."));
 
-    /// <summary>All but a key that is written twice, which a transaction that has been parsed does not have.</summary>
+    /// <summary>Runs all checks except the one for a key that is written twice, which a parsed transaction has already passed.</summary>
     public RequestMistake? MistakeOfShape(Txn transaction)
     {
         int parts = 0;
         return ShapeMistakeOf(transaction, operationsMax, depth: 1, ref parts);
     }
 
-    /// <summary>A bound may have one byte more than a key: the next page begins at the last key with a zero behind it.</summary>
+    /// <summary>Validates a range. A bound may be one byte longer than a key, because the next page starts at the last key followed by a zero byte.</summary>
     public RequestMistake? MistakeOf(in KeyRange keys) =>
         MistakeOfKey(keys.IsSingleKey ? keys.Start.Length : Math.Max(1, Math.Max(keys.Start.Length, keys.End.Length) - 1));
 

@@ -20,7 +20,7 @@ internal static class WriteConflicts
         for (int owner = 0; owner < branch.Length; owner++) Gather(branch[owner], owner, writes);
         writes.Sort(static (left, right) => left.Start.Span.SequenceCompareTo(right.Start.Span) is not 0 and var order ? order : left.IsPut.CompareTo(right.IsPut));
 
-        // Of the deletions so far, the one that reaches furthest, and the one of another operation that does.
+        // Among the deletions so far, track the one that reaches furthest, and the furthest one that belongs to a different operation.
         (Write? put, Write? furthest, Write? runnerUp) = (null, null, null);
         foreach (Write write in writes)
         {
@@ -60,10 +60,13 @@ internal static class WriteConflicts
         }
     }
 
-    /// <param name="Start">The key of a put, or the first of a deletion.</param>
-    /// <param name="End">Above the keys of a deletion; empty: there is no bound.</param>
-    /// <param name="IsPut">Else it is a deletion.</param>
-    /// <param name="Owner">The operation of the branch that is this write, or has it nested. Writes of one owner have been judged there.</param>
+    /// <param name="Start">The key of a put, or the first key of a deletion.</param>
+    /// <param name="End">The exclusive upper bound of a deletion, or empty if it has none.</param>
+    /// <param name="IsPut">True for a put, or false for a deletion.</param>
+    /// <param name="Owner">
+    /// The position of the branch's operation that is, or contains, this write. Writes with the same owner have already been checked within that nested
+    /// transaction.
+    /// </param>
     private readonly record struct Write(ReadOnlyMemory<byte> Start, ReadOnlyMemory<byte> End, bool IsPut, int Owner)
     {
         public bool EndsAbove(ReadOnlySpan<byte> key) => End.IsEmpty || End.Span.SequenceCompareTo(key) > 0;

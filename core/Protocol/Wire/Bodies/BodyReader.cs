@@ -9,28 +9,28 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Protocol.Wire.Bodies;
 
 /// <summary>
-/// Reads a body front to back without ever throwing: the first thing wrong is kept in <see cref="Error"/>, and from then on all
-/// reads give the default. Callers read everything, then look at the error once.
+/// Reads a message body sequentially, and never throws. The first error is kept in <see cref="Error"/>, and all later reads return default values. Callers read
+/// all fields, and then check the error once.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct BodyReader
 {
     /// <summary>
-    /// No term, index, round or length gets beyond this (M2). A node that believed in such a one could not go on from there: at a million elections a second,
-    /// or entries, it takes nine years.
+    /// The upper bound on every term, index, round and length (M2). A node that accepted an extreme value could not continue counting from it. Even at a
+    /// million elections or entries per second, it takes nine years to reach this bound.
     /// </summary>
     internal const long NumberMax = 1L << 48;
 
-    /// <summary>The longest host name, a colon and a port.</summary>
+    /// <summary>The maximum length of an address: the longest host name, a colon and a port.</summary>
     internal const int AddressBytesMax = 253 + 1 + 5;
 
     private readonly long _termMax;
     private readonly TimeSpan _timeMax;
     private ReadOnlySpan<byte> _rest;
 
-    /// <param name="body">What there is to read.</param>
-    /// <param name="termMax">The highest term that the sender may speak of.</param>
-    /// <param name="timeMax">The latest time that an entry may have; null: any.</param>
+    /// <param name="body">The bytes to read.</param>
+    /// <param name="termMax">The highest term that the message may contain.</param>
+    /// <param name="timeMax">The latest time that an entry may have, or null for no limit.</param>
     internal BodyReader(ReadOnlySpan<byte> body, long termMax = NumberMax, TimeSpan? timeMax = null)
     {
         _timeMax = timeMax ?? TimeSpan.MaxValue;
@@ -42,15 +42,15 @@ public ref struct BodyReader
 
     internal readonly int Remaining => _rest.Length;
 
-    /// <summary>Bytes that are attached; of entries their payloads.</summary>
+    /// <summary>The attached bytes or, if entries are attached, their payloads.</summary>
     internal ReadOnlySpan<byte> Attached { get; private set; }
 
-    /// <summary>Headers of the entries that are attached, verified.</summary>
+    /// <summary>The validated headers of the attached entries.</summary>
     internal ReadOnlySpan<byte> EntryHeaders { get; private set; }
 
     internal readonly bool Failed => Error != DecodeError.None;
 
-    /// <summary>Whether all was well; a body that is longer than its message is not.</summary>
+    /// <summary>Finishes reading, and returns whether there was no error. Unread bytes at the end of the body are an error.</summary>
     internal bool End()
     {
         if (!_rest.IsEmpty) Fail(DecodeError.TrailingBytes);
@@ -83,7 +83,7 @@ public ref struct BodyReader
 
     internal ReadOnlySpan<byte> Rest() => Bytes((uint)_rest.Length);
 
-    /// <summary>Takes a last byte of 1, which older senders and most messages leave out.</summary>
+    /// <summary>Reads an optional last byte with the value 1, and returns whether it was present. Older senders and most messages omit it.</summary>
     internal bool LastMark() => _rest is [1] && Byte() == 1;
 
     internal byte Byte()
@@ -92,7 +92,7 @@ public ref struct BodyReader
         return bytes.IsEmpty ? (byte)0 : bytes[0];
     }
 
-    /// <summary>0 or 1; anything else is refused, so that a message has one encoding.</summary>
+    /// <summary>Reads a byte that must be 0 or 1. Any other value is rejected, so that a message has only one encoding.</summary>
     internal bool Boolean()
     {
         byte value = Byte();
@@ -100,7 +100,7 @@ public ref struct BodyReader
         return value == 1;
     }
 
-    /// <summary>A byte that must be a named member of the enum.</summary>
+    /// <summary>Reads a byte that must be a named member of the enum.</summary>
     internal TEnum Enum<TEnum>()
         where TEnum : unmanaged, Enum
     {
@@ -145,7 +145,7 @@ public ref struct BodyReader
         return value;
     }
 
-    /// <summary>A term, no higher than the receiver allows.</summary>
+    /// <summary>Reads a term, which must not be higher than the receiver allows.</summary>
     internal long Term(long min = 1)
     {
         long term = Int64(min);
@@ -153,7 +153,7 @@ public ref struct BodyReader
         return term;
     }
 
-    /// <summary>Elapsed time in milliseconds, no later than the receiver allows.</summary>
+    /// <summary>Reads an elapsed time in milliseconds, which must not be later than the receiver allows.</summary>
     internal TimeSpan Time()
     {
         long milliseconds = Int64(min: 0);
@@ -161,7 +161,7 @@ public ref struct BodyReader
         return Failed ? TimeSpan.Zero : new TimeSpan(milliseconds * TimeSpan.TicksPerMillisecond);
     }
 
-    /// <summary>The origin, or term and index both 1 and up.</summary>
+    /// <summary>Reads a log position, which must be the origin or have a term and an index of at least 1.</summary>
     internal LogPosition Position()
     {
         var position = new LogPosition((long)UInt64(), (long)UInt64());
@@ -169,7 +169,7 @@ public ref struct BodyReader
         return position;
     }
 
-    /// <summary>Printable ASCII, since it is shown to people; null: none.</summary>
+    /// <summary>Reads an address, or returns null if it is empty. It must be printable ASCII, because it is shown to users.</summary>
     internal string? Address()
     {
         ReadOnlySpan<byte> bytes = Bytes(UInt16());
@@ -177,7 +177,7 @@ public ref struct BodyReader
         return Failed || bytes.IsEmpty ? null : Encoding.ASCII.GetString(bytes);
     }
 
-    /// <summary><c>[u8 nodes]</c>, and a number for each.</summary>
+    /// <summary>Reads a list of node IDs: <c>[u8 nodes]</c>, followed by each ID.</summary>
     internal NodeId[] Nodes()
     {
         var nodes = new NodeId[Byte()];
@@ -193,15 +193,18 @@ public ref struct BodyReader
         return snapshot;
     }
 
-    /// <summary>All that is left is attached.</summary>
-    /// <returns>How many bytes that are.</returns>
+    /// <summary>Reads all remaining bytes as the attachment.</summary>
+    /// <returns>The length of the attachment in bytes.</returns>
     internal int Attachment()
     {
         Attached = Rest();
         return Attached.Length;
     }
 
-    /// <summary>All that is left are entries: so many behind a position, of terms that neither sink nor are above the highest.</summary>
+    /// <summary>
+    /// Reads all remaining bytes as <paramref name="count"/> entries that follow <paramref name="previous"/>. Their terms must not decrease or exceed
+    /// <paramref name="termMax"/>.
+    /// </summary>
     internal void Entries(LogPosition previous, int count, long termMax)
     {
         Require(previous.Index <= NumberMax - count);

@@ -9,7 +9,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Protocol.Wire.Bodies;
 
 /// <summary>
-/// Fills a body front to back. Fixed width, little-endian: every value has exactly one encoding. Each call returns the writer, for the next field.
+/// Writes a message body sequentially. Values have a fixed width and are little-endian, so each has exactly one encoding. Each method returns the writer, so
+/// that calls can be chained.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct BodyWriter
@@ -83,7 +84,7 @@ public ref struct BodyWriter
         return ref Skip(value.Length);
     }
 
-    /// <summary><c>[u16 bytes][host:port in ASCII]</c>; no bytes: none.</summary>
+    /// <summary>Writes an address as <c>[u16 bytes][host:port in ASCII]</c>. A null address has a length of 0.</summary>
     [UnscopedRef]
     internal ref BodyWriter Address(string? address) => ref UInt16((ushort)(address ?? "").Length).Bytes(Encoding.ASCII.GetBytes(address ?? ""));
 
@@ -95,7 +96,7 @@ public ref struct BodyWriter
         return ref this;
     }
 
-    /// <summary>The last field: how many entries are attached. They follow the position.</summary>
+    /// <summary>Writes the number of attached entries, which follow <paramref name="previous"/> in the log. This must be the last field.</summary>
     [UnscopedRef]
     internal ref BodyWriter Entries(LogPosition previous, int count)
     {

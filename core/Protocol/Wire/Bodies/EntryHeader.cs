@@ -5,19 +5,21 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Wire.Bodies;
 
-/// <summary>What stands for an entry in a message, <see cref="Entry.HeaderSize"/> bytes each. The payloads of all entries follow the last one.</summary>
+/// <summary>
+/// The header of an entry in a message, which takes <see cref="Entry.HeaderSize"/> bytes. The payloads of all entries follow the last header.
+/// </summary>
 internal readonly record struct EntryHeader(LogPosition Position, uint PayloadBytes, uint Kind, EntryStamp Stamp)
 {
     private bool IsDatedNoop => (EntryKind)Kind == EntryKind.Noop && PayloadBytes == EntryDate.Bytes && Stamp.Level >= FeatureLevel.Fourth;
 
-    /// <summary>Callers have made sure of <see cref="Entry.HeaderSize"/> bytes.</summary>
+    /// <summary>Reads a header. The caller must ensure that <see cref="Entry.HeaderSize"/> bytes are available.</summary>
     public static EntryHeader Read(ReadOnlySpan<byte> bytes) => new(
         new LogPosition(BinaryPrimitives.ReadInt64LittleEndian(bytes), BinaryPrimitives.ReadInt64LittleEndian(bytes[8..])),
         BinaryPrimitives.ReadUInt32LittleEndian(bytes[16..]),
         BinaryPrimitives.ReadUInt32LittleEndian(bytes[20..]),
         new EntryStamp(BinaryPrimitives.ReadUInt64LittleEndian(bytes[24..])));
 
-    /// <summary>Whether entries follow a position and one another, and their payloads are all there.</summary>
+    /// <summary>Checks that the entries follow <paramref name="previous"/> and each other without gaps, and that their payloads are complete.</summary>
     public static DecodeError Verify(LogPosition previous, long termMax, TimeSpan timeMax, ReadOnlySpan<byte> headers, int payloadBytes)
     {
         LogPosition last = previous;

@@ -27,14 +27,14 @@ public readonly ref struct ScanRecord
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct ScanRecords
 {
-    /// <summary>Revision, length of key, length of value.</summary>
+    /// <summary>The size of a record's header, which contains the revision, the key's length and the value's length.</summary>
     internal const int RecordHeaderBytes = 16;
 
     private readonly ReadOnlySpan<byte> _bytes;
 
     internal ScanRecords(ReadOnlySpan<byte> bytes) => _bytes = bytes;
 
-    /// <summary>Begins at the first record.</summary>
+    /// <summary>Returns an enumerator over the records.</summary>
     public Enumerator GetEnumerator() => new(_bytes);
 
     internal static ScanRecord Read(scoped ref BodyReader reader)
@@ -53,10 +53,10 @@ public readonly ref struct ScanRecords
 
         internal Enumerator(ReadOnlySpan<byte> bytes) => _reader = new BodyReader(bytes);
 
-        /// <summary>The record at hand.</summary>
+        /// <summary>The current record.</summary>
         public ScanRecord Current { get; private set; }
 
-        /// <summary>Goes to the next record; false behind the last one.</summary>
+        /// <summary>Advances to the next record. Returns false if there is none.</summary>
         public bool MoveNext()
         {
             if (_reader.Remaining == 0) return false;

@@ -5,7 +5,7 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Protocol.Wire.Bodies;
 
 /// <summary>
-/// A <see cref="ClientScanResult"/> in the making: add records, then <see cref="End"/>. See <see cref="MessageEncoder.BeginScanResult"/>.
+/// Builds a <see cref="ClientScanResult"/>. Add the records, and then call <see cref="End"/>. See <see cref="MessageEncoder.BeginScanResult"/>.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct ScanResultWriter
@@ -27,8 +27,8 @@ public ref struct ScanResultWriter
 
     /// <summary>Adds one record.</summary>
     /// <returns>
-    /// False when the frame has no room left for it: end the page here, with more to come. Not for the first record, as long as key and
-    /// value together keep to <see cref="FrameFormat.PayloadBytesMax"/>.
+    /// False if the frame has no space left for the record. End the page then, and report that there is more. The first record always fits if its key and value
+    /// together are within <see cref="FrameFormat.PayloadBytesMax"/>.
     /// </returns>
     public bool TryAdd(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long revision)
     {
@@ -46,7 +46,7 @@ public ref struct ScanResultWriter
 
     /// <summary>Finishes the frame.</summary>
     /// <param name="status">Whether the read was served.</param>
-    /// <param name="more">Whether there are more keys behind the last one added.</param>
+    /// <param name="more">Whether there are more keys after the last one added.</param>
     /// <param name="revision">Applied index of the view that was read.</param>
     public readonly void End(ReadStatus status, bool more, long revision)
     {

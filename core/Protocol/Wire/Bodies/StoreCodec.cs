@@ -6,7 +6,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Wire.Bodies;
 
-/// <summary>Queries, answers, watches and batches, as they are attached to messages. Reading is total: any bytes give a value that refers to them, or null.</summary>
+/// <summary>
+/// Encodes the queries, responses, watch requests and batches that are attached to messages. Decoding never throws. It returns a value that refers to the input
+/// bytes, or null if they are invalid.
+/// </summary>
 internal static class StoreCodec
 {
     private const byte RangesKind = 0, EvaluateKind = 1, LeaseKind = 2, LeasesKind = 3, UsersKind = 4, RevisionAtKind = 5, TimeOfKind = 6;
@@ -47,7 +50,7 @@ internal static class StoreCodec
         return bytes.WrittenMemory;
     }
 
-    /// <summary>Null also for a transaction that writes.</summary>
+    /// <summary>Parses a query. Returns null if it is malformed, or is a transaction that writes.</summary>
     public static StoreQuery? TryReadQuery(ReadOnlyMemory<byte> bytes)
     {
         var fields = new FieldReader(bytes);

@@ -5,8 +5,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Protocol.Wire.Frames;
 
 /// <summary>
-/// Frames on their way out, one after another, in one block that grows and is then reused. Owned by one caller; not thread-safe. Spans and
-/// memory handed out are valid until the next frame is begun or <see cref="Reset"/>.
+/// Holds outgoing frames back to back in one array, which grows as needed and is reused. Not thread-safe. The spans and memory that it returns are valid until
+/// the next frame is begun or <see cref="Reset"/> is called.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FrameBuffer
@@ -16,10 +16,10 @@ public sealed class FrameBuffer
 
     /// <summary>Makes an empty buffer.</summary>
     /// <param name="frameBytesMax">
-    /// Largest whole frame that the receiver accepts. Writing a larger one is a broken invariant: callers keep to
+    /// The maximum total size of a frame that the receiver accepts. Writing a larger frame violates an invariant, so callers must stay within
     /// <see cref="FrameFormat.PayloadBytesMax"/>.
     /// </param>
-    /// <param name="capacity">Bytes to begin with.</param>
+    /// <param name="capacity">The initial capacity in bytes.</param>
     public FrameBuffer(int frameBytesMax = FrameFormat.PeerFrameBytesMax, int capacity = 1024)
     {
         Invariant.Holds(frameBytesMax >= FrameFormat.MessageOverheadBytesMax, "a frame has room for any message without its payload");
@@ -39,14 +39,14 @@ public sealed class FrameBuffer
     /// <summary>All finished frames, for senders that outlive the call.</summary>
     public ReadOnlyMemory<byte> WrittenMemory => _bytes.AsMemory(0, Length);
 
-    /// <summary>Forgets all frames, an unfinished one included; keeps the memory.</summary>
+    /// <summary>Discards all frames, including an unfinished one, and keeps the memory.</summary>
     public void Reset()
     {
         Length = 0;
         _openBytes = 0;
     }
 
-    /// <summary>Opens a frame and gives its body to be filled, of exactly the given size.</summary>
+    /// <summary>Opens a frame, and returns a span of exactly <paramref name="bodyBytes"/> bytes for its body.</summary>
     internal Span<byte> Begin(MessageKind kind, long bodyBytes)
     {
         Invariant.Holds(_openBytes == 0, "one frame is open at a time");
@@ -57,7 +57,7 @@ public sealed class FrameBuffer
         return body;
     }
 
-    /// <summary>Lengthens the open frame and gives the new part to be filled. Earlier spans of this frame are no longer valid.</summary>
+    /// <summary>Extends the open frame, and returns a span for the new part. Earlier spans of this frame become invalid.</summary>
     internal Span<byte> Extend(long bytes)
     {
         Invariant.Holds(bytes <= Available, "a frame is not larger than its receiver accepts", bytes, FrameBytesMax);
@@ -68,7 +68,7 @@ public sealed class FrameBuffer
         return _bytes.AsSpan(start, (int)bytes);
     }
 
-    /// <summary>Gives back what was not filled at the end of the open frame.</summary>
+    /// <summary>Removes unused bytes from the end of the open frame.</summary>
     internal void Shorten(int bytes) => _openBytes -= bytes;
 
     /// <summary>How much longer the open frame may become.</summary>

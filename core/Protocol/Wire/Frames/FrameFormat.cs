@@ -4,10 +4,9 @@ using System.ComponentModel;
 namespace DEngine.Protocol.Wire.Frames;
 
 /// <summary>
-/// Where things are in a frame, little-endian:
-/// <c>[u32 length of what follows the checksums][u32 CRC32C of the length][u32 CRC32C of the length and of what follows][u8 kind][u8 0]
-/// [u16 feature level][u32 group][body]</c>. The length has a checksum of its own because a reader acts on it before the rest has come: damaged upwards, it
-/// would leave the reader waiting for bytes that never come. A process has one group of nodes so far, number 0.
+/// Defines the layout of a frame, which is little-endian: <c>[u32 length of what follows the checksums][u32 CRC32C of the length][u32 CRC32C of the length and
+/// of what follows][u8 kind][u8 0] [u16 feature level][u32 group][body]</c>. The length has its own checksum because a reader acts on it before the rest has
+/// arrived. If corruption increased the length, the reader would wait for bytes that never come. Currently, a process has only one group of nodes, number 0.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class FrameFormat
@@ -18,7 +17,9 @@ public static class FrameFormat
     /// <summary>Bytes of a frame with an empty body: the header, kind, feature level and group.</summary>
     public const int OverheadBytes = HeaderBytes + 8;
 
-    /// <summary>No message takes more than this beside its payload, so a payload of a frame's maximum less this always fits.</summary>
+    /// <summary>
+    /// The maximum size of a message without its payload. A payload always fits if it is at least this much smaller than the maximum frame size.
+    /// </summary>
     public const int MessageOverheadBytesMax = 128;
 
     /// <summary>Default for the largest whole frame between peers.</summary>
@@ -28,8 +29,8 @@ public static class FrameFormat
     public const int ClientFrameBytesMax = 4 << 20;
 
     /// <summary>
-    /// Largest payload (a command with its envelope; a key and its value) to let into the system where frames are at most
-    /// <paramref name="frameBytesMax"/>: it fits every message that may have to carry it on, one record of a scan included.
+    /// Returns the size of the largest payload (a command with its envelope, or a key and its value) that may be accepted if frames are limited to
+    /// <paramref name="frameBytesMax"/>. Such a payload fits in every message that may have to carry it, including one record of a scan.
     /// </summary>
     public static int PayloadBytesMax(int frameBytesMax) => frameBytesMax - MessageOverheadBytesMax;
 
@@ -47,7 +48,7 @@ public static class FrameFormat
 
     private static readonly SearchValues<byte> Kinds = SearchValues.Create([.. Enum.GetValues<MessageKind>().Select(kind => (byte)kind)]);
 
-    /// <summary>What a whole frame carries; a kind that there is not, where it is too short to say.</summary>
+    /// <summary>Returns the kind of a complete frame, or an undefined kind if the frame is too short to have one.</summary>
     internal static MessageKind KindOf(ReadOnlySpan<byte> frame) => frame.Length > KindOffset ? (MessageKind)frame[KindOffset] : default;
 
     internal static bool IsKnown(byte kind) => Kinds.Contains(kind);

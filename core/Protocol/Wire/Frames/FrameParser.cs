@@ -5,17 +5,17 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Wire.Frames;
 
-/// <summary>What <see cref="FrameParser"/> made of the bytes at the front of a buffer.</summary>
+/// <summary>The result of parsing the bytes at the start of a buffer with <see cref="FrameParser"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum FrameStatus : byte
 {
-    /// <summary>The frame is not whole yet.</summary>
+    /// <summary>The frame is not complete yet.</summary>
     NeedMore = 0,
 
-    /// <summary>A whole frame with good checksums.</summary>
+    /// <summary>The frame is complete, and its checksums are valid.</summary>
     Frame = 1,
 
-    /// <summary>These bytes will never be a frame. The connection has lost its place: close it.</summary>
+    /// <summary>The bytes cannot be a valid frame. The frame boundaries are lost, so close the connection.</summary>
     Invalid = 2,
 }
 
@@ -26,16 +26,16 @@ public enum FrameError : byte
     /// <summary>Nothing is wrong.</summary>
     None = 0,
 
-    /// <summary>The length's own checksum does not match: line noise, or not our protocol.</summary>
+    /// <summary>The checksum of the length does not match, because of a transmission error or a different protocol.</summary>
     BadHeaderChecksum = 1,
 
     /// <summary>Too short for kind, feature level and group.</summary>
     Empty = 2,
 
-    /// <summary>The frame would be larger than the limit that was handed in.</summary>
+    /// <summary>The frame would exceed the specified size limit.</summary>
     TooLarge = 3,
 
-    /// <summary>Kind or body were damaged.</summary>
+    /// <summary>The kind or the body is corrupted.</summary>
     BadChecksum = 4,
 
     /// <summary>The frame is intact, but of a kind that this version does not know.</summary>
@@ -46,8 +46,8 @@ public enum FrameError : byte
 /// <param name="Status">What was found.</param>
 /// <param name="Error">Set when <see cref="FrameStatus.Invalid"/>.</param>
 /// <param name="Length">
-/// Frame: its whole length, so that it is <c>buffer[..Length]</c>. Need more: how long the buffer has to be before asking again is of
-/// use, never above the limit. Invalid: 0.
+/// For a complete frame, its total length, so the frame is <c>buffer[..Length]</c>. If more bytes are needed, the buffer length at which it is worth parsing
+/// again, which never exceeds the limit. For an invalid frame, 0.
 /// </param>
 /// <param name="Kind">Kind of the frame; set when <see cref="FrameStatus.Frame"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -61,14 +61,13 @@ public readonly record struct FrameResult(FrameStatus Status, FrameError Error, 
 }
 
 /// <summary>
-/// Finds the frame at the front of a buffer and verifies its checksums. Knows no connection, keeps nothing, allocates nothing, never throws
-/// for any bytes. Callable from any thread.
+/// Finds the frame at the start of a buffer, and verifies its checksums. It is stateless and thread-safe, allocates nothing, and never throws for any input.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class FrameParser
 {
-    /// <summary>Looks at the front of <paramref name="buffer"/>, which may hold less or more than one frame.</summary>
-    /// <param name="buffer">Bytes as they came.</param>
+    /// <summary>Parses the start of <paramref name="buffer"/>, which may hold less or more than one frame.</summary>
+    /// <param name="buffer">The received bytes.</param>
     /// <param name="frameBytesMax">Largest whole frame to accept, at least <see cref="FrameFormat.OverheadBytes"/>.</param>
     public static FrameResult Parse(ReadOnlySpan<byte> buffer, int frameBytesMax)
     {

@@ -10,32 +10,34 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Protocol.Wire.Greeting;
 
-/// <summary>What was found at the front of a connection's first bytes.</summary>
+/// <summary>The result of parsing the first bytes of a connection.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum HelloStatus : byte
 {
-    /// <summary>The hello is not whole yet.</summary>
+    /// <summary>The hello is not complete yet.</summary>
     NeedMore = 0,
 
-    /// <summary>A whole hello.</summary>
+    /// <summary>The hello is complete.</summary>
     Ok = 1,
 
     /// <summary>The bytes do not begin with our magic: another protocol.</summary>
     NotOurs = 2,
 
-    /// <summary>Our magic, but too large, damaged or of no version's shape: answer <see cref="HandshakeStatus.BadHello"/>, close.</summary>
+    /// <summary>
+    /// The magic matches, but the hello is too large, is corrupted, or has a layout that no version uses. Respond with <see cref="HandshakeStatus.BadHello"/>,
+    /// and close the connection.
+    /// </summary>
     Invalid = 3,
 }
 
 /// <summary>
-/// Bytes of the handshake: <c>[magic][u16 length of what follows][u8 type][fields][u32 CRC32C of everything before]</c>. This never
-/// changes between versions; a later one may only add fields behind the known ones, which are skipped here. Callable from any thread,
-/// total over any bytes.
+/// Encodes and parses the handshake: <c>[magic][u16 length of what follows][u8 type][fields][u32 CRC32C of everything before]</c>. This layout is the same in
+/// all versions. A later version may only add fields after the known ones, and this version skips them. Thread-safe. Parsing never throws.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Handshake
 {
-    /// <summary>The version of the wire format that this code speaks.</summary>
+    /// <summary>The base version of the wire format. A connection may negotiate a later one.</summary>
     public const ushort WireVersion = 1;
 
     /// <summary>
@@ -49,13 +51,16 @@ public static class Handshake
     /// <summary>Longest cluster id, in bytes of UTF-8.</summary>
     public const int ClusterIdBytesMax = 255;
 
-    /// <summary>The version from which clients have queries and watches.</summary>
+    /// <summary>The first wire version in which clients have queries and watches.</summary>
     internal const ushort StoreVersion = 3;
 
-    /// <summary>The version from which a client notices that its watch has given way to another client's, and a node answers requests for progress.</summary>
+    /// <summary>
+    /// The first wire version in which a client notices that its watch was evicted in favor of another client's, and in which a node responds to progress
+    /// requests.
+    /// </summary>
     internal const ushort CurrentWatchesVersion = 4;
 
-    /// <summary>The version from which a client is told the cause of a refusal.</summary>
+    /// <summary>The first wire version in which a client receives the cause of a rejection.</summary>
     internal const ushort CausesVersion = 5;
 
     private const int PrefixBytes = 6;
@@ -65,17 +70,17 @@ public static class Handshake
 
     private static ReadOnlySpan<byte> Magic => [FirstByte, (byte)'E', (byte)'N', (byte)'G'];
 
-    /// <summary>Whether a cluster may be called so: 1 to <see cref="ClusterIdBytesMax"/> bytes of UTF-8, well-formed.</summary>
+    /// <summary>Returns whether a string is a valid cluster ID, which is 1 to <see cref="ClusterIdBytesMax"/> bytes of well-formed UTF-8.</summary>
     public static bool IsClusterId(string id)
     {
-        // A lone half of a surrogate pair turns into U+FFFD on the way, and two different names into one.
+        // A lone surrogate is encoded as U+FFFD, which would turn two different names into the same one.
         byte[] bytes = Encoding.UTF8.GetBytes(id);
         return bytes.Length is > 0 and <= ClusterIdBytesMax && Encoding.UTF8.GetString(bytes) == id;
     }
 
     /// <summary>Writes the first bytes that the opening side of a connection sends.</summary>
     /// <param name="destination">At least <see cref="HelloBytesMax"/> bytes.</param>
-    /// <param name="hello">What to say.</param>
+    /// <param name="hello">The hello to write.</param>
     /// <returns>How many bytes were written.</returns>
     public static int Write(Span<byte> destination, ClientHello hello)
     {
@@ -91,7 +96,7 @@ public static class Handshake
         return End(destination, fields);
     }
 
-    /// <summary>Writes the answer to a <see cref="ClientHello"/>.</summary>
+    /// <summary>Writes the response to a <see cref="ClientHello"/>.</summary>
     /// <inheritdoc cref="Write(Span{byte}, ClientHello)"/>
     public static int Write(Span<byte> destination, ServerHello hello)
     {
@@ -108,7 +113,7 @@ public static class Handshake
     /// <summary>Looks for a <see cref="ClientHello"/> at the front of a connection.</summary>
     /// <param name="buffer">The first bytes of the connection; may hold more than the hello.</param>
     /// <param name="hello">The hello, when <see cref="HelloStatus.Ok"/>.</param>
-    /// <param name="length">Bytes of the hello, when <see cref="HelloStatus.Ok"/>; frames begin behind it.</param>
+    /// <param name="length">The length of the hello in bytes, if the result is <see cref="HelloStatus.Ok"/>. Frames begin after it.</param>
     public static HelloStatus Parse(ReadOnlySpan<byte> buffer, out ClientHello? hello, out int length)
     {
         hello = null;
@@ -182,7 +187,7 @@ public static class Handshake
         stamp.Losses.Write(ref fields);
         fields.UInt32(stamp.ProtectsMs);
 
-        // The hello ends behind the last field that has something to say.
+        // Trailing fields that have their default values are omitted.
         bool hasFlags = stamp.TakesEndorsements || stamp.AppliesBatches, hasLogins = stamp.Logins != default || hasFlags;
         if (stamp.Address is not null || hasLogins) fields.Address(stamp.Address);
         if (hasLogins) stamp.Logins.Write(ref fields);

@@ -5,7 +5,7 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Protocol.Wire.Greeting;
 
-/// <summary>What a connection is for. On the wire: never renumber.</summary>
+/// <summary>The purpose of a connection. The values are sent on the wire, and must never change.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum ConnectionRole : byte
 {
@@ -15,39 +15,44 @@ public enum ConnectionRole : byte
     /// <summary>A native client.</summary>
     Client = 2,
 
-    /// <summary>A second connection of another node, for heartbeats and their answers alone.</summary>
+    /// <summary>A second connection from another node, used only for heartbeats and their responses.</summary>
     Heartbeats = 3,
 }
 
-/// <summary>The answer to a hello. After anything but <see cref="Ok"/> the connection is closed. On the wire: never renumber.</summary>
+/// <summary>
+/// The result of a handshake. After any result other than <see cref="Ok"/>, the connection is closed. The values are sent on the wire, and must never change.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum HandshakeStatus : byte
 {
     /// <summary>Frames may follow.</summary>
     Ok = 0,
 
-    /// <summary>The two ranges of versions do not meet.</summary>
+    /// <summary>The two sides have no wire version in common.</summary>
     UnsupportedVersion = 1,
 
-    /// <summary>This node belongs to another cluster, which the answer names.</summary>
+    /// <summary>This node belongs to a different cluster, which the response names.</summary>
     WrongCluster = 2,
 
-    /// <summary>This is not the node that was asked for; the answer names the node.</summary>
+    /// <summary>This is not the requested node. The response contains its actual node ID.</summary>
     WrongNode = 3,
 
-    /// <summary>The sender's number is this node's, or that of another one that runs.</summary>
+    /// <summary>The sender's node ID is already used by this node, or by another running node.</summary>
     NumberTaken = 4,
 
     /// <summary>The node is stopping. Try another, or later.</summary>
     Stopping = 5,
 
-    /// <summary>The hello was damaged or contradicts itself.</summary>
+    /// <summary>The hello was corrupted or inconsistent.</summary>
     BadHello = 6,
 
-    /// <summary>This node's log belongs to another history than the sender's: one of the two was restored from a backup, or formed anew (Z6).</summary>
+    /// <summary>
+    /// This node's log belongs to a different lineage than the sender's, because one of the two clusters was restored from a backup or created again from
+    /// scratch (Z6).
+    /// </summary>
     OtherHistory = 7,
 
-    /// <summary>The node has as many clients as it may. Try another, or later.</summary>
+    /// <summary>The node has reached its limit on clients. Try another node, or try again later.</summary>
     Full = 8,
 }
 
@@ -64,13 +69,13 @@ public sealed record ClientHello
     /// <summary>What the connection is for.</summary>
     public required ConnectionRole Role { get; init; }
 
-    /// <summary>The cluster that is meant; a client, but no peer, may leave it empty for "any".</summary>
+    /// <summary>The ID of the cluster that the sender wants to reach. A client may leave it empty to accept any cluster, but a peer may not.</summary>
     public required string ClusterId { get; init; }
 
     /// <summary>The sender, if a peer; <see cref="NodeId.None"/> if a client.</summary>
     public required NodeId Sender { get; init; }
 
-    /// <summary>The node that is meant, or <see cref="NodeId.None"/> for any.</summary>
+    /// <summary>The node that the sender wants to reach, or <see cref="NodeId.None"/> for any node.</summary>
     public required NodeId Target { get; init; }
 
     /// <summary>Largest whole frame that the sender accepts, at least <see cref="FrameFormat.MessageOverheadBytesMax"/>.</summary>
@@ -80,7 +85,7 @@ public sealed record ClientHello
     public DirectoryStamp Directory { get; init; }
 }
 
-/// <summary>The answer to a <see cref="ClientHello"/>.</summary>
+/// <summary>The response to a <see cref="ClientHello"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ServerHello
 {
@@ -90,15 +95,15 @@ public sealed record ServerHello
     /// <summary>Whether frames may follow.</summary>
     public required HandshakeStatus Status { get; init; }
 
-    /// <summary>The cluster that the answering node belongs to.</summary>
+    /// <summary>The cluster that the responding node belongs to.</summary>
     public required string ClusterId { get; init; }
 
-    /// <summary>The answering node.</summary>
+    /// <summary>The responding node.</summary>
     public required NodeId Node { get; init; }
 
-    /// <summary>Largest whole frame that the answering node accepts on this connection.</summary>
+    /// <summary>The maximum total size of a frame that the responding node accepts on this connection.</summary>
     public required int FrameBytesMax { get; init; }
 
-    /// <summary>The directory that the answering node runs on, and its history. A client is told nothing else.</summary>
+    /// <summary>Describes the responding node's data directory. A client receives only the directory's identity and lineage.</summary>
     public DirectoryStamp Directory { get; init; }
 }

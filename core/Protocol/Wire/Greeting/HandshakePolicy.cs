@@ -5,45 +5,48 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Protocol.Wire.Greeting;
 
-/// <summary>What a node says of itself when it is connected to.</summary>
+/// <summary>The information about itself that a node uses to respond to an incoming handshake.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HandshakeIdentity
 {
-    /// <summary>The cluster it belongs to; see <see cref="Handshake.IsClusterId"/>.</summary>
+    /// <summary>The ID of the node's cluster. See <see cref="Handshake.IsClusterId"/>.</summary>
     public required string ClusterId { get; init; }
 
     /// <summary>The node.</summary>
     public required NodeId Node { get; init; }
 
-    /// <summary>What the process that this node is connected to under a number says of its directory; default: there is no connection. Any thread.</summary>
+    /// <summary>
+    /// Returns the directory stamp of the process that is currently connected under a node ID, or the default value if there is no such connection. It may be
+    /// called on any thread.
+    /// </summary>
     public Func<NodeId, DirectoryStamp> ConnectedAs { get; init; } = static _ => default;
 
-    /// <summary>Oldest version of the wire format that it can speak, 1 and up.</summary>
+    /// <summary>The oldest wire version that the node supports, at least 1.</summary>
     public ushort VersionMin { get; init; } = Handshake.WireVersion;
 
-    /// <summary>Newest version of the wire format that it can speak.</summary>
+    /// <summary>The newest wire version that the node supports.</summary>
     public ushort VersionMax { get; init; } = Handshake.WireVersion;
 
-    /// <summary>Largest whole frame that it accepts from a peer.</summary>
+    /// <summary>The maximum total size of a frame that the node accepts from a peer.</summary>
     public int PeerFrameBytesMax { get; init; } = FrameFormat.PeerFrameBytesMax;
 
-    /// <summary>Largest whole frame that it accepts from a client.</summary>
+    /// <summary>The maximum total size of a frame that the node accepts from a client.</summary>
     public int ClientFrameBytesMax { get; init; } = FrameFormat.ClientFrameBytesMax;
 
-    /// <summary>The directory that it runs on, in which life, and the history that its log belongs to by now.</summary>
+    /// <summary>The node's data directory, its incarnation, and the lineage that its log currently belongs to.</summary>
     public DirectoryStamp Directory { get; init; }
 
-    /// <summary>Whether it is stopping.</summary>
+    /// <summary>Whether the node is stopping.</summary>
     public bool Stopping { get; init; }
 }
 
-/// <summary>Decides whether a connection is accepted, and how the two sides will speak. Pure; callable from any thread.</summary>
+/// <summary>Decides whether a connection is accepted, and which wire version and frame size it uses. Stateless and thread-safe.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class HandshakePolicy
 {
     /// <summary>
-    /// Answers a hello. Where more than one thing is wrong the answer names the one that is to be mended first: the hello itself, then its
-    /// version, then where it was sent to, then the sender, then its history (Z6); what passes by itself, stopping, comes last.
+    /// Returns the response to a hello. If there are several problems, it reports the one to fix first. The order is the hello itself, its version, its
+    /// destination, the sender, and the sender's lineage (Z6). A stopping node is a transient condition, so it comes last.
     /// </summary>
     public static ServerHello Answer(ClientHello hello, HandshakeIdentity own)
     {
@@ -60,7 +63,7 @@ public static class HandshakePolicy
         };
     }
 
-    /// <summary>Answers bytes that begin like a hello and are none (<see cref="HelloStatus.Invalid"/>).</summary>
+    /// <summary>Returns the response to bytes that start like a hello but are invalid (<see cref="HelloStatus.Invalid"/>).</summary>
     public static ServerHello AnswerInvalid(HandshakeIdentity own) => new()
     {
         Version = 0,
@@ -84,7 +87,10 @@ public static class HandshakePolicy
         return own.Stopping ? HandshakeStatus.Stopping : HandshakeStatus.Ok;
     }
 
-    /// <summary>A new directory has the number of a node that runs at another address. No frame could tell it so: those go to that node.</summary>
+    /// <summary>
+    /// Returns whether a sender with a new data directory uses the node ID of a node that is running at another address. Only the handshake can report this to
+    /// the sender, because frames for that ID go to the other node.
+    /// </summary>
     private static bool IsTaken(in DirectoryStamp sender, in DirectoryStamp connected) =>
         sender.History.IsNone && !connected.Directory.IsNone && connected.Directory != sender.Directory && connected.Address != sender.Address;
 }
