@@ -1,6 +1,9 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>Keeps no long value. A row has the length and the digest, which is enough to judge a snapshot in the memory of its keys.</summary>
+/// <summary>
+/// A value store that discards long values. A row keeps its value's length and digest, which is enough to verify a snapshot with only the memory that its keys
+/// need.
+/// </summary>
 internal sealed class CheckedValues : IValueStore
 {
     public static CheckedValues Instance { get; } = new();

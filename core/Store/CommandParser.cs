@@ -3,26 +3,26 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// Parses the command that the loop is judging or applying when the first check asks for it, and gives all others the same result. That result refers to the
-/// payload, so a large value is stored without a copy. The loop's thread.
+/// Parses the command that the event loop is checking or applying, once, when it is first requested. Later requests get the same result. The result references
+/// the payload, so a large value is stored without a copy. Use it only on the event loop.
 /// </summary>
 internal sealed class CommandParser
 {
     private ReadOnlyMemory<byte> _payload;
 
-    /// <summary>Null: no check has asked for it, or it is no <see cref="StoreCommand"/>.</summary>
+    /// <summary>The parsed command, or null if it has not been requested yet or is not a <see cref="StoreCommand"/>.</summary>
     public StoreCommand? Parsed { get; private set; }
 
-    /// <summary>Turns to a payload, whose bytes never change.</summary>
-    /// <param name="payload">Ends with its command.</param>
-    /// <param name="parsed">What <see cref="Parsed"/> was when the same command was proposed.</param>
+    /// <summary>Switches to a new payload, whose bytes must never change.</summary>
+    /// <param name="payload">The payload, which ends with its command.</param>
+    /// <param name="parsed">The value that <see cref="Parsed"/> had when the same command was proposed, or null.</param>
     public void Begin(ReadOnlyMemory<byte> payload, StoreCommand? parsed = null)
     {
         if (parsed is not null || !payload.Equals(_payload)) (_payload, Parsed) = (payload, parsed);
     }
 
     /// <inheritdoc cref="StoreCommand.TryRead"/>
-    /// <remarks>Bytes that are not the end of the payload are parsed from a copy.</remarks>
+    /// <remarks>If the bytes are not the end of the current payload, they are parsed from a copy.</remarks>
     public StoreCommand? Read(ReadOnlySpan<byte> command)
     {
         if (!StoreCommand.IsIn(command)) return null;

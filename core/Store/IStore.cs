@@ -2,27 +2,29 @@ using DEngine.Core.Log;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>What the node and its service need of a key-value store, wherever its values lie.</summary>
+/// <summary>The operations that the node and its request service need from a key-value store, regardless of where it keeps its values.</summary>
 internal interface IStore
 {
-    /// <summary>A restore replaces it. The loop's thread.</summary>
+    /// <summary>The engine that executes commands. A restore replaces it. Use it only on the event loop.</summary>
     StoreEngine Engine { get; }
 
-    /// <summary>Called on the loop after a state with another revision has been published. It may take that state, and wake another thread.</summary>
+    /// <summary>
+    /// Called on the event loop after a state with a different revision has been published. The callback may get that state and wake another thread.
+    /// </summary>
     Action? OnChanged { get; set; }
 
-    /// <summary>The newest published state, for all but its trees and values. Any thread.</summary>
+    /// <summary>The newest published state. Its trees and values must not be read without a view. Thread-safe.</summary>
     PublishedRoot Newest { get; }
 
     OpenViews Views { get; }
 
-    /// <summary>Opens a view of the newest published state. Any thread.</summary>
+    /// <summary>Opens a view of the newest published state. Thread-safe.</summary>
     /// <exception cref="ObjectDisposedException">The store has been closed.</exception>
     StoreView Open(ViewOptions options = ViewOptions.None);
 
     /// <summary>
     /// Frees the memory of the keys, values, history and leases, except for what open views hold. Until the next <see cref="Restore"/>, nothing may be applied
-    /// or captured, and reads throw <see cref="StoreReleasedException"/>. The loop's thread, between runs.
+    /// or captured, and reads throw <see cref="StoreReleasedException"/>. Call it only on the event loop, between runs of entries.
     /// </summary>
     void Release();
 
@@ -32,28 +34,31 @@ internal interface IStore
     /// <inheritdoc cref="IStateMachine.Restore"/>
     void Restore(IStateRestore restore, long appliedIndex);
 
-    /// <summary>Does the evicting and cleaning that publishes have left, so that an idle store gives its memory back too. The loop's thread, between runs.</summary>
+    /// <summary>
+    /// Does the eviction and cleaning that earlier publishes deferred, so that an idle store also frees its memory. Call it only on the event loop, between
+    /// runs of entries.
+    /// </summary>
     void Tidy();
 
     /// <summary>
-    /// Names the entries that the loop is about to apply, in this order, until the next publish; it may stop early. It changes no state and no reply. The store
-    /// may fetch what they need, and keep their payloads.
+    /// Announces the entries that the event loop is about to apply, in order, before the next publish. The loop may stop early. The call affects neither the
+    /// state nor any reply. The store may prefetch what the entries need, and keep their payloads.
     /// </summary>
     void Prepare(RaftLog log, long first, long last) => Engine.Prepare(log, first, last);
 
-    /// <summary>Looks a key up if that takes no disk and cannot fail. Any thread.</summary>
-    /// <param name="key">Any.</param>
-    /// <param name="found">Null: the key does not exist.</param>
-    /// <returns>False: the lookup needs a view.</returns>
+    /// <summary>Looks up a key if that needs no disk access and cannot fail. Thread-safe.</summary>
+    /// <param name="key">The key to look up.</param>
+    /// <param name="found">The record, or null if the key does not exist.</param>
+    /// <returns>False if the lookup needs a view.</returns>
     bool TryGetAtOnce(ReadOnlySpan<byte> key, out KeyValueRecord? found)
     {
         found = null;
         return false;
     }
 
-    /// <summary>Runs a read in a view of its own. Any thread.</summary>
+    /// <summary>Opens a view, runs a read in it, and closes it. Thread-safe.</summary>
     /// <exception cref="ObjectDisposedException">The store has been closed.</exception>
-    /// <exception cref="IOException">A value is on a disk and cannot be read.</exception>
+    /// <exception cref="IOException">A value is on disk and cannot be read.</exception>
     TResult Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read, ViewOptions options = ViewOptions.None)
     {
         using StoreView view = Open(options);

@@ -2,53 +2,53 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>Reads the values of a store's versions. Any thread, while it has a <see cref="StoreView"/> that shows the version.</summary>
+/// <summary>Reads the values of a store's versions. Any thread may call it while it holds a <see cref="StoreView"/> that contains the version.</summary>
 internal interface IValueReader
 {
     /// <returns>The value, whose bytes never change.</returns>
-    /// <exception cref="IOException">The value is on a disk and cannot be read.</exception>
+    /// <exception cref="IOException">The value is on disk and cannot be read.</exception>
     ReadOnlyMemory<byte> Load(in Row row);
 
-    /// <summary><see cref="Load"/> for a pass over everything, which is not to fill a cache.</summary>
+    /// <summary>Loads a value like <see cref="Load"/>, but for a full scan, which should not fill the cache.</summary>
     ReadOnlyMemory<byte> LoadOnce(in Row row) => Load(row);
 }
 
-/// <summary>Where a new long value goes.</summary>
+/// <summary>Specifies where a new long value is stored.</summary>
 internal enum ValuePlace
 {
-    /// <summary>Only <see cref="IValueStore.OnAdded"/> gets it.</summary>
+    /// <summary>The value is not stored in a slab. It is only passed to <see cref="IValueStore.OnAdded"/>.</summary>
     Elsewhere,
 
-    /// <summary>It stays in memory for good, so its slab packs it, and lets go of the log's array.</summary>
+    /// <summary>The value stays in memory permanently, so its slab packs it and releases the log's array.</summary>
     Slabs,
 
-    /// <summary>It leaves memory soon after its entry does, so it may stay in the log's array.</summary>
+    /// <summary>The value leaves memory soon after its log entry does, so it may stay in the log's array.</summary>
     SlabsUntilEvicted,
 }
 
-/// <summary>Where long values lie: all that the stores in memory, in pages and on FASTER differ in.</summary>
+/// <summary>Stores long values. This is the only difference between the in-memory, paged and FASTER stores.</summary>
 internal interface IValueStore : IValueReader
 {
     ValuePlace Place => ValuePlace.Elsewhere;
 
-    /// <summary>For the <see cref="RecentReads"/>.</summary>
+    /// <summary>The memory limit of <see cref="RecentReads"/>, in bytes.</summary>
     long RecentBytesMax => 16 << 20;
 
-    /// <summary>Gives a value if that takes no disk; else null. Any thread.</summary>
+    /// <summary>Returns a value if that needs no disk access, and otherwise null. Thread-safe.</summary>
     ReadOnlyMemory<byte>? FindInMemory(in Row row) => row.TryGetValue(out ReadOnlyMemory<byte> value) ? value : default(ReadOnlyMemory<byte>?);
 
-    /// <summary>A new version or tombstone has become part of the state. Their addresses have no gaps. The writer's thread.</summary>
+    /// <summary>Called on the writer's thread when a new version or tombstone has been added to the state. Successive addresses have no gaps.</summary>
     void OnAdded(long address, in NewRow row)
     {
     }
 
-    /// <summary>The state has dropped a version or a tombstone. Open views may still read it. The writer's thread.</summary>
+    /// <summary>Called on the writer's thread when a version or tombstone has been dropped from the state. Open views may still read it.</summary>
     void OnDropped(in Row row)
     {
     }
 }
 
-/// <summary>All values stay in their slabs.</summary>
+/// <summary>A value store that keeps all values in their slabs.</summary>
 internal sealed class MemoryValues : IValueStore
 {
     public static MemoryValues Instance { get; } = new();

@@ -4,13 +4,13 @@ using System.Runtime.CompilerServices;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// One key with its value, as of one revision. Immutable and owning its bytes, so any thread may keep it for as long as it likes; a change of the key makes
-/// a new record.
+/// Represents one key and its value, as of one revision. A record is immutable and owns its bytes, so any thread may keep it indefinitely. A change to the key
+/// creates a new record.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyValueRecord
 {
-    /// <summary>Begins with the key.</summary>
+    /// <summary>An array that begins with the key.</summary>
     private readonly byte[] _bytes;
 
     private readonly int _keyLength;
@@ -21,31 +21,33 @@ public sealed class KeyValueRecord
 
     public ReadOnlyMemory<byte> Value { get; }
 
-    /// <summary>Index of the entry that created the key (again, if it had been deleted); 1 and up.</summary>
+    /// <summary>Gets the index of the entry that created the key, or re-created it after a deletion. It is at least 1.</summary>
     public long CreateRevision => Facts.CreateRevision;
 
-    /// <summary>Index of the entry that last changed the key; at least <see cref="CreateRevision"/>.</summary>
+    /// <summary>Gets the index of the entry that last changed the key. It is at least <see cref="CreateRevision"/>.</summary>
     public long ModifyRevision => Facts.ModifyRevision;
 
-    /// <summary>1 when the key is created, one more with every change.</summary>
+    /// <summary>Gets the key's version, which is 1 when the key is created and increases by one with every change.</summary>
     public long Version => Facts.Version;
 
-    /// <summary>The lease whose end deletes the key; 0: none.</summary>
+    /// <summary>Gets the ID of the lease whose end deletes the key, or 0 if the key has no lease.</summary>
     public long Lease => Facts.Lease;
 
     internal ReadOnlySpan<byte> KeyBytes => new(_bytes, 0, _keyLength);
 
     internal RecordFacts Facts { get; }
 
-    /// <summary>For the <see cref="RecentReads"/>, which set it before they share the record: the hash of the key, and the applied index of the state that was read.</summary>
+    /// <summary>
+    /// The hash of the key, and the applied index of the state that the record was read from. <see cref="RecentReads"/> sets it before it shares the record.
+    /// </summary>
     internal (uint Hash, long AppliedIndex) Origin { get; set; }
 
     public override string ToString() => $"{Key.Length}-byte key, version {Version}, revisions {CreateRevision}..{ModifyRevision}";
 
-    /// <summary>Digest of everything about it; equal records have equal ones on every machine.</summary>
+    /// <summary>Returns a digest of the whole record. Equal records have equal digests on every machine.</summary>
     internal ulong Digest() => Facts.Digest(KeyBytes, Value.Span);
 
-    /// <summary>A record as it was, from a snapshot.</summary>
+    /// <summary>Recreates a record from a snapshot.</summary>
     internal static KeyValueRecord Restore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long createRevision, long modifyRevision, long version) =>
         new(key.ToArray(), key.Length, value.ToArray(), new RecordFacts(createRevision, modifyRevision, version, Lease: 0));
 

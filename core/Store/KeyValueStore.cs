@@ -7,13 +7,13 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// The built-in state machine: an ordered map from keys to values, all in memory. One thread (the loop) applies and publishes; any thread takes a
-/// <see cref="View"/> and reads it, without locks and without disturbing the writer.
+/// The built-in state machine: an ordered, in-memory map from keys to values. Only the event loop applies and publishes. Any thread can take a
+/// <see cref="View"/> and read it, without locks and without blocking the writer.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, IStoreHolder
 {
-    /// <summary>Bytes of a snapshot's pieces, about. Every store that is to give the same snapshot cuts it alike.</summary>
+    /// <summary>The approximate size of a snapshot piece, in bytes. Stores must split a snapshot in the same way to produce identical snapshots.</summary>
     internal const int PieceBytes = 64 << 10;
 
     private readonly PublishedRootCell<NoSteps> _published = new();
@@ -29,9 +29,11 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     {
     }
 
-    /// <param name="pieceBytes">Bytes of a snapshot's pieces, about; small ones let a small state have many.</param>
-    /// <param name="fill">Of the nodes of the tree. It changes no reply, digest or snapshot.</param>
-    /// <param name="values">Null: in memory. Others are for tools, which restore, count and save a store, and serve no gets.</param>
+    /// <param name="pieceBytes">The approximate size of a snapshot piece, in bytes. With a small size, even a small state has many pieces.</param>
+    /// <param name="fill">The fill settings for the tree's nodes. They affect no reply, digest or snapshot.</param>
+    /// <param name="values">
+    /// The value store, or null to keep values in memory. Other value stores are for tools that restore, count and save a store, but serve no gets.
+    /// </param>
     internal KeyValueStore(int pieceBytes, NodeFill fill, IValueStore? values = null)
     {
         (_pieceBytes, _fill, _values) = (pieceBytes, fill, values ?? MemoryValues.Instance);
@@ -55,7 +57,7 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
 
     IStore IStoreHolder.Store => this;
 
-    /// <summary>The newest published state. Any thread; allocates nothing.</summary>
+    /// <summary>Returns the newest published state. Thread-safe, and does not allocate.</summary>
     public KeyValueView View() => new(_published.Hold());
 
     /// <inheritdoc/>
@@ -86,8 +88,9 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
 
     /// <inheritdoc/>
     /// <remarks>
-    /// Answers a <see cref="KeyValueCommand"/> with a <see cref="KeyValueReply"/>; docs/internals/wal-format.md has the commands of feature level 0.2. Size limits
-    /// (<see cref="KeyValueLimits"/>) are not looked at: they guard the log, may differ between versions, and must not decide what a committed entry does.
+    /// Replies to a <see cref="KeyValueCommand"/> with a <see cref="KeyValueReply"/>. docs/internals/wal-format.md describes the commands of feature level 0.2.
+    /// The size limits (<see cref="KeyValueLimits"/>) are not checked here: they protect the log, may differ between versions, and must not determine the
+    /// effect of a committed entry.
     /// </remarks>
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => _engine.Apply(context, command, reply);
 

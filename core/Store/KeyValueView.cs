@@ -4,8 +4,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// The whole store as of one applied index: consistent, and unchanged for as long as it is kept, whatever is written meanwhile. Any thread may read it;
-/// reading takes no lock, and allocates only the records that it gives. Keeping it keeps the versions of that time in memory.
+/// A consistent view of the whole store as of one applied index, which later writes do not change. Any thread may read it. A read takes no lock, and allocates
+/// only the records that it returns. Holding a view keeps its versions in memory.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct KeyValueView
@@ -14,23 +14,25 @@ public readonly struct KeyValueView
 
     internal KeyValueView(PublishedRoot root) => _root = root;
 
-    /// <summary>Everything up to this entry is in the view, and nothing after it; 0 before the first.</summary>
+    /// <summary>Gets the index of the last entry that the view includes, or 0 if no entry has been applied.</summary>
     public long AppliedIndex => Root.AppliedIndex;
 
-    /// <summary>How many keys there are.</summary>
+    /// <summary>Gets the number of keys.</summary>
     public long Count => Root.Count;
 
     private PublishedRoot Root => _root ?? PublishedRoot.Initial;
 
-    /// <summary>Looks one key up.</summary>
+    /// <summary>Looks up one key.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record) => (record = Root.Find(key)) is not null;
 
     /// <summary>Adds to <paramref name="output"/>, in ascending order of key (unsigned bytes), the records whose key begins with a prefix.</summary>
-    /// <param name="prefix">Empty: all keys.</param>
-    /// <param name="after">Only keys above this one; empty: from the start. To continue a scan, the last key of the page before.</param>
-    /// <param name="limit">The most records to add; 0 and up.</param>
-    /// <param name="output">The caller's; not cleared first.</param>
-    /// <returns>True when there is at least one more that the limit left out.</returns>
+    /// <param name="prefix">The key prefix, or empty for all keys.</param>
+    /// <param name="after">
+    /// Only keys greater than this one are returned. Pass an empty span to start at the beginning, or the last key of the previous page to continue a scan.
+    /// </param>
+    /// <param name="limit">The maximum number of records to add, which must not be negative.</param>
+    /// <param name="output">The list that receives the records. It is not cleared first.</param>
+    /// <returns>True if the limit excluded at least one more record.</returns>
     /// <exception cref="ArgumentOutOfRangeException">The limit is negative.</exception>
     public bool Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, IList<KeyValueRecord> output)
     {

@@ -2,14 +2,14 @@ using System.ComponentModel;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>How much of a scan one page takes, by the bytes of keys and values. The first record always fits.</summary>
-/// <param name="bytesMax">The most, beyond the first record.</param>
+/// <summary>Limits one page of a scan by the total size of its keys and values. The first record always fits.</summary>
+/// <param name="bytesMax">The size limit, in bytes. Only a page with a single record may exceed it.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public struct PageBytes(long bytesMax)
 {
     private long _bytes;
 
-    /// <summary>Counts a record's key and value; false: it is for the next page.</summary>
+    /// <summary>Counts the size of a record's key and value. Returns false if the record belongs on the next page.</summary>
     public bool TryTake(int bytes)
     {
         bool isFirst = _bytes == 0;
@@ -17,7 +17,7 @@ public struct PageBytes(long bytesMax)
         return isFirst || _bytes <= bytesMax;
     }
 
-    /// <summary>Removes a page's end.</summary>
+    /// <summary>Removes the records from an index to the end of a page.</summary>
     public static void RemoveFrom(IList<KeyValueRecord> page, int index)
     {
         while (page.Count > index) page.RemoveAt(page.Count - 1);

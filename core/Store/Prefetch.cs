@@ -4,14 +4,14 @@ using System.Runtime.Intrinsics.X86;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// Asks the processor for memory that will soon be read, so that cache misses overlap. It is only a hint: nothing is read through the address, so an object that
-/// the collector has just moved does no harm.
+/// Prefetches memory that will soon be read, so that cache misses overlap. A prefetch is only a hint and never dereferences the address, so it is harmless if
+/// the garbage collector has just moved the object.
 /// </summary>
 internal static class Prefetch
 {
     private const int LineBytes = 64;
 
-    /// <summary>From the start of an array to its first element.</summary>
+    /// <summary>The offset of an array's first element from the start of the array object.</summary>
     private const int ArrayHeadBytes = 16;
 
     public static bool IsSupported => Sse.IsSupported;
@@ -19,7 +19,7 @@ internal static class Prefetch
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Object(object target, int bytes) => Lines(Unsafe.As<object, nint>(ref target), bytes);
 
-    /// <summary>So many bytes of an array from an element on, and the array's length.</summary>
+    /// <summary>Prefetches an array's length, and the given number of bytes starting at an element.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Elements<T>(T[] array, int index, int bytes)
     {

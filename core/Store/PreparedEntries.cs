@@ -2,13 +2,13 @@ using DEngine.Core.Log;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>The entries of the run that a node is applying. The default is none, as for a store that gets its commands in another way.</summary>
+/// <summary>The run of entries that a node is applying. The default value has no entries, as for a store that gets its commands in another way.</summary>
 internal struct PreparedEntries(RaftLog log, long first, long last)
 {
     private long _prefetchedIndex = first - 1;
 
-    /// <summary>Before an entry is applied. Brings into the cache what it and the next ones will change.</summary>
-    /// <returns>The entry's payload, which never changes, so that a value may stay in it; empty: the entry was not prepared.</returns>
+    /// <summary>Prefetches the memory that this entry and the next ones will change. Call it before the entry is applied.</summary>
+    /// <returns>The entry's payload, or empty if the entry was not prepared. The payload never changes, so a value may keep referencing it.</returns>
     public ReadOnlyMemory<byte> OnEntry(long index, VersionedKeys keys)
     {
         if (index > last) return default;

@@ -5,8 +5,9 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Core.DiskSpace;
 
 /// <summary>
-/// A write whose only purpose is a new revision. A compaction keeps the values that were replaced at the revision to which it compacts, and it cannot go beyond
-/// the store's newest revision. So the values of a last, large deletion can be dropped only after a further write. This one puts an empty key that expires at once.
+/// A write whose only purpose is to create a new revision. A compaction keeps the values that were replaced at the revision to which it compacts, and it cannot
+/// go beyond the store's newest revision. So the values of a final, large deletion can be dropped only after a further write. This write puts a key with an
+/// empty value and the shortest time to live.
 /// </summary>
 internal static class RevisionMarker
 {
@@ -18,9 +19,9 @@ internal static class RevisionMarker
 
     private static readonly byte[] Command = new StoreCommand.Transact(Transaction).Encode().Span.ToArray();
 
-    /// <summary>For an entry that a leader proposes by itself.</summary>
+    /// <summary>The payload for an entry that a leader proposes on its own.</summary>
     public static ReadOnlyMemory<byte> Payload => CallerMark.Trusted.Before(Command).Fill(0, 0, 0);
 
-    /// <param name="command">Without its caller's mark.</param>
+    /// <param name="command">The command, without its caller mark.</param>
     public static bool IsIn(ReadOnlySpan<byte> command) => command.SequenceEqual(Command);
 }

@@ -10,12 +10,12 @@ using DEngine.Protocol.Quotas;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// Every command of the key-value store, wherever its values lie. One thread. Until history begins it behaves, digests and saves as release 0.1.0 does,
-/// whose nodes may run beside it.
+/// Executes all commands of the key-value store, regardless of where it keeps its values. Not thread-safe. Until history begins, its behavior, digests and
+/// snapshots match those of release 0.1.0, which other nodes in the cluster may still run.
 /// </summary>
 internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
 {
-    /// <summary>Changes that one entry drops, so that a large compaction does not hold up the loop.</summary>
+    /// <summary>The number of changes after which one entry stops dropping history, so that a large compaction does not block the event loop.</summary>
     public const int DroppedChangesMax = 16_384;
 
     private readonly List<long> _emptiedLeases = [];
@@ -24,12 +24,12 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     private long _refusedBytes;
     private PreparedEntries _prepared;
 
-    /// <summary>Of the entry that is being applied, if it was prepared.</summary>
+    /// <summary>The payload of the entry that is being applied, if the entry was prepared.</summary>
     private ReadOnlyMemory<byte> _payload;
 
     public VersionedKeys Keys { get; } = new(fill, values);
 
-    /// <summary>Commands read values through this.</summary>
+    /// <summary>The reader through which commands load values.</summary>
     public HeldValues Held => field ??= new(values, Parser);
 
     public CommandParser Parser { get; } = new();
@@ -48,40 +48,51 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     /// <inheritdoc cref="IStateMachine.StateDigest"/>
     public ulong Digest => Keys.Digest + Leases.Digest + Quotas.Table.Digest + _header.Digest;
 
-    /// <summary>Of the keys and leases that exist.</summary>
+    /// <summary>The size of the live keys and the leases.</summary>
     public StoreSize Size => Keys.LiveSize + Leases.Size;
 
-    /// <summary>The last entry that the quota has refused; 0: none. Not replicated: it is for operators.</summary>
+    /// <summary>
+    /// The index of the last entry that was rejected for exceeding the quota, or 0 if there was none. It is reported to operators, and is not replicated.
+    /// </summary>
     public long QuotaRefusalIndex { get; private set; }
 
-    /// <summary>Data has 99% of the quota, or the last write was refused and would be refused again. Not replicated: it is for operators.</summary>
+    /// <summary>
+    /// Whether the data uses more than 99% of the quota, or the last write was rejected and would be rejected again. It is reported to operators, and is not
+    /// replicated.
+    /// </summary>
     public bool IsAtQuota => _header.QuotaBytes is > 0 and var quota && Keys.LiveBytes + Math.Max(quota / 100, QuotaRefusalIndex > _header.Revision ? _refusedBytes : 0) > quota;
 
     /// <summary>
-    /// Counts the keys that commands have gone through, and each KiB of stored values that they have read. A short command may be long work, and this tells the
-    /// node when to end a pass. Not replicated.
+    /// Counts the keys that commands have processed, plus one for each KiB of stored values that they have read. A short command can cause a lot of work, so
+    /// the node uses this count to decide when to end a pass. It is not replicated.
     /// </summary>
     public long Work { get; private set; }
 
-    /// <summary>Bytes of values that puts have kept. A paged store writes them again, though no entry holds them. Not replicated.</summary>
+    /// <summary>
+    /// The total size of the existing values that puts have kept instead of replacing them. A paged store writes these values again, although no entry contains
+    /// them. It is not replicated.
+    /// </summary>
     public long KeptBytes { get; private set; }
 
-    /// <summary>Compactions of clients that this object has applied. It is no part of the replicated state.</summary>
+    /// <summary>The number of client compactions that this instance has applied. It is not replicated.</summary>
     internal long CompactCommands { get; private set; }
 
-    /// <summary>History is compacted, but some of it is still in memory.</summary>
+    /// <summary>Whether some compacted history has yet to be dropped from memory.</summary>
     public bool HasChangesToDrop => Keys.Changes.FirstRevision < _header.CompactRevision;
 
-    /// <summary>Of the last command, or of the last publish if that is later.</summary>
+    /// <summary>The index of the last applied command, or of the last publish if that is later.</summary>
     public long AppliedIndex => _lastApplied;
 
-    /// <summary>The entry with this index is the first of feature level 0.2. Only a node's own store is told, for nothing would compact the history of another.</summary>
+    /// <summary>
+    /// Begins history at this index, unless it has already begun. Called for entries of feature level 0.2 or later, and only for a node's own store, because
+    /// nothing would compact the history of any other store.
+    /// </summary>
     public void OnSecondLevel(long index)
     {
         if (!_header.HasHistory) BeginHistoryAt(index);
     }
 
-    /// <summary>Nothing before this revision can be read or watched from here on, and the store's revision is this one.</summary>
+    /// <summary>Sets the store's revision, and makes all earlier revisions unavailable to reads and watches.</summary>
     public void BeginHistoryAt(long revision) => Restore(_header with { Revision = revision, CompactRevision = revision });
 
     public void Restore(in StoreHeader header) => (_header, Keys.KeepsHistory) = (header, true);
@@ -109,7 +120,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         if (context.Level < FeatureLevel.Fifth && TxnRules.NeedsFifthLevel(read)) read = null;
         if (!isSimple && read is null)
         {
-            // Neither changes a key or a lease, so neither moves the clock.
+            // Neither a quota change nor an invalid command changes a key or a lease, so neither advances the lease clock.
             if (context.Level >= FeatureLevel.Fifth && _header.HasHistory && QuotaCommand.TryRead(command) is { } change) Change(change).Write(new FieldWriter(reply));
             else new KeyValueReply(KeyValueStatus.Invalid, false, context.Index).Write(reply);
             return;
@@ -123,7 +134,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         _emptiedLeases.Clear();
     }
 
-    /// <summary>Ends a run: the state as it is now, for any thread.</summary>
+    /// <summary>Ends a run of entries, and returns the current state in a form that any thread may read.</summary>
     public PublishedRoot Freeze(long appliedIndex)
     {
         Invariant.Holds(!IsReleased, "a released store publishes nothing (R6)");
@@ -149,9 +160,9 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         };
     }
 
-    /// <summary>Cleans the slabs that were not worth it at a publish. It does nothing in the middle of a run.</summary>
-    /// <param name="publishedIndex">Of the newest published state.</param>
-    /// <returns>Whether the store has to publish again.</returns>
+    /// <summary>Cleans the slabs that were not worth cleaning at a publish. Does nothing in the middle of a run of entries.</summary>
+    /// <param name="publishedIndex">The applied index of the newest published state.</param>
+    /// <returns>True if the store has to publish again.</returns>
     public bool TryCleanLeftovers(long publishedIndex)
     {
         if (!Keys.Rows.NeedsCleaning || _lastApplied != publishedIndex) return false;
@@ -216,7 +227,10 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         return Done();
     }
 
-    /// <summary>Never above the store's revision: a watch from the one after it must always be possible.</summary>
+    /// <summary>
+    /// Raises the compact revision and drops part of the compacted history. The compact revision never exceeds the store's revision, because a watch from the
+    /// next revision must always be possible.
+    /// </summary>
     private bool RaiseCompactRevision(long revision)
     {
         long before = _header.CompactRevision;

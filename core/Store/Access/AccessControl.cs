@@ -7,17 +7,17 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Access;
 
-/// <summary>An <see cref="AccessCommand"/> has been applied.</summary>
-/// <param name="Index">Of its entry.</param>
-/// <param name="Caller">Who has sent it.</param>
-/// <param name="User">The caller's name; null: it is no user.</param>
-/// <param name="Command">What was asked for.</param>
-/// <param name="Status">What came of it.</param>
+/// <summary>Describes an <see cref="AccessCommand"/> that has been applied.</summary>
+/// <param name="Index">The index of the command's entry.</param>
+/// <param name="Caller">The kind of caller that sent the command.</param>
+/// <param name="User">The caller's user name, or null if the caller is not a user.</param>
+/// <param name="Command">The command.</param>
+/// <param name="Status">The result of the command.</param>
 internal sealed record AccessChange(long Index, CallerKind Caller, string? User, AccessCommand Command, AccessStatus Status);
 
 /// <summary>
-/// Checks every command of the store again when it is applied, so that a withdrawn right is never used (A1), and applies the changes of users and roles. The loop's
-/// thread, but for <see cref="Published"/>.
+/// Authorizes every store command again when it is applied, so that a revoked permission is never used (A1), and applies changes to users and roles. Use it
+/// only on the event loop, except for <see cref="Published"/>.
 /// </summary>
 internal sealed class AccessControl(IStore? store)
 {
@@ -26,13 +26,16 @@ internal sealed class AccessControl(IStore? store)
 
     public AccessState State { get; set; } = AccessState.Blank;
 
-    /// <summary>Of the entry that is being applied.</summary>
+    /// <summary>The feature level of the entry that is being applied.</summary>
     public FeatureLevel Level { get; set; }
 
-    /// <summary>Published before the store is: a check behind a read sees every withdrawal that precedes what was read. Any thread.</summary>
+    /// <summary>
+    /// The published users and roles. They are published before the store is, so a check that follows a read sees every revocation that precedes the data that
+    /// was read. Thread-safe.
+    /// </summary>
     public AccessState Published => Volatile.Read(ref _published);
 
-    /// <summary>Must not block.</summary>
+    /// <summary>Called after an access command has been applied. The callback must not block.</summary>
     public Action<AccessChange>? OnChange { get; set; }
 
     public void Publish()
@@ -41,14 +44,19 @@ internal sealed class AccessControl(IStore? store)
         if (_published != judging) Volatile.Write(ref _published, judging);
     }
 
-    /// <summary>Publishes other rights than the applied ones for as long as those require no login; null ends that. Entries are still judged by the applied ones.</summary>
+    /// <summary>
+    /// Publishes the given state instead of the applied one for as long as authentication is off in the applied state. Pass null to stop. Entries are still
+    /// authorized against the applied state.
+    /// </summary>
     public void Presume(AccessState? presumed)
     {
         _presumed = presumed;
         Publish();
     }
 
-    /// <summary>Answers a command that is refused, or that changes users or roles. False: it is for the state machine.</summary>
+    /// <summary>
+    /// Writes the reply to a command that is denied, or that changes users or roles. Returns false if the command must go to the state machine instead.
+    /// </summary>
     public bool TryAnswer(long index, CallerMark caller, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
         if (State.IsEnabled && Judge(caller, command) is not AccessVerdict.Allowed and var verdict)
@@ -57,7 +65,7 @@ internal sealed class AccessControl(IStore? store)
             return true;
         }
 
-        // A leader of release 0.3 lets such an entry in, and its replicas hand it to the store, which calls it invalid.
+        // A leader of release 0.3 accepts such an entry, and its replicas pass it to the store, which rejects it as invalid.
         if (Level < FeatureLevel.Fourth && AccessCommand.IsOfService(command)) return false;
         if (AccessCommand.TryRead(command) is not { } change) return false;
         string? user = State.FindLogin(caller.Login)?.Name;
@@ -67,16 +75,18 @@ internal sealed class AccessControl(IStore? store)
         return true;
     }
 
-    /// <summary>The user that a command's mark names, by the applied users; null: none.</summary>
+    /// <summary>Returns the name of the user in a command's caller mark, according to the applied state, or null if there is no such user.</summary>
     public string? UserOf(ReadOnlySpan<byte> command) => CallerMark.Take(ref command).Login is not 0 and var login ? State.FindLogin(login)?.Name : null;
 
-    /// <summary>Whether the applied rights let a caller run a command.</summary>
+    /// <summary>Returns true if the applied permissions allow a caller to run a command.</summary>
     public bool Allows(CallerMark caller, ReadOnlySpan<byte> command) => !State.IsEnabled || Judge(caller, command) == AccessVerdict.Allowed;
 
-    /// <summary>The command has come through a node that did not know that authentication is on.</summary>
+    /// <summary>Returns true if the command came through a node that did not know that authentication is on.</summary>
     public bool IsUnchecked(CallerMark caller, ReadOnlySpan<byte> command) => State.IsEnabled && caller.Kind == CallerKind.Anonymous && !IsOfNode(command);
 
-    /// <summary>Only a node or the application that embeds it can propose these: no request from the network may hold one.</summary>
+    /// <summary>
+    /// Returns true for a command that only a node or the application that embeds it can propose. No request from the network may contain such a command.
+    /// </summary>
     private bool IsOfNode(ReadOnlySpan<byte> command) =>
         NamePrefix.IsIn(command) || StoreCommand.IsMaintenance(command) || (Level >= FeatureLevel.Fourth && ServiceCommand.IsOfNode(command));
 
@@ -88,7 +98,7 @@ internal sealed class AccessControl(IStore? store)
         // Not even root may fire a timer, or send a command that the service does not expose.
         if (Level >= FeatureLevel.Fourth && caller.Kind != CallerKind.Trusted && ServiceCommand.IsOfNode(command)) return AccessVerdict.Denied;
 
-        // Release 0.4 cannot read such a transaction, but as a leader it lets one in. All replicas must give the reply that it gives.
+        // Release 0.4 cannot parse such a transaction, but accepts it as a leader. All replicas must give the same reply as that release.
         if (Level < FeatureLevel.Fifth && !rights.IsRoot && StoreCommand.IsTransaction(command) && TxnRules.NeedsFifthLevel(store?.Engine.Parser.Read(command)))
             return AccessVerdict.Denied;
         return rights.MayRun(command, store?.Engine.Leases, store?.Engine.Parser) ? AccessVerdict.Allowed : AccessVerdict.Denied;

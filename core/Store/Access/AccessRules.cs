@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Access;
 
-/// <summary>What commands do to users and roles. The rules are etcd's.</summary>
+/// <summary>Validates and applies the commands that change users and roles. The rules are the same as etcd's.</summary>
 internal static class AccessRules
 {
     public static AccessStatus RefusalOf(AccessCommand command, AccessTables tables, bool isEnabled)
@@ -29,7 +29,7 @@ internal static class AccessRules
     public static AccessStatus RefusalToEnable(AccessTables tables) =>
         tables.FindUser(AccessFields.Root) is not { } root ? AccessStatus.RootUserMissing : root.Has(AccessFields.Root) ? AccessStatus.Ok : AccessStatus.RootRoleMissing;
 
-    /// <summary>For a command that is not refused, and names a user or a role.</summary>
+    /// <summary>Returns the tables after a command. The command must name a user or a role, and must not have been rejected.</summary>
     public static AccessTables Apply(AccessCommand command, AccessTables tables, long index)
     {
         (Account user, StoreRole role) = (tables.FindUser(command.User)!, tables.FindRole(command.Role)!);

@@ -4,10 +4,10 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Core.StateMachine.Access;
 
-/// <summary>Users, roles and the owners of sessions in a snapshot. The section is left out until there has been a user or a role.</summary>
+/// <summary>The snapshot section that holds users, roles and the owners of sessions. It is omitted until the first user or role has been created.</summary>
 internal static class AccessSection
 {
-    /// <summary>Short enough for a flipped bit to be put right.</summary>
+    /// <summary>The piece size, which is small enough that a flipped bit can be repaired.</summary>
     public const int PieceBytes = 1 << 10;
 
     public static ReadOnlyMemory<byte> Write(AccessState state, SessionTable sessions)
@@ -19,8 +19,8 @@ internal static class AccessSection
         return bytes.WrittenMemory;
     }
 
-    /// <summary>Gives the sessions their owners too.</summary>
-    /// <exception cref="InvalidDataException">The bytes are no such section.</exception>
+    /// <summary>Reads the section, and also sets the owners of the sessions.</summary>
+    /// <exception cref="InvalidDataException">The bytes are not a valid section.</exception>
     public static AccessState Read(ReadOnlyMemory<byte> bytes, SessionTable sessions)
     {
         if (bytes.IsEmpty) return AccessState.Blank;

@@ -6,13 +6,13 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Access;
 
-/// <summary>Users, roles and whether logins are required, as of one entry. Immutable, so any thread and any snapshot may keep it.</summary>
+/// <summary>The users and roles, and whether authentication is required, as of one entry. Immutable, so any thread or snapshot may keep it.</summary>
 internal sealed class AccessState
 {
     private readonly AccessTables _tables;
     private readonly ulong _digestOfParts;
 
-    /// <summary>Made when it is first needed. Threads that race make equal ones.</summary>
+    /// <summary>The encoded form, which is created on first use. Threads that race create equal values.</summary>
     private Encoded? _encoded;
 
     private AccessState(long revision, long enabledAt, AccessTables tables)
@@ -35,24 +35,24 @@ internal sealed class AccessState
 
     public static AccessState Blank { get; } = new(0, 0, AccessTables.Empty);
 
-    /// <summary>Index of the last change; 0: there was none.</summary>
+    /// <summary>The index of the last change, or 0 if there was none.</summary>
     public long Revision { get; }
 
-    /// <summary>Index of the entry that turned authentication on; 0: it is off.</summary>
+    /// <summary>The index of the entry that turned authentication on, or 0 if it is off.</summary>
     public long EnabledAt { get; }
 
     public bool IsEnabled => EnabledAt > 0;
 
-    /// <summary>As a snapshot has it; empty before the first change. The first call walks everything.</summary>
+    /// <summary>The state as it is encoded in a snapshot, which is empty before the first change. The first call encodes all users and roles.</summary>
     public ReadOnlyMemory<byte> Bytes => (_encoded ??= Encode()).Bytes;
 
-    /// <summary>Of <see cref="Bytes"/>; 0 before the first change.</summary>
+    /// <summary>The digest of <see cref="Bytes"/>, or 0 before the first change.</summary>
     public ulong Digest => (_encoded ??= Encode()).Digest;
 
     private long ByteCount => FieldWriter.BytesOf(Revision) + FieldWriter.BytesOf(EnabledAt) + FieldWriter.BytesOf(_tables.Users.Count)
         + FieldWriter.BytesOf(_tables.Roles.Count) + _tables.ItemBytes;
 
-    /// <summary>Bytes that no state has been encoded to leave the reader invalid.</summary>
+    /// <summary>Decodes a state. If the bytes are not a valid state, the reader is marked invalid.</summary>
     public static AccessState Read(FieldReader fields)
     {
         long revision = fields.Number(min: 1);
@@ -70,11 +70,12 @@ internal sealed class AccessState
     }
 
     /// <summary>
-    /// For the digest that replicas compare after each entry. Below feature level 0.3 they may run 0.2.0, which hashes all users and roles at each change.
+    /// Returns this state's contribution to the digest that replicas compare after each entry. Below feature level 0.3, replicas may run release 0.2.0, which
+    /// hashes all users and roles on every change.
     /// </summary>
     public ulong DigestAt(FeatureLevel level) => level >= FeatureLevel.Third ? _digestOfParts : Digest;
 
-    /// <summary>The state behind a command; this one if it is refused.</summary>
+    /// <summary>Returns the state after a command, or this state if the command is rejected.</summary>
     public AccessState After(AccessCommand command, long index, out AccessStatus status)
     {
         status = AccessRules.RefusalOf(command, _tables, IsEnabled);
@@ -95,15 +96,15 @@ internal sealed class AccessState
 
     public Account? FindUser(string name) => _tables.FindUser(name);
 
-    /// <summary>Null: the user is gone, or has another password.</summary>
+    /// <summary>Returns the user with the given login ID, or null if that user has been deleted or has changed its password.</summary>
     public Account? FindLogin(long login) => _tables.FindLogin(login);
 
-    /// <summary>Null: the caller has no valid login, and needs one.</summary>
+    /// <summary>Returns a caller's permissions, or null if authentication is required and the caller has no valid credentials.</summary>
     public Rights? RightsOf(CallerMark caller) =>
         !IsEnabled || caller.Kind == CallerKind.Trusted ? Rights.Root : caller.Kind == CallerKind.Anonymous ? null : _tables.RightsOf(caller.Login);
 
-    /// <param name="caller">Who asks.</param>
-    /// <param name="query">Root's view then has only what answers this. Null: it has everything.</param>
+    /// <param name="caller">The caller that requests the view.</param>
+    /// <param name="query">The query that limits root's view to the users and roles that it asks about, or null to include all of them.</param>
     public AccessView ViewOf(CallerMark caller, StoreQuery.Users? query = null)
     {
         AccessView view = FullViewOf(caller, query);

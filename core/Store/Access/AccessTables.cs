@@ -7,8 +7,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Access;
 
 /// <summary>
-/// Users and roles in persistent trees, so that a change costs the size of its user or role and not their number. Immutable.
-/// Invariant: each user has a login of its own, and each of its roles but root exists.
+/// Holds users and roles in persistent trees, so that the cost of a change depends on the size of the affected user or role, and not on their number.
+/// Immutable. Invariant: each user has a unique login ID, and each of a user's roles other than root exists.
 /// </summary>
 internal sealed record AccessTables
 {
@@ -25,7 +25,7 @@ internal sealed record AccessTables
 
     public ImmutableSortedDictionary<string, StoreRole> Roles { get; private init; } = ImmutableSortedDictionary.Create<string, StoreRole>(StringComparer.Ordinal);
 
-    /// <summary>Of all users and roles as they are encoded, without their two counts.</summary>
+    /// <summary>The encoded size of all users and roles, excluding the two counts.</summary>
     public long ItemBytes { get; private init; }
 
     /// <summary>The sum of the digests of all users and roles.</summary>
@@ -35,7 +35,10 @@ internal sealed record AccessTables
 
     private ImmutableSortedSet<(string Role, string User)> Grants { get; init; } = ImmutableSortedSet.Create<(string Role, string User)>(GrantOrder);
 
-    /// <summary>A new object after each change of a role. An index would not do: states are also made from entries that are never committed.</summary>
+    /// <summary>
+    /// A token that is replaced on every change to a role. A log index cannot serve this purpose, because states are also built from entries that are never
+    /// committed.
+    /// </summary>
     private object RolesVersion { get; init; } = new();
 
     public Account? FindUser(string name) => Users.TryGetValue(name, out Account? user) ? user : null;
@@ -48,7 +51,10 @@ internal sealed record AccessTables
 
     public IEnumerable<StoreRole> RolesOf(Account user) => user.Roles.Select(FindRole).OfType<StoreRole>();
 
-    /// <summary>Null: there is no such login. The rights are kept until the user or a role changes; threads that race make equal ones.</summary>
+    /// <summary>
+    /// Returns the permissions of the user with the given login ID, or null if there is no such user. The result is cached until the user or any role changes.
+    /// Threads that race compute equal results.
+    /// </summary>
     public Rights? RightsOf(long login)
     {
         if (!Logins.TryGetValue(login, out Login? found)) return null;
@@ -58,7 +64,7 @@ internal sealed record AccessTables
         return rights;
     }
 
-    /// <summary>Adds a user, or replaces the one of its name.</summary>
+    /// <summary>Adds a user, or replaces the user with the same name.</summary>
     public AccessTables With(Account user)
     {
         AccessTables others = FindUser(user.Name) is { } old ? Without(old) : this;
@@ -89,7 +95,7 @@ internal sealed record AccessTables
         };
     }
 
-    /// <summary>Adds a role, or replaces the one of its name.</summary>
+    /// <summary>Adds a role, or replaces the role with the same name.</summary>
     public AccessTables With(StoreRole role)
     {
         (int oldBytes, ulong oldDigest) = FindRole(role.Name) is { } old ? Measure(old) : default;
@@ -97,12 +103,12 @@ internal sealed record AccessTables
         return this with { Roles = Roles.SetItem(role.Name, role), RolesVersion = new(), ItemBytes = ItemBytes - oldBytes + bytes, Digest = Digest - oldDigest + digest };
     }
 
-    /// <summary>Its users lose it too.</summary>
+    /// <summary>Removes a role, and revokes it from all its users.</summary>
     public AccessTables Without(StoreRole role)
     {
         AccessTables rest = this;
 
-        // No user has the empty name, so the search ends before the role's first grant.
+        // No user has an empty name, so the search finds the position of the role's first grant.
         for (int at = ~Grants.IndexOf((role.Name, "")); at < Grants.Count && Grants[at].Role == role.Name; at++)
             rest = rest.With(Users[Grants[at].User].Without(role.Name));
         (int bytes, ulong digest) = Measure(role);

@@ -4,10 +4,13 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Core.StateMachine.Access;
 
 /// <summary>A user.</summary>
-/// <param name="Name">Unique.</param>
-/// <param name="Login">Index of the entry that made it or last set its password. Tokens, sessions and commands name it, and end when it changes.</param>
-/// <param name="Password">Null: only a certificate logs it in.</param>
-/// <param name="Roles">In ordinal order.</param>
+/// <param name="Name">The user's unique name.</param>
+/// <param name="Login">
+/// The login ID: the index of the entry that created the user or last set its password. Tokens, sessions and commands identify the user by this number, and
+/// become invalid when it changes.
+/// </param>
+/// <param name="Password">The password hash, or null if the user can authenticate only with a certificate.</param>
+/// <param name="Roles">The names of the user's roles, in ordinal order.</param>
 internal sealed record Account(string Name, long Login, PasswordHash? Password, string[] Roles)
 {
     public static Account Read(FieldReader fields)

@@ -6,7 +6,7 @@ namespace DEngine.Core.StateMachine.Access;
 /// <summary>The union of ranges, as intervals in ascending order that neither overlap nor touch. Immutable.</summary>
 internal sealed class KeySet
 {
-    /// <summary>An empty end is no bound.</summary>
+    /// <summary>The intervals. An empty end means that there is no upper bound.</summary>
     private readonly List<(ReadOnlyMemory<byte> Start, byte[] End)> _intervals = [];
 
     public KeySet(IEnumerable<KeyRange> ranges)
@@ -19,7 +19,7 @@ internal sealed class KeySet
         }
     }
 
-    /// <summary>By start, then the single key, then by end. Only the same range compares equal.</summary>
+    /// <summary>Orders ranges by start, then with a single key first, and then by end. Only identical ranges compare equal.</summary>
     public static Comparer<KeyRange> Order { get; } = Comparer<KeyRange>.Create(static (left, right) =>
         left.Start.Span.SequenceCompareTo(right.Start.Span) is not 0 and var byStart ? byStart
         : left.IsSingleKey != right.IsSingleKey ? right.IsSingleKey.CompareTo(left.IsSingleKey)
@@ -27,10 +27,13 @@ internal sealed class KeySet
 
     public bool Covers(ReadOnlySpan<byte> key) => Find(key) >= 0;
 
-    /// <summary>A range without keys counts as its start.</summary>
+    /// <summary>Returns true if the set covers the whole range. An empty range is covered if its start is.</summary>
     public bool Covers(in KeyRange keys) => Find(keys.Start.Span) is >= 0 and int at && (keys.IsSingleKey || EndsWithin(keys.End.Span, _intervals[at].End));
 
-    /// <summary>Whether it has all these keys. It looks at the first one in each interval, and seeks to that interval's end.</summary>
+    /// <summary>
+    /// Returns true if the set covers all the given keys. Only the first key in each interval is checked, and the search then skips to the end of that
+    /// interval.
+    /// </summary>
     public bool Covers(ImmutableSortedSet<byte[]> keys)
     {
         for (int next = 0; next < keys.Count;)
@@ -49,7 +52,7 @@ internal sealed class KeySet
 
     private static bool EndsWithin(ReadOnlySpan<byte> end, ReadOnlySpan<byte> bound) => bound.IsEmpty || (!end.IsEmpty && end.SequenceCompareTo(bound) <= 0);
 
-    /// <returns>The interval that has the key; -1: none.</returns>
+    /// <returns>The index of the interval that contains the key, or -1 if there is none.</returns>
     private int Find(ReadOnlySpan<byte> key)
     {
         for ((int low, int high) = (0, _intervals.Count - 1); low <= high;)

@@ -3,7 +3,10 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Core.StateMachine.Access;
 
-/// <summary>What one user may do: the one place that says which request needs which permission. What it does not name needs the root role. Immutable.</summary>
+/// <summary>
+/// The permissions of one user. This is the only place that defines which permission each request needs. Any request that is not listed here needs the root
+/// role. Immutable.
+/// </summary>
 internal sealed class Rights
 {
     private readonly KeySet _read;
@@ -28,9 +31,9 @@ internal sealed class Rights
 
     public bool MayRead(KeyRange keys) => _read.Covers(keys);
 
-    /// <param name="service">Its name.</param>
-    /// <param name="access">If it has several kinds, each is needed.</param>
-    /// <param name="message">The name of a command, query or event. Empty: whether any message of that kind is allowed.</param>
+    /// <param name="service">The name of the service.</param>
+    /// <param name="access">The kinds of access, all of which must be granted.</param>
+    /// <param name="message">The name of a command, query or event, or empty to check whether any message of that kind is allowed.</param>
     public bool MayUse(string service, ServiceAccess access, string message)
     {
         if (IsRoot) return true;
@@ -43,9 +46,11 @@ internal sealed class Rights
         return access != ServiceAccess.None && granted.HasFlag(access);
     }
 
-    /// <param name="command">Without its caller's mark.</param>
-    /// <param name="leases">Null off the loop, which leaves the keys of leases to the check when the command is applied.</param>
-    /// <param name="parser">Null off the loop too.</param>
+    /// <param name="command">The command, without its caller mark.</param>
+    /// <param name="leases">
+    /// The leases, or null when called outside the event loop. In that case, the keys of leases are checked only when the command is applied.
+    /// </param>
+    /// <param name="parser">The event loop's parser, or null when called outside the event loop.</param>
     public bool MayRun(ReadOnlySpan<byte> command, LeaseTable? leases, CommandParser? parser = null)
     {
         if (IsRoot) return true;
@@ -62,8 +67,8 @@ internal sealed class Rights
         };
     }
 
-    /// <param name="query">What is asked.</param>
-    /// <param name="answer">Null before it is there.</param>
+    /// <param name="query">The query to authorize.</param>
+    /// <param name="answer">The query's result, or null if the query has not been executed yet.</param>
     public bool MayAsk(StoreQuery query, StoreAnswer? answer) => IsRoot || query switch
     {
         StoreQuery.Ranges ranges => ranges.Queries.All(range => MayRead(range.Keys)),
@@ -71,7 +76,7 @@ internal sealed class Rights
         StoreQuery.Evaluate evaluate => MayRun(evaluate.Transaction),
         StoreQuery.Lease => answer is null || answer.Leases.All(lease => lease.Keys.All(key => MayRead(key.Span))),
 
-        // A lease without keys is anyone's who knows its id.
+        // Anyone who knows the ID of a lease without keys can use it.
         StoreQuery.Leases => MayRead(KeyRange.All),
         StoreQuery.RevisionAt or StoreQuery.TimeOf => true,
         _ => false,
@@ -80,7 +85,7 @@ internal sealed class Rights
     private static IEnumerable<long> LeasesOf(Txn transaction) => transaction.Success.Concat(transaction.Failure).SelectMany(static step =>
         step is Txn nested ? LeasesOf(nested) : step is PutOperation { Options.Lease: not 0 } put ? [put.Options.Lease] : []);
 
-    /// <summary>Both branches count, so that a refusal says nothing of the state.</summary>
+    /// <summary>Authorizes an operation. Both branches of a transaction are checked, so that a denial reveals nothing about the state.</summary>
     private bool MayRun(TxnOperation operation) => operation switch
     {
         GetOperation get => MayRead(get.Keys),
@@ -90,7 +95,9 @@ internal sealed class Rights
         _ => false,
     };
 
-    /// <summary>A lease decides how long its keys live, so its user must be allowed to write them all.</summary>
+    /// <summary>
+    /// Returns true if the user may use all the given leases. A lease determines how long its keys live, so the user must be allowed to write all of them.
+    /// </summary>
     private bool MayUse(IEnumerable<long> ids, LeaseTable? leases) =>
         leases is null || ids.Distinct().All(id => leases.Find(id) is not { } lease || _write.Covers(lease.Keys));
 }

@@ -2,25 +2,25 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>One change of one key. Each use of a row looks that row up.</summary>
-/// <param name="Revision">Of the change.</param>
-/// <param name="Address">Of its row.</param>
-/// <param name="Rows">Of the state.</param>
+/// <summary>One change to one key. Each access to a row looks it up again.</summary>
+/// <param name="Revision">The revision of the change.</param>
+/// <param name="Address">The address of the change's row.</param>
+/// <param name="Rows">The rows of the state.</param>
 internal readonly record struct Change(long Revision, long Address, SlabTable Rows)
 {
     /// <summary>The new version, or a tombstone.</summary>
     public Row Record => Rows[Address];
 
-    /// <summary>Null: the key did not exist.</summary>
+    /// <summary>The version that was replaced or deleted, or null if the key did not exist.</summary>
     public Row? Replaced => Record.ReplacedAddress is > 0 and var address ? Rows[address] : null;
 
-    /// <summary>In the order within a revision: see <see cref="ChangeList.UnorderedMax"/>.</summary>
+    /// <summary>Returns true if this change precedes a step and key in the order within a revision. See <see cref="ChangeList.UnorderedMax"/>.</summary>
     public bool IsBefore(int step, ReadOnlySpan<byte> key) => Record is var row && row.Step != step ? row.Step < step : row.KeyBytes.SequenceCompareTo(key) < 0;
 }
 
 /// <summary>
-/// The changes that history keeps, in the order in which they were made, which is also the order of their addresses. A copy of the struct is a list that never
-/// changes, which any thread may read: the writer only fills slots behind the end of every copy. So only the newest list may be added to.
+/// The changes that history keeps, in the order in which they were made, which is also the order of their addresses. A copy of the struct is an immutable list
+/// that any thread may read, because the writer only fills slots after the end of every copy. For the same reason, only the newest list may be appended to.
 /// </summary>
 internal struct ChangeList
 {
@@ -32,12 +32,12 @@ internal struct ChangeList
     /// <summary>The slot of the first change in the first chunk.</summary>
     private int _first;
 
-    /// <summary>Has the rows of the changes, and of the versions that they have replaced.</summary>
+    /// <summary>The table that holds the rows of the changes and of the versions that they replaced.</summary>
     public SlabTable Rows { get; init; }
 
     public int Count { get; private set; }
 
-    /// <summary>Of the oldest change; <see cref="long.MaxValue"/> if there is none.</summary>
+    /// <summary>The revision of the oldest change, or <see cref="long.MaxValue"/> if there is none.</summary>
     public readonly long FirstRevision => Count == 0 ? long.MaxValue : this[0].Revision;
 
     public readonly Change this[int position]
@@ -50,8 +50,8 @@ internal struct ChangeList
     }
 
     /// <summary>
-    /// Behind its first so many changes, a revision is in order of step and key (V4). Only an entry that ends several leases has another order at all, and it
-    /// begins no lease behind this place.
+    /// Returns how many changes at the start of a revision may be unordered. The remaining changes are ordered by step and key (V4). Only an entry that ends
+    /// several leases has unordered changes, and it starts no further lease after this many.
     /// </summary>
     public static int UnorderedMax(StepLimits limits) => StoreEngine.ExpiriesMax(limits);
 

@@ -5,12 +5,16 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// The keys with their versions, on the writer's side (V1). Each row links to the one before it. The newest of a key is in <see cref="Live"/>, or in
-/// <see cref="Deleted"/> if it is a tombstone: so reads of the present never walk over deleted keys, and a put costs one descent as it does without history.
+/// Holds the keys and their versions for the writer (V1). Each row links to the previous version. The newest version of a key is in <see cref="Live"/>, or in
+/// <see cref="Deleted"/> if it is a tombstone. Reads of the current state therefore never visit deleted keys, and a put costs one tree descent, as it does
+/// without history.
 /// </summary>
 internal sealed class VersionedKeys
 {
-    /// <summary>What a kept version counts as beside its key and value. The bound of history is measured in it, so it stays as it was released.</summary>
+    /// <summary>
+    /// The overhead that is charged for a retained version, in addition to its key and value. The history limit is measured with it, so it must keep its
+    /// released value.
+    /// </summary>
     private const int ChangeOverheadBytes = 128;
 
     private readonly NodeFill _fill;
@@ -42,13 +46,13 @@ internal sealed class VersionedKeys
 
     public ChangeList Changes => _changes with { Rows = Rows.Table };
 
-    /// <summary>False below feature level 0.2: a change drops what it replaces.</summary>
+    /// <summary>Whether replaced versions are retained. It is false below feature level 0.2, where a change drops the version that it replaces.</summary>
     public bool KeepsHistory { get; set; }
 
-    /// <summary>The sum of the digests of all versions that are kept, so that a change costs only those that come and go.</summary>
+    /// <summary>The sum of the digests of all retained versions. Because it is a sum, a change only has to hash the versions that it adds and drops.</summary>
     public ulong Digest { get; private set; }
 
-    /// <summary>Bytes of the keys and values that exist.</summary>
+    /// <summary>The total size of the live keys and values.</summary>
     public long LiveBytes { get; private set; }
 
     /// <summary>Bytes that dropping all <see cref="Changes"/> would free.</summary>
@@ -57,7 +61,7 @@ internal sealed class VersionedKeys
     /// <summary>The <see cref="StoreSize.DeletionBytesOf"/> of all deletions among <see cref="Changes"/>.</summary>
     public long DeletionBytes { get; private set; }
 
-    /// <summary>Different revisions among <see cref="Changes"/>.</summary>
+    /// <summary>The number of distinct revisions in <see cref="Changes"/>.</summary>
     public long HistoryRevisions { get; private set; }
 
     public StoreSize LiveSize => new(_liveKeyBytes + (Live.Count * StoreSize.KeyOverheadBytes), LiveBytes - _liveKeyBytes);
@@ -71,13 +75,13 @@ internal sealed class VersionedKeys
 
     public static long BytesOf(in Change change) => ChangeOverheadBytes + (change.Replaced is { } replaced ? BytesOf(replaced) : change.Record.KeyLength);
 
-    /// <param name="key">Valid during the call.</param>
-    /// <param name="value">Valid during the call.</param>
-    /// <param name="lease">0: none.</param>
-    /// <param name="revision">Of the entry.</param>
-    /// <param name="step">Of the transaction.</param>
+    /// <param name="key">The key, which needs to be valid only during the call.</param>
+    /// <param name="value">The value, which needs to be valid only during the call.</param>
+    /// <param name="lease">The lease ID, or 0 for no lease.</param>
+    /// <param name="revision">The index of the entry.</param>
+    /// <param name="step">The step within the transaction.</param>
     /// <param name="source">See <see cref="NewRow.Source"/>.</param>
-    /// <returns>The lease that the key had; 0: none.</returns>
+    /// <returns>The ID of the key's previous lease, or 0 if it had none.</returns>
     public long Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, long revision, int step, ReadOnlyMemory<byte> source)
     {
         Recent.OnChanging(key, revision);
@@ -88,10 +92,10 @@ internal sealed class VersionedKeys
         return replaced.Lease;
     }
 
-    /// <returns>What was deleted; null: the key did not exist.</returns>
+    /// <returns>The deleted version, or null if the key did not exist.</returns>
     public Row? Delete(ReadOnlySpan<byte> key, long revision, int step) => Delete(new NewRow(key, [], RecordFacts.OfTombstone(revision), step), isInPage: false);
 
-    /// <summary>A put from a snapshot's history.</summary>
+    /// <summary>Restores a put from a snapshot's history.</summary>
     public void RestorePut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step)
     {
         TreeSlot slot = Live.Seek(key);
@@ -99,13 +103,13 @@ internal sealed class VersionedKeys
         Replace(slot, RowIn(slot), ref row, isInPage: false);
     }
 
-    /// <summary>A version from a snapshot that is older than its history.</summary>
+    /// <summary>Restores a version that is older than the snapshot's history.</summary>
     public void RestoreBase(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts) => SetBase(new NewRow(key, value, facts, step: 0), isInPage: false);
 
-    /// <summary>The next version of a checkpoint's pages, which the value store has already.</summary>
-    /// <param name="paged">From a page's summary. It keeps its address.</param>
-    /// <param name="isChange">It belongs to history.</param>
-    /// <returns>False: the versions of its key are out of order.</returns>
+    /// <summary>Adds the next version from a checkpoint's pages. The value store already has its value.</summary>
+    /// <param name="paged">A row from a page's summary. It keeps its address.</param>
+    /// <param name="isChange">True if the version belongs to the history.</param>
+    /// <returns>False if the versions of the key are out of order.</returns>
     public bool TryAdopt(in Row paged, bool isChange)
     {
         Rows.NextAddress = paged.Address;
@@ -117,8 +121,11 @@ internal sealed class VersionedKeys
         return true;
     }
 
-    /// <summary>Drops the oldest changes below a revision, and what they replaced. It stops at the end of a revision once it has dropped so many.</summary>
-    /// <returns>How many it has dropped.</returns>
+    /// <summary>
+    /// Drops the oldest changes below a revision, and the versions that they replaced. After <paramref name="changesMax"/> changes, it stops at the end of the
+    /// current revision.
+    /// </summary>
+    /// <returns>The number of changes that were dropped.</returns>
     public int DropBelow(long revision, int changesMax)
     {
         ChangeList changes = Changes;
@@ -139,7 +146,7 @@ internal sealed class VersionedKeys
         return count;
     }
 
-    /// <summary>For tests and the simulator: walks everything.</summary>
+    /// <summary>Checks the invariants by visiting every version. Used by tests and the simulator.</summary>
     /// <returns>The number of levels of the live tree.</returns>
     public int Validate()
     {
@@ -170,10 +177,10 @@ internal sealed class VersionedKeys
         void Meet(Row row) => (sum, versions) = (sum + new LoadedRow(row, Values.Load(row)).ComputeDigest(), versions + 1);
     }
 
-    /// <returns>The default, whose address is 0, if the key is not in the tree.</returns>
+    /// <returns>The row in the slot, or the default row, whose address is 0, if the key is not in the tree.</returns>
     private Row RowIn(in TreeSlot slot) => slot.Address == 0 ? default : Rows.Table[slot.Address];
 
-    /// <returns>False: the key had a version already.</returns>
+    /// <returns>False if the key already had a version.</returns>
     private bool SetBase(in NewRow row, bool isInPage)
     {
         TreeSlot slot = Live.Seek(row.Key);
@@ -223,7 +230,10 @@ internal sealed class VersionedKeys
         return address;
     }
 
-    /// <summary>A value in memory is digested anew: had the memory changed by itself, the store's digest is wrong from here on, and the other members notice.</summary>
+    /// <summary>
+    /// Drops a version. A value that is in memory is hashed again, so that if the memory has been corrupted, the store's digest becomes wrong and the other
+    /// members detect it.
+    /// </summary>
     private void Drop(in Row row)
     {
         Digest -= row.TryGetValue(out ReadOnlyMemory<byte> value) ? row.Facts.Digest(row.KeyBytes, value.Span) : row.Digest;

@@ -1,18 +1,21 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// The clock that leases run on. It counts the time between two of the store's entries of one term, which one leader has measured. Those spans never overlap in
-/// real time, so no lease ends early; and the time between two terms, in which clients cannot renew, does not count (V3).
+/// The clock that leases run on. It adds up the time between consecutive store entries of the same term, as measured by that term's leader. These intervals
+/// never overlap in real time, so no lease expires early. The time between two terms, when clients cannot renew, is not counted (V3).
 /// </summary>
-/// <param name="NowMs">What it has counted.</param>
-/// <param name="Term">Of the last entry that it has seen.</param>
-/// <param name="StampMs">The cluster's time in that entry.</param>
+/// <param name="NowMs">The total time that has been counted.</param>
+/// <param name="Term">The term of the last entry that advanced the clock.</param>
+/// <param name="StampMs">The cluster time in that entry.</param>
 internal readonly record struct LeaseClock(long NowMs, long Term, long StampMs)
 {
-    /// <summary>While there are leases a leader writes more often than this. A longer gap means that it was frozen, and could not be reached either.</summary>
+    /// <summary>
+    /// The most that one entry can advance the clock. While leases exist, a leader writes more often than this. A longer gap means that the leader was frozen,
+    /// and so was unreachable too.
+    /// </summary>
     public const long StepMsMax = 3000;
 
-    /// <summary>The clock after an entry of a term, with a time of the cluster.</summary>
+    /// <summary>Returns the clock after an entry with the given term and cluster time.</summary>
     public LeaseClock At(long term, TimeSpan time)
     {
         long stampMs = time.Ticks / TimeSpan.TicksPerMillisecond;

@@ -4,11 +4,14 @@ using DEngine.Protocol.Access;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>A lease of keys. Immutable, so that readers and snapshots share it with the writer.</summary>
-/// <param name="Id">Never 0.</param>
-/// <param name="TimeToLiveMs">From each renewal.</param>
-/// <param name="DeadlineMs">It ends when the <see cref="LeaseClock"/> is past this.</param>
-/// <param name="IsImplicit">A put with a time to live has made it. It ends with its last key, or overwritten keys would leave leases behind without bound.</param>
+/// <summary>A lease that keys can be attached to. Immutable, so that readers and snapshots can share it with the writer.</summary>
+/// <param name="Id">The lease ID, which is never 0.</param>
+/// <param name="TimeToLiveMs">The time to live, which restarts with each renewal.</param>
+/// <param name="DeadlineMs">The lease expires when the <see cref="LeaseClock"/> is past this time.</param>
+/// <param name="IsImplicit">
+/// True if a put with a time to live created the lease. Such a lease ends with its last key, because otherwise overwritten keys would leave an unbounded number
+/// of leases behind.
+/// </param>
 internal sealed record LeaseRecord(long Id, long TimeToLiveMs, long DeadlineMs, bool IsImplicit)
 {
     private static readonly ImmutableSortedSet<byte[]> NoKeys =
@@ -16,10 +19,12 @@ internal sealed record LeaseRecord(long Id, long TimeToLiveMs, long DeadlineMs, 
 
     public ImmutableSortedSet<byte[]> Keys { get; init; } = NoKeys;
 
-    /// <summary>The user who has granted it, from feature level 0.5 on; empty: no user has. The name stays when the user is deleted.</summary>
+    /// <summary>
+    /// The user who granted the lease, or empty if no user did. It is recorded from feature level 0.5 on, and remains after the user is deleted.
+    /// </summary>
     public string Owner { get; init; } = "";
 
-    /// <summary>Without the keys, whose records name their lease.</summary>
+    /// <summary>Returns the lease's digest. It excludes the keys, whose own records contain the lease ID.</summary>
     public ulong Digest()
     {
         var hash = default(StateHash);

@@ -5,14 +5,15 @@ using System.Runtime.CompilerServices;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// Leases in ascending order of id: a persistent radix tree with a node wherever ids first differ in a hexadecimal digit. A change follows and copies a quarter
-/// of the nodes that a binary tree would. As in <see cref="KeyValueTree"/>, nodes with the writer's stamp are changed in place, and all others are copied.
+/// A set of leases in ascending order of ID. It is a persistent radix tree with a node wherever IDs first differ in a hexadecimal digit, so a change visits and
+/// copies a quarter of the nodes that it would in a binary tree. As in <see cref="KeyValueTree"/>, nodes with the writer's stamp are changed in place, and all
+/// others are copied.
 /// </summary>
 internal readonly struct LeaseSet : IEnumerable<LeaseRecord>
 {
     private const int DigitBits = 4, Digits = 1 << DigitBits;
 
-    /// <summary>Like each slot: nothing, a lease or a node.</summary>
+    /// <summary>The root, which like every slot is null, a lease or a node.</summary>
     private readonly object? _root;
 
     private LeaseSet(object? root) => _root = root;
@@ -24,10 +25,10 @@ internal readonly struct LeaseSet : IEnumerable<LeaseRecord>
         return slot is LeaseRecord lease && lease.Id == id ? lease : null;
     }
 
-    /// <summary>Adds a lease, or replaces the one with its id.</summary>
+    /// <summary>Adds a lease, or replaces the lease with the same ID.</summary>
     public LeaseSet With(LeaseRecord lease, long stamp) => new(With(_root, lease, stamp));
 
-    /// <summary>The lease is in the set.</summary>
+    /// <summary>Removes a lease, which must be in the set.</summary>
     public LeaseSet Without(long id, long stamp) => new(Without(_root, KeyOf(id), stamp));
 
     /// <summary>The leases with this id or a higher one.</summary>
@@ -46,7 +47,7 @@ internal readonly struct LeaseSet : IEnumerable<LeaseRecord>
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    /// <summary>Negative ids come first.</summary>
+    /// <summary>Maps an ID to a tree key, so that negative IDs sort first.</summary>
     private static ulong KeyOf(long id) => (ulong)(id ^ long.MinValue);
 
     private static object With(object? slot, LeaseRecord lease, long stamp)
@@ -78,12 +79,12 @@ internal readonly struct LeaseSet : IEnumerable<LeaseRecord>
         return node;
     }
 
-    /// <summary>Has two children or more. Their keys are equal above the digit at <paramref name="shift"/>.</summary>
+    /// <summary>An inner node, which has at least two children. Their keys are equal above the digit at <paramref name="shift"/>.</summary>
     private sealed class Node(ulong anyKey, int shift, long stamp)
     {
         public NodeSlots Slots;
 
-        /// <summary>The highest key that belongs here.</summary>
+        /// <summary>The highest key that this node covers.</summary>
         public ulong LastKey { get; } = anyKey | (ulong.MaxValue >> (64 - DigitBits - shift));
 
         public bool Covers(ulong key) => (key ^ LastKey) >> shift < Digits;
@@ -92,7 +93,7 @@ internal readonly struct LeaseSet : IEnumerable<LeaseRecord>
 
         public Node Own(long writerStamp) => stamp == writerStamp ? this : new Node(LastKey, shift, writerStamp) { Slots = Slots };
 
-        /// <summary>Null: there are several.</summary>
+        /// <summary>Returns the only child other than the one for this key, or null if there are several.</summary>
         public object? OnlySiblingOf(ulong key)
         {
             object? only = null;

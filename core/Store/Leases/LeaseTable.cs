@@ -3,7 +3,7 @@ using DEngine.Core.Memory;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>The leases, on the writer's side: by id, and by deadline.</summary>
+/// <summary>Holds the leases for the writer, indexed by ID and by deadline.</summary>
 internal sealed class LeaseTable
 {
     private readonly SortedSet<(long DeadlineMs, long Id)> _deadlines = [];
@@ -15,10 +15,10 @@ internal sealed class LeaseTable
 
     public int Count => _deadlines.Count;
 
-    /// <summary>Of those that are not <see cref="LeaseRecord.IsImplicit"/>.</summary>
+    /// <summary>The number of leases that are not <see cref="LeaseRecord.IsImplicit"/>.</summary>
     public int GrantedCount { get; private set; }
 
-    /// <summary>The same by <see cref="LeaseRecord.Owner"/>. An owner without a lease is left out.</summary>
+    /// <summary>The number of granted leases for each <see cref="LeaseRecord.Owner"/>. An owner without a lease is omitted.</summary>
     public ImmutableSortedDictionary<string, int> CountsByOwner { get; private set; } = NoOwners;
 
     /// <summary>The sum of the leases' digests.</summary>
@@ -26,12 +26,12 @@ internal sealed class LeaseTable
 
     public StoreSize Size => new(_attachedBytes + ((long)Count * StoreSize.LeaseBytes), 0);
 
-    /// <summary>The lease that ends first; null: there is none.</summary>
+    /// <summary>The lease that expires first, or null if there are no leases.</summary>
     public LeaseRecord? Earliest => _deadlines.Count == 0 ? null : Find(_deadlines.Min.Id);
 
     public LeaseRecord? Find(long id) => _leases.Find(id);
 
-    /// <summary>The leases as they are now; never changed afterwards.</summary>
+    /// <summary>Returns the current leases as a set that never changes.</summary>
     public LeaseSet Freeze()
     {
         _stamp++;
@@ -39,7 +39,8 @@ internal sealed class LeaseTable
     }
 
     /// <summary>
-    /// A positive id that no lease has. It depends on the entry's time too: after a restore indexes repeat, and a client from before must not renew a stranger's lease.
+    /// Returns an unused, positive lease ID. It also depends on the entry's time, because indexes repeat after a restore, and a client from before the restore
+    /// must not renew another client's lease.
     /// </summary>
     public long NewId(in ApplyContext context, int step)
     {
@@ -55,7 +56,7 @@ internal sealed class LeaseTable
         }
     }
 
-    /// <summary>Adds a lease, or replaces the one with its id.</summary>
+    /// <summary>Adds a lease, or replaces the lease with the same ID.</summary>
     public void Set(LeaseRecord lease)
     {
         LeaseRecord? old = Find(lease.Id);
@@ -89,7 +90,7 @@ internal sealed class LeaseTable
         _leases = _leases.With(lease with { Keys = lease.Keys.Add(key.ToArray()) }, _stamp);
     }
 
-    /// <returns>The lease is implicit and has no key left: see <see cref="RemoveIfUnused"/>.</returns>
+    /// <returns>True if the lease is implicit and has no keys left. See <see cref="RemoveIfUnused"/>.</returns>
     public bool Detach(ReadOnlySpan<byte> key, long id)
     {
         LeaseRecord lease = Find(id)!;
@@ -98,7 +99,9 @@ internal sealed class LeaseTable
         return lease is { IsImplicit: true, Keys.Count: 1 };
     }
 
-    /// <summary>At the end of a command, for a later step of a transaction may give the lease another key.</summary>
+    /// <summary>
+    /// Removes an implicit lease that has no keys. Call it at the end of a command, because a later step of a transaction may attach another key to the lease.
+    /// </summary>
     public void RemoveIfUnused(long id)
     {
         if (Find(id) is { IsImplicit: true, Keys.IsEmpty: true } lease) Remove(lease);

@@ -4,16 +4,20 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <content>Leases. Only the log decides that one has ended, so a renewal that precedes that entry always counts.</content>
+/// <content>The lease commands. A lease ends only through a log entry, so a renewal that precedes that entry always takes effect.</content>
 internal sealed partial class StoreEngine
 {
-    /// <summary>Leases and keys that one entry ends, beyond the first lease. Other writes get their turn between two such entries.</summary>
+    /// <summary>
+    /// Returns the number of removed leases and keys after which one entry expires no further lease. Other writes can run between two such entries.
+    /// </summary>
     public static int ExpiriesMax(StepLimits limits) => limits.Of(StepLimit.Expiries, 200);
 
-    /// <summary>The last entry that ended leases could not end all. Not replicated: it only paces the leader.</summary>
+    /// <summary>Whether the last entry that expired leases left some expired ones for later. It only paces the leader, and is not replicated.</summary>
     public bool HasLeftExpiredLeases { get; private set; }
 
-    /// <summary>Stamps are cut to whole milliseconds, so a lease lives through the millisecond of its deadline.</summary>
+    /// <summary>
+    /// Whether any lease has expired. Timestamps are truncated to milliseconds, so a lease is still alive during the millisecond of its deadline.
+    /// </summary>
     private bool HasExpiredLease => Leases.Earliest?.DeadlineMs < _header.Clock.NowMs;
 
     private StoreReply Grant(StoreCommand.Grant grant, in ApplyContext context)
@@ -40,7 +44,7 @@ internal sealed partial class StoreEngine
         return lease.TimeToLiveMs;
     }
 
-    /// <returns>How many keys it had.</returns>
+    /// <returns>The number of keys that the lease had.</returns>
     private int End(LeaseRecord lease)
     {
         Leases.Remove(lease);

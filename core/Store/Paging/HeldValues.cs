@@ -6,24 +6,24 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// The values that one entry reads. A paged store gathers them before the entry is applied, so that the loop never waits for a disk, and nothing that another
-/// thread evicts meanwhile is missed. One thread at a time.
+/// Holds the values that one entry reads. A paged store gathers them before the entry is applied, so that the event loop never waits for the disk, even if
+/// another thread evicts a value in the meantime. Use it from one thread at a time.
 /// </summary>
-/// <param name="values">Of the state.</param>
-/// <param name="parser">The loop's; null on another thread.</param>
+/// <param name="values">The value store of the state.</param>
+/// <param name="parser">The event loop's parser, or null on another thread.</param>
 internal sealed class HeldValues(IValueStore values, CommandParser? parser = null) : IValueReader
 {
-    /// <summary>By address.</summary>
+    /// <summary>The held values, by address.</summary>
     private readonly Dictionary<long, ReadOnlyMemory<byte>> _held = [];
     private Func<Row, ReadOnlyMemory<byte>?>? _source;
     private long _index;
 
     public long Bytes { get; private set; }
 
-    /// <summary>The first version whose value the source of the last gathering has lacked; null: it had all.</summary>
+    /// <summary>The first version whose value the source could not provide in the last gathering, or null if it provided all of them.</summary>
     public Row? FirstMissed { get; private set; }
 
-    /// <summary>The keys whose values an entry reads in some state.</summary>
+    /// <summary>Returns the keys whose values an entry may read, depending on the state.</summary>
     public static List<KeyRange> KeysReadBy(ReadOnlySpan<byte> payload, CommandParser? parser = null)
     {
         ReadOnlySpan<byte> command = CommandIn(payload);
@@ -32,18 +32,18 @@ internal sealed class HeldValues(IValueStore values, CommandParser? parser = nul
         return TransactionIn(command, parser) is { } transaction && ReadsValues(transaction) ? [.. KeysReadBy(transaction)] : [];
     }
 
-    /// <summary>Holds the values that an entry reads in a state. It lets go of those of any other entry.</summary>
-    /// <param name="entry">The next one for that state.</param>
-    /// <param name="live">The writer's tree, or a held one.</param>
-    /// <param name="source">Gives the value of a version, or null.</param>
-    /// <returns>False: the source lacks one.</returns>
+    /// <summary>Gathers and holds the values that an entry reads in a state, and releases the values of any other entry.</summary>
+    /// <param name="entry">The next entry to be applied to that state.</param>
+    /// <param name="live">Returns the writer's tree, or a tree that the caller holds.</param>
+    /// <param name="source">Returns the value of a version, or null if it is not available.</param>
+    /// <returns>False if the source could not provide a value.</returns>
     public bool TryGather(in Entry entry, Func<TreeView> live, Func<Row, ReadOnlyMemory<byte>?> source)
     {
         if (entry.Index != _index) Begin(entry.Index);
         return entry.Kind != EntryKind.Command || TryGather(entry.Payload.Span, live, source);
     }
 
-    /// <summary>The same for a command that has no entry yet. The object serves that one command.</summary>
+    /// <summary>Gathers and holds the values for a command that has no entry yet. The instance must then be used only for that command.</summary>
     public bool TryGather(ReadOnlySpan<byte> payload, Func<TreeView> live, Func<Row, ReadOnlyMemory<byte>?> source)
     {
         ReadOnlySpan<byte> command = CommandIn(payload);
@@ -67,11 +67,11 @@ internal sealed class HeldValues(IValueStore values, CommandParser? parser = nul
         if (row.HasLongValue) _held[row.Address] = value;
     }
 
-    /// <returns>Null: the value is not held, or these values are of another state.</returns>
+    /// <returns>The value, or null if it is not held or the held values belong to another state.</returns>
     public ReadOnlyMemory<byte>? Find(IValueStore state, in Row row) =>
         state == values && _held.TryGetValue(row.Address, out ReadOnlyMemory<byte> held) ? held : default(ReadOnlyMemory<byte>?);
 
-    /// <summary>Takes over what another thread has gathered for the same state.</summary>
+    /// <summary>Takes over the values that another thread has gathered for the same state.</summary>
     public void Take(HeldValues gathered)
     {
         Begin(gathered._index);
@@ -84,7 +84,7 @@ internal sealed class HeldValues(IValueStore values, CommandParser? parser = nul
         if (_source is null) return values.Load(row);
         if (_source(row) is not { } loaded)
         {
-            // Any value will do, for the outcome is thrown away.
+            // Any value can be returned here, because the result is discarded.
             FirstMissed ??= row;
             return default;
         }
@@ -96,7 +96,9 @@ internal sealed class HeldValues(IValueStore values, CommandParser? parser = nul
     private static Txn? TransactionIn(ReadOnlySpan<byte> command, CommandParser? parser) =>
         ((parser is null ? StoreCommand.TryRead(command) : parser.Read(command)) as StoreCommand.Transact)?.Transaction;
 
-    /// <summary>Whether <see cref="KeysReadBy(TxnOperation)"/> has any. Most transactions have none, and this allocates nothing.</summary>
+    /// <summary>
+    /// Returns true if <see cref="KeysReadBy(TxnOperation)"/> would return any key. Most transactions read no values, and this check does not allocate.
+    /// </summary>
     private static bool ReadsValues(TxnOperation operation) => operation is PutOperation { Options.KeepValue: true }
         || (operation is Txn transaction && (Array.Exists(transaction.Conditions, static condition => condition.Target == CompareTarget.Value)
             || Array.Exists(transaction.Success, ReadsValues) || Array.Exists(transaction.Failure, ReadsValues)));

@@ -4,25 +4,25 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>Reads from disk what the next entry compares or keeps. It touches nothing but pages, so any thread may do it.</summary>
-/// <param name="view">Of the state just before the first entry. It is closed at the end.</param>
-/// <param name="entries">The values of all but the first only go into the cache, for those before them may change what they need.</param>
+/// <summary>A job that reads from disk the values that the next entry compares or keeps. It accesses only pages, so any thread may run it.</summary>
+/// <param name="view">A view of the state just before the first entry. The job closes it when it is done.</param>
+/// <param name="entries">The next entries. The values of all but the first are only cached, because earlier entries may change which values they need.</param>
 internal sealed class ValueFetch(StoreView view, Entry[] entries) : StoreJob
 {
-    /// <summary>So many entries share one fetch.</summary>
+    /// <summary>The maximum number of entries in one fetch.</summary>
     public const int EntriesMax = 256;
 
     private readonly ValuePrefetch _prefetch = new(view.Root, entries);
 
     public HeldValues Values { get; } = new(view.Root.Values);
 
-    /// <summary>The state that the values are of.</summary>
+    /// <summary>The value store that the values were read from.</summary>
     public IValueStore Source { get; } = view.Root.Values;
 
-    /// <summary>Why a value cannot be read; null: all are there.</summary>
+    /// <summary>The reason that a value could not be read, or null if all values were read.</summary>
     public string? Damage { get; private set; }
 
-    /// <summary>The system has refused the read, so a later fetch may succeed.</summary>
+    /// <summary>Whether the read failed with an I/O error, so that a later fetch may succeed.</summary>
     public bool IsReadFailure { get; private set; }
 
     public override bool Step()

@@ -6,11 +6,11 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// Reads the values that the next entries may need side by side, in steps, until the first entry has all of its own. A comparison of a range ends at the first
-/// value that differs, so the values are read in batches, each twice as large as the one before.
+/// Reads the values that the next entries may need, concurrently and in steps, until the first entry has all the values that it needs. A range comparison ends
+/// at the first value that differs, so the values are read in batches, each twice as large as the previous one.
 /// </summary>
-/// <param name="root">Held, and the state just before the first entry.</param>
-/// <param name="entries">The values of all but the first only go into the cache, for those before them may change what they need.</param>
+/// <param name="root">The state just before the first entry, which the caller must hold.</param>
+/// <param name="entries">The next entries. The values of all but the first are only cached, because earlier entries may change which values they need.</param>
 internal sealed class ValuePrefetch(PublishedRoot root, Entry[] entries)
 {
     private const int FirstBatchValues = 64;
@@ -23,7 +23,7 @@ internal sealed class ValuePrefetch(PublishedRoot root, Entry[] entries)
     private long _growth = 1;
     private int _nextRead;
 
-    /// <returns>False: it is done, or a value cannot be read. <see cref="Load"/> says why, if that value is needed.</returns>
+    /// <returns>False if the prefetch is complete, or a value could not be read. If that value is needed, <see cref="Load"/> reports the error.</returns>
     public bool Step(Readers readers)
     {
         if (_nextRead == _batch.Count && !TryBeginBatch()) return false;

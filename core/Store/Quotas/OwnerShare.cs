@@ -1,8 +1,8 @@
 namespace DEngine.Core.StateMachine.Quotas;
 
 /// <summary>
-/// How much of a common room one owner may take without any setting: three times what is left. So the largest owner is refused first, and always leaves room.
-/// Of 1,600 places the first greedy owner gets 1,200, a second one 300, and 100 remain for the others.
+/// Limits how much of a shared capacity one owner may use by default: three times the capacity that is still free. The largest owner is therefore rejected
+/// first, and always leaves some capacity free. Of 1,600 slots, a first greedy owner gets 1,200, a second one gets 300, and 100 remain for the others.
 /// </summary>
 internal static class OwnerShare
 {

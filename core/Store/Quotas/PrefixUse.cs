@@ -4,12 +4,12 @@ using DEngine.Core.StateMachine.KeyValue;
 namespace DEngine.Core.StateMachine.Quotas;
 
 /// <summary>
-/// Counts the keys under one prefix. The counts follow from the keys, so they are neither saved nor compared, and no entry's effect depends on them. The loop
-/// writes them, and any thread may look.
+/// Counts the keys under one prefix. The counts are derived from the keys, so they are neither saved nor compared, and no entry's effect depends on them. The
+/// event loop writes them, and any thread may read them.
 /// </summary>
 internal sealed class PrefixUse
 {
-    /// <summary>Keys from this one on have not been counted yet; null: all have.</summary>
+    /// <summary>The first key that has not been counted yet, or null if all keys have been counted.</summary>
     private byte[]? _uncounted;
 
     public PrefixUse(string prefix) => _uncounted = Prefix = Encoding.UTF8.GetBytes(prefix);
@@ -18,19 +18,19 @@ internal sealed class PrefixUse
 
     public long Keys { get; private set; }
 
-    /// <summary>Of keys and values.</summary>
+    /// <summary>The total size of the keys and values.</summary>
     public long Bytes { get; private set; }
 
     public bool IsCounted => _uncounted is null;
 
-    /// <summary>A key under the prefix has come (+1) or gone (-1), with so many bytes.</summary>
+    /// <summary>Updates the counts for a key under the prefix that was added (sign +1) or removed (sign -1).</summary>
     public void OnKey(ReadOnlySpan<byte> key, int sign, long bytes)
     {
         if (_uncounted is null || key.SequenceCompareTo(_uncounted) < 0) (Keys, Bytes) = (Keys + sign, Bytes + (sign * bytes));
     }
 
-    /// <summary>Counts further keys that were there before the quota.</summary>
-    /// <returns>How many.</returns>
+    /// <summary>Counts more of the keys that existed before the quota was created.</summary>
+    /// <returns>The number of keys that this call counted.</returns>
     public long CountMore(TreeView live, long keysMax)
     {
         if (_uncounted is not { } first) return 0;

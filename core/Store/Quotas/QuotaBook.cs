@@ -3,18 +3,18 @@ using DEngine.Protocol.Quotas;
 
 namespace DEngine.Core.StateMachine.Quotas;
 
-/// <summary>The quotas on the writer's side: it changes them, and keeps the counts of their prefixes. It refuses no write (V6).</summary>
+/// <summary>Holds the quotas for the writer. It applies changes to them and maintains the counts of their prefixes, but never rejects a write (V6).</summary>
 internal sealed class QuotaBook(KeyValueTree live)
 {
-    /// <summary>A new prefix is counted in steps of so many keys, so that a large one does not hold up the loop.</summary>
+    /// <summary>The number of keys that are counted in one step for a new prefix, so that a large prefix does not block the event loop.</summary>
     public const int StepKeysMax = 50_000;
 
     private bool _isCounting;
 
     public QuotaTable Table { get; private set; } = QuotaTable.Empty;
 
-    /// <summary>See <see cref="QuotaCommand"/>.</summary>
-    /// <returns>Whether it has succeeded.</returns>
+    /// <summary>Applies a quota change. See <see cref="QuotaCommand"/>.</summary>
+    /// <returns>True if the change succeeded.</returns>
     public bool Change(Quota change)
     {
         Quota? old = Table.Find(change.Kind, change.Name);
@@ -39,7 +39,7 @@ internal sealed class QuotaBook(KeyValueTree live)
         return count;
     }
 
-    /// <summary>A key has come (+1) or gone (-1), with so many bytes.</summary>
+    /// <summary>Updates the counts for a key that was added (sign +1) or removed (sign -1).</summary>
     public void OnKey(ReadOnlySpan<byte> key, int sign, long bytes)
     {
         if (Table.Prefixes.IsEmpty) return;

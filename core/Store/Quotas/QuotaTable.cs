@@ -6,7 +6,7 @@ using DEngine.Protocol.Quotas;
 
 namespace DEngine.Core.StateMachine.Quotas;
 
-/// <summary>The quota of a prefix, with what is used of it.</summary>
+/// <summary>The quota of a prefix, and its current usage.</summary>
 internal sealed record PrefixQuota(Quota Quota, PrefixUse Use)
 {
     public static Comparer<PrefixQuota> Order { get; } = Comparer<PrefixQuota>.Create(static (left, right) => left.Use.Prefix.AsSpan().SequenceCompareTo(right.Use.Prefix));
@@ -23,10 +23,10 @@ internal sealed record QuotaTable
 
     public ImmutableSortedDictionary<string, Quota> Users { get; private init; } = ImmutableSortedDictionary.Create<string, Quota>(StringComparer.Ordinal);
 
-    /// <summary>In the order of their bytes.</summary>
+    /// <summary>The prefix quotas, in byte order of their prefixes.</summary>
     public ImmutableArray<PrefixQuota> Prefixes { get; private init; } = [];
 
-    /// <summary>The sum of <see cref="DigestOf"/>; 0 without quotas.</summary>
+    /// <summary>The sum of <see cref="DigestOf"/> over all quotas, or 0 if there are none.</summary>
     public ulong Digest { get; private init; }
 
     public int Count => Users.Count + Prefixes.Length;
@@ -45,7 +45,9 @@ internal sealed record QuotaTable
     public Quota? Find(QuotaKind kind, string name) =>
         kind == QuotaKind.User ? Users.GetValueOrDefault(name) : PlaceOf(Encoding.UTF8.GetBytes(name)) is >= 0 and var place ? Prefixes[place].Quota : null;
 
-    /// <summary>The quota of the longest prefix that a key begins with. <see cref="Around"/> gives the shorter ones.</summary>
+    /// <summary>
+    /// Returns the quota with the longest prefix that matches a key, or null if there is none. <see cref="Around"/> returns the shorter matches.
+    /// </summary>
     public PrefixQuota? Covering(ReadOnlySpan<byte> key)
     {
         while (true)
@@ -54,15 +56,16 @@ internal sealed record QuotaTable
             if (place >= 0) return Prefixes[place];
             if (~place == 0) return null;
 
-            // Every prefix of the key begins its neighbour in the order too: for "ab/x" beside "aa/", only "a" and "" are left.
+            // Any stored prefix of the key is also a prefix of the key's predecessor in the order. For "ab/x" with the predecessor "aa/", only "a" and ""
+            // remain possible.
             key = key[..key.CommonPrefixLength(Prefixes[~place - 1].Use.Prefix)];
         }
     }
 
-    /// <summary>The quota of the longest prefix that holds all of another one.</summary>
+    /// <summary>Returns the quota with the longest prefix that encloses another quota's prefix, or null if there is none.</summary>
     public PrefixQuota? Around(PrefixQuota inner) => inner.Use.Prefix.Length == 0 ? null : Covering(inner.Use.Prefix.AsSpan(..^1));
 
-    /// <summary>Adds a quota, or replaces the one of its user or prefix. A prefix keeps its counts.</summary>
+    /// <summary>Adds a quota, or replaces the quota of the same user or prefix. A prefix keeps its counts.</summary>
     public QuotaTable With(Quota quota)
     {
         ulong digest = Digest + DigestOf(quota) - (Find(quota.Kind, quota.Name) is { } old ? DigestOf(old) : 0);
@@ -72,12 +75,12 @@ internal sealed record QuotaTable
         return this with { Prefixes = place >= 0 ? Prefixes.SetItem(place, Prefixes[place] with { Quota = quota }) : Prefixes.Insert(~place, new(quota, use)), Digest = digest };
     }
 
-    /// <param name="quota">One of this table's.</param>
+    /// <param name="quota">A quota in this table.</param>
     public QuotaTable Without(Quota quota) => quota.Kind == QuotaKind.User
         ? this with { Users = Users.Remove(quota.Name), Digest = Digest - DigestOf(quota) }
         : this with { Prefixes = Prefixes.RemoveAt(PlaceOf(Encoding.UTF8.GetBytes(quota.Name))), Digest = Digest - DigestOf(quota) };
 
-    /// <returns>As of a binary search: the complement of the place at which it would be inserted, if it is not there.</returns>
+    /// <returns>The index of the prefix, or, as in a binary search, the bitwise complement of its insertion point if it is absent.</returns>
     private int PlaceOf(ReadOnlySpan<byte> prefix)
     {
         (int low, int high) = (0, Prefixes.Length - 1);

@@ -2,25 +2,32 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>Finds the changes of some keys without a look at each change of the others. One watch's; one thread at a time.</summary>
+/// <summary>
+/// Finds the changes to a key range without visiting every change to other keys. Each watch has its own instance, which is used from one thread at a time.
+/// </summary>
 internal sealed class ChangeSearch(KeyRange keys)
 {
-    /// <summary>Keys and versions that one search visits, so that it keeps its thread for a short time only.</summary>
+    /// <summary>The maximum number of keys and versions that one search visits, so that it occupies its thread only briefly.</summary>
     private const int VisitsMax = 65_536;
 
-    /// <summary>Revisions that are remembered, for a reader that stalls keeps them.</summary>
+    /// <summary>The maximum number of revisions that are remembered. It bounds the memory that a stalled reader holds.</summary>
     private const int RevisionsMax = 4096;
 
-    /// <summary>Those up to <see cref="Through"/> that change the keys, ascending. Null: any may, for a walk costs less than their versions.</summary>
+    /// <summary>
+    /// The revisions up to <see cref="Through"/> that change the keys, in ascending order. It is null if any revision may change them, as when scanning the
+    /// changes is cheaper than following the keys' versions.
+    /// </summary>
     private Queue<long>? _revisions;
 
     /// <summary>The last revision that <see cref="Run"/> has covered.</summary>
     public long Through { get; private set; }
 
-    /// <summary>Records that it has looked at.</summary>
+    /// <summary>The number of records that have been visited.</summary>
     public long Work { get; private set; }
 
-    /// <summary>The first revision from this one on that may change the keys. Each call names a revision no lower than the call before.</summary>
+    /// <summary>
+    /// Returns the first revision at or after the given one that may change the keys. The argument must not decrease from one call to the next.
+    /// </summary>
     public long NextRevisionFrom(long revision)
     {
         if (revision > Through) _revisions = null;
@@ -34,9 +41,9 @@ internal sealed class ChangeSearch(KeyRange keys)
         return Through + 1;
     }
 
-    /// <summary>Follows each key back through its versions. It gives up when that has cost as much as a walk over the changes would.</summary>
-    /// <param name="root">Held.</param>
-    /// <param name="position">Of the first change of interest, below their count.</param>
+    /// <summary>Searches by following each key back through its versions. The search gives up once it has cost as much as scanning the changes would.</summary>
+    /// <param name="root">The state, which the caller must hold.</param>
+    /// <param name="position">The position of the first change of interest, which must be less than the number of changes.</param>
     public void Run(PublishedRoot root, int position)
     {
         int visitsMax = Math.Min(root.Changes.Count - position, root.Limits.Of(StepLimit.SearchVisits, VisitsMax));
@@ -50,9 +57,9 @@ internal sealed class ChangeSearch(KeyRange keys)
         (_revisions, Through) = (new Queue<long>(kept), kept.Length < found.Count ? kept[^1] : root.AppliedIndex);
     }
 
-    /// <summary>The position of the keys' next change in the same revision, or else of that revision's end.</summary>
-    /// <param name="changes">Of the state.</param>
-    /// <param name="position">Of a change behind which its revision is in order: see <see cref="ChangeList.UnorderedMax"/>.</param>
+    /// <summary>Returns the position of the next change to the keys in the same revision, or the position of the revision's end if there is none.</summary>
+    /// <param name="changes">The changes of the state.</param>
+    /// <param name="position">The position of a change after which the rest of its revision is ordered. See <see cref="ChangeList.UnorderedMax"/>.</param>
     public int NextInRevision(ChangeList changes, int position)
     {
         long revision = changes[position++].Revision;
@@ -77,7 +84,7 @@ internal sealed class ChangeSearch(KeyRange keys)
         return low;
     }
 
-    /// <returns>Null: it takes too much work.</returns>
+    /// <returns>The revisions, or null if finding them would take too much work.</returns>
     private HashSet<long>? RevisionsFrom(PublishedRoot root, long first, long workEnd)
     {
         HashSet<long> found = [];

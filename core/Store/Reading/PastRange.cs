@@ -3,15 +3,20 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>The versions of a range as they were at a revision, in order of key. One reader's; any thread.</summary>
+/// <summary>The versions of a key range as of a revision, in key order. Each instance belongs to one reader, which may run on any thread.</summary>
 internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision, int beforeStep)
 {
-    /// <summary>Up to so many changes since the revision, the deleted keys are sought among them and not in the tree of all tombstones.</summary>
+    /// <summary>
+    /// If there have been at most this many changes since the revision, deleted keys are found by scanning those changes instead of the tree of all tombstones.
+    /// </summary>
     private const int RecentChangesMax = 512;
 
     public IEnumerable<Row> Records(bool descending) => IsPresent ? TreeReader.Range(root.Tree, keys, descending) : Merged(descending);
 
-    /// <summary>It adds up the sizes of the tree's leaves, and undoes the changes since the revision. Where those are many, it looks at the keys instead.</summary>
+    /// <summary>
+    /// Counts the keys by adding up the sizes of the tree's leaves, and then undoing the changes since the revision. If there are many such changes, it
+    /// enumerates the keys instead.
+    /// </summary>
     public long Count()
     {
         if (keys.IsSingleKey) return Records(descending: false).Count();
@@ -28,12 +33,15 @@ internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision
         return count;
     }
 
-    /// <summary>Spares the next page of a list its count.</summary>
+    /// <summary>Caches the number of keys after a key, so that the next page of a list does not have to count them.</summary>
     public void KeepCountBehind(ReadOnlySpan<byte> key, long count) => Counts?.Keep(keys.Behind(key.ToArray(), descending: false), LastChange, count);
 
     private RecentCounts? Counts => beforeStep == RangeQuery.WholeRevision ? root.Shared?.Counts : null;
 
-    /// <summary>The first page of a list is of the newest state, and the others name the store's revision at that time.</summary>
+    /// <summary>
+    /// The revision under which counts are cached. It is the same for all pages of a list: the first page reads the newest state, and the others specify the
+    /// store's revision at that time.
+    /// </summary>
     private long LastChange => Math.Min(revision, root.StoreRevision);
 
     private bool IsPresent => revision > root.StoreRevision || (revision == root.StoreRevision && beforeStep == RangeQuery.WholeRevision);
@@ -56,7 +64,7 @@ internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision
         }
     }
 
-    /// <returns>Null: the key did not exist.</returns>
+    /// <returns>The key's version as of the revision, or null if the key did not exist.</returns>
     private Row? VersionOf(Row newest)
     {
         Row? version = newest;
@@ -64,7 +72,10 @@ internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision
         return version is { IsTombstone: false } ? version : null;
     }
 
-    /// <summary>A queue or a lock leaves many tombstones under one prefix, and nearly all its reads are of a recent revision.</summary>
+    /// <summary>
+    /// Returns tombstones in the range, including all that were created since the revision. Recent changes are scanned if possible, because a queue or a lock
+    /// leaves many tombstones under one prefix, and nearly all its reads are of a recent revision.
+    /// </summary>
     private IEnumerable<Row> DeletedSince(bool descending)
     {
         ChangeList changes = root.Changes;

@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>Answers a <see cref="StoreQuery"/> from one published state. Any thread.</summary>
+/// <summary>Executes a <see cref="StoreQuery"/> against one published state. Thread-safe.</summary>
 internal static class QueryReader
 {
     public static StoreAnswer Answer(PublishedRoot root, StoreQuery query) => query switch
@@ -18,7 +18,7 @@ internal static class QueryReader
         _ => throw new InvariantViolationException($"unknown query {query}"),
     };
 
-    /// <summary>For a reader that may be no store, and has no views.</summary>
+    /// <summary>Executes a scan against a reader that may not be a store, and so has no views.</summary>
     public static StoreAnswer Scan(IKeyValueReader store, StoreQuery.Scan scan)
     {
         var records = new List<KeyValueRecord>(Math.Min(scan.Limit, 64));

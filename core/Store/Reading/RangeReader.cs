@@ -2,18 +2,20 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>Reads one page of a range: it filters, orders, and cuts. Its memory is that of the page, however large the range is. Any thread.</summary>
+/// <summary>
+/// Reads one page of a range: it filters, sorts and truncates the records. It needs memory only for the page, however large the range is. Thread-safe.
+/// </summary>
 internal static class RangeReader
 {
-    /// <summary>What an entry counts as beside its key and value: its numbers and lengths on the wire.</summary>
+    /// <summary>The overhead that is counted for an entry in addition to its key and value: its numbers and lengths on the wire.</summary>
     public const int EntryBytes = 48;
 
     /// <param name="root">The state.</param>
-    /// <param name="query">At a revision that the state keeps.</param>
-    /// <param name="bytes">Of the page's entries.</param>
-    /// <param name="memory">Null: the entries are read, however long they are.</param>
-    /// <param name="bytesMax">Of the page, beyond its first entry.</param>
-    /// <param name="entryBytes">What an entry counts as beside its key and value, towards that limit.</param>
+    /// <param name="query">The query, whose revision must still be available in the state.</param>
+    /// <param name="bytes">The total size of the page's entries.</param>
+    /// <param name="memory">The memory budget for the response, or null to read the entries regardless of their size.</param>
+    /// <param name="bytesMax">The size limit of the page. Only a page with a single entry may exceed it.</param>
+    /// <param name="entryBytes">The overhead of each entry that counts toward that limit, in addition to its key and value.</param>
     public static RangeResult Read(
         PublishedRoot root, RangeQuery query, out long bytes, IAnswerMemory? memory = null, int bytesMax = StoreLimits.PageBytesMax, int entryBytes = EntryBytes)
     {
@@ -36,7 +38,7 @@ internal static class RangeReader
         long? count = options.CountOnly || options.WithCount ? range.Count() : null;
         if (more && count is { } all && HasFirstKeys(options)) range.KeepCountBehind(root.Rows[addresses[^1]].KeyBytes, all - addresses.Count);
 
-        // A page that ends before a large value may be short. Its sender can go on behind it only if it is unread.
+        // A page that ends before a large value may be short. The sender can continue past its end only if the page is left unread.
         bool isCut = more && addresses.Count < options.Limit && memory is { IsOneFrame: false };
         bool isRead = addresses.Count == 0 || (!isCut && memory?.TryHold(bytes) != false);
         return new RangeResult(isRead ? Load(root, addresses, options.KeysOnly) : [], more, count, revision)
@@ -50,7 +52,7 @@ internal static class RangeReader
         record.ModifyRevision >= options.MinRevision && (options.MaxRevision == 0 || record.ModifyRevision <= options.MaxRevision)
         && record.CreateRevision >= options.MinCreateRevision && (options.MaxCreateRevision == 0 || record.CreateRevision <= options.MaxCreateRevision);
 
-    /// <summary>Whether a page has the lowest keys of its range, and skips none.</summary>
+    /// <summary>Returns true if a page with these options has the lowest keys of its range, and skips none.</summary>
     private static bool HasFirstKeys(RangeOptions options) =>
         options is { Limit: > 0, OrderBy: RangeOrder.Key, Descending: false, MinRevision: 0, MaxRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 };
 
@@ -71,7 +73,7 @@ internal static class RangeReader
         IEnumerable<Row> passing = range.Records(options.Descending && options.OrderBy == RangeOrder.Key).Where(record => Passes(record, options));
         if (options.OrderBy == RangeOrder.Key) return passing;
 
-        // The heap's top is the last in order. It holds one more than the limit, to tell whether there are more.
+        // The top of the heap is the last record in sort order. The heap holds one record more than the limit, to detect whether there are more.
         var first = new PriorityQueue<Row, Row>(Comparer<Row>.Create((left, right) => Compare(right, left, options, values)));
         foreach (Row record in passing)
         {

@@ -1,15 +1,15 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// How many keys follow the pages that were counted last, so that a list in pages counts its range once. Any thread: a slot is replaced whole, and a lost
-/// one only has a page count again.
+/// Caches how many keys follow the most recently counted pages, so that a paginated list counts its range only once. Thread-safe: a slot is replaced
+/// atomically, and a lost update only makes a page count its range again.
 /// </summary>
 internal sealed class RecentCounts
 {
     private readonly Rest?[] _rests = new Rest?[64];
     private int _next;
 
-    /// <returns>Null: it is not known.</returns>
+    /// <returns>The number of keys, or null if it is not cached.</returns>
     public long? Find(in KeyRange keys, long revision)
     {
         foreach (Rest? rest in _rests)
@@ -20,9 +20,9 @@ internal sealed class RecentCounts
         return null;
     }
 
-    /// <param name="keys">An interval, which is copied.</param>
-    /// <param name="revision">Of the state.</param>
-    /// <param name="count">Of its keys.</param>
+    /// <param name="keys">The key range, which is copied.</param>
+    /// <param name="revision">The revision of the state.</param>
+    /// <param name="count">The number of keys in the range.</param>
     public void Keep(in KeyRange keys, long revision, long count) => _rests[_next = (_next + 1) % _rests.Length] = new Rest(keys.Copy(), revision, count);
 
     private sealed record Rest(KeyRange Keys, long Revision, long Count);

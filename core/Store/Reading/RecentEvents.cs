@@ -1,21 +1,21 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// The events that watches have made last, so that a change is copied out of the slabs once, however many watches match it. The store's addresses
-/// name the events. Any thread: a slot is replaced whole, and two watches that race only make the same event twice.
+/// Caches the events that watches have created most recently, so that a change is copied out of the slabs only once, however many watches match it. Events are
+/// identified by their row addresses. Thread-safe: a slot is replaced atomically, and two watches that race only create the same event twice.
 /// </summary>
 internal sealed class RecentEvents
 {
-    /// <summary>With <see cref="EventBytesMax"/> it bounds the memory at 4 MiB.</summary>
+    /// <summary>The number of slots. Together with <see cref="EventBytesMax"/>, it limits the memory to 4 MiB.</summary>
     private const int Slots = 1024;
 
-    /// <summary>Of an event's keys and values. A longer event has a value that is shared without a copy anyway.</summary>
+    /// <summary>The maximum size of a cached event's keys and values. A larger event has a value that is shared without a copy anyway.</summary>
     private const int EventBytesMax = 2 * SlabValues.LargeBytesMin;
 
-    /// <summary>Null until the first event.</summary>
+    /// <summary>The slots, which are allocated for the first event.</summary>
     private Made?[]? _made;
 
-    /// <summary>The batch that has just this change.</summary>
+    /// <summary>Returns a batch that contains only this change.</summary>
     /// <exception cref="IOException">A value cannot be read.</exception>
     public WatchBatch BatchOf(in Change change, bool withPrevious, IValueReader values)
     {

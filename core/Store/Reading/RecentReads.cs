@@ -3,40 +3,43 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// The records that gets have copied out of the slabs, so that the next get of a key needs neither a descent nor a copy. The writer only marks which keys it changes.
-/// A record is current while its key's mark is not later than the state that it was read from (R6). Any thread reads and adds.
+/// Caches the records that gets have copied out of the slabs, so that the next get of a key needs neither a tree descent nor a copy. The writer only marks the
+/// keys that it changes. A record is current as long as its key's mark is not later than the state that the record was read from (R6). Any thread may read and
+/// add records.
 /// </summary>
-/// <param name="marks">How many; a power of two. Keys that share a mark only cost each other a copy.</param>
-/// <param name="bytesMax">Of the records.</param>
+/// <param name="marks">The number of marks, which must be a power of two. Keys that share a mark only cause each other extra copies.</param>
+/// <param name="bytesMax">The limit on the total size of the records.</param>
 internal sealed class RecentReads(int marks, long bytesMax)
 {
-    /// <summary>A key has one of so many slots in a row, or none.</summary>
+    /// <summary>The number of consecutive slots in which a key's record may be stored.</summary>
     private const int Ways = 4;
 
     private const int SlotsPerMark = 8;
 
-    /// <summary>What a record takes beside key and value.</summary>
+    /// <summary>The overhead of a record, in addition to its key and value.</summary>
     private const int EntryBytes = 128;
 
-    /// <summary>A full table is dropped after it has turned away so many records for each slot. So reads of very many keys rarely pay for adding one.</summary>
+    /// <summary>
+    /// A full table is discarded after it has rejected this many records per slot. Reads that cover very many keys therefore rarely pay for adding a record.
+    /// </summary>
     private const int RefusalsPerSlot = 4;
 
-    /// <summary>By the hash of a key, the revision of its last change.</summary>
+    /// <summary>The marks: the revision of the last change, indexed by key hash.</summary>
     private readonly long[] _changedAt = new long[marks];
 
-    /// <summary>Null until the first get.</summary>
+    /// <summary>The table, which is null until a record is added.</summary>
     private volatile Table? _table;
 
-    /// <summary>Lowers the bytes that it may take from now on.</summary>
+    /// <summary>Lowers the size limit for records that are added from now on.</summary>
     public void Limit(long bytes)
     {
         if (bytes < bytesMax) bytesMax = bytes;
     }
 
-    /// <summary>The writer's thread, before it publishes the change.</summary>
+    /// <summary>Marks a key as changed. Call it on the writer's thread, before the change is published.</summary>
     public void OnChanging(ReadOnlySpan<byte> key, long revision) => Volatile.Write(ref MarkOf(Crc32C.Compute(key)), revision);
 
-    /// <returns>Null: the key has to be looked up.</returns>
+    /// <returns>The cached record, or null if the key has to be looked up in the tree.</returns>
     public KeyValueRecord? Find(ReadOnlySpan<byte> key)
     {
         if (_table is not { } table) return null;
@@ -52,8 +55,8 @@ internal sealed class RecentReads(int marks, long bytesMax)
     }
 
 #pragma warning disable RS0030 // Readers share the table.
-    /// <param name="record">No other thread has it yet.</param>
-    /// <param name="appliedIndex">Of the published state that it is from.</param>
+    /// <param name="record">A record that has not been shared with another thread yet.</param>
+    /// <param name="appliedIndex">The applied index of the published state that the record was read from.</param>
     public void Add(KeyValueRecord record, long appliedIndex)
     {
         if (record.Value.Length >= SlabValues.LargeBytesMin || BytesOf(record) > bytesMax) return;
@@ -70,7 +73,7 @@ internal sealed class RecentReads(int marks, long bytesMax)
             return;
         }
 
-        // A count that threads get wrong only moves the moment.
+        // A race on this counter only changes when the table is discarded.
         if (++table.Refusals > marks * SlotsPerMark * RefusalsPerSlot) _table = null;
     }
 #pragma warning restore RS0030

@@ -1,6 +1,6 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>What one reader has worked out, and the next may use. It belongs to one store, and a restore begins a new one.</summary>
+/// <summary>Holds results that one reader has computed and others can reuse. Each instance belongs to one store, and a restore creates a new one.</summary>
 internal sealed class SharedWork
 {
     public RecentEvents Events { get; } = new();

@@ -5,63 +5,66 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// A watch's place in the list of changes. It holds no event: whatever it has not delivered is in history, so a slow watcher needs no queue, and one that has
-/// fallen behind a compaction is told so. Replicas have the same list, so a watch goes on at any of them (V1). One thread at a time, off the loop.
+/// A watch's position in the list of changes. It holds no events: everything that it has not delivered is in the history, so a slow watcher needs no queue, and
+/// a watcher that falls behind a compaction gets an error. All replicas have the same list, so a watch can resume on any of them (V1). Use it from one thread
+/// at a time, outside the event loop.
 /// </summary>
-/// <param name="request">With a first revision of 1 or more.</param>
-/// <param name="missesMax">Changes of other keys that it walks over before it searches for its own. A search costs the writer copies of paths.</param>
+/// <param name="request">The watch request, whose first revision must be at least 1.</param>
+/// <param name="missesMax">
+/// The number of changes to other keys that the cursor scans before it searches for its own keys instead. A search forces the writer to copy tree paths.
+/// </param>
 internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
 {
-    /// <summary>The <see cref="Work"/> after which a read begins no further revision, so that it keeps its thread for a short time only.</summary>
+    /// <summary>The amount of <see cref="Work"/> after which a read starts no further revision, so that it occupies its thread only briefly.</summary>
     private const int ReadWorkMax = 65_536;
 
-    /// <summary>A read begins no further revision once it has so many bytes, for a reader that stalls keeps what it has read.</summary>
+    /// <summary>The number of bytes after which a read starts no further revision. It bounds the memory that a stalled reader holds.</summary>
     private const int ReadBytesMax = 32 << 10;
 
-    /// <summary>The objects of a batch, beside its weight.</summary>
+    /// <summary>The memory overhead of a batch's objects, in addition to its weight.</summary>
     private const int BatchBytes = 256;
 
     private readonly ChangeSearch _search = new(request.Keys);
     private int _offset = request.Offset;
     private long _walked;
 
-    /// <summary>Since it last searched, or had caught up.</summary>
+    /// <summary>The work spent on changes to other keys since the cursor last searched or was caught up.</summary>
     private long _misses;
 
-    /// <summary>Is asked for each batch before its values are read; null: all are read.</summary>
+    /// <summary>The memory budget that is asked before the values of each batch are read, or null to read all values.</summary>
     public IAnswerMemory? Memory { get; init; }
 
     /// <summary>Everything before this revision has been delivered.</summary>
     public long NextRevision { get; private set; } = request.Options.FromRevision;
 
-    /// <summary>The next read looks at the trees, so its state has to be held. No other read does.</summary>
+    /// <summary>Whether the next read accesses the trees, so that the caller must hold its state. No other read accesses them.</summary>
     public bool NeedsTrees { get; private set; }
 
-    /// <summary>Records that it has looked at.</summary>
+    /// <summary>The number of records that have been visited.</summary>
     public long Work => _walked + _search.Work;
 
-    /// <summary>Whether the watch asks for a change.</summary>
+    /// <summary>Returns true if a change matches the watch's keys and filters.</summary>
     public bool Matches(in Row record) =>
         !(record.IsTombstone ? request.Options.SkipDeletes : request.Options.SkipPuts) && request.Keys.Contains(record.KeyBytes);
 
-    /// <summary>Whether a read of this state would go on.</summary>
+    /// <summary>Returns true if reading this state would advance the cursor.</summary>
     public bool IsBehind(PublishedRoot root) => NextRevision <= root.AppliedIndex;
 
     /// <summary>
-    /// The batch without events behind which the watch goes on. Before a start in the future it claims more than the store has, and rightly: the watch wants
-    /// nothing older, and a caller that resumed from the store's revision would get it.
+    /// Returns a batch without events that reports the position after which the watch continues. If the watch starts at a future revision, this position is
+    /// beyond the store's revision. That is intended: the watch wants no older changes, and a caller that resumed from the store's revision would get them.
     /// </summary>
     public WatchBatch Progress() => new(NextRevision - (_offset > 0 ? 0 : 1), []) { Offset = _offset };
 
-    /// <summary>Passes over changes of which the caller knows that none matches.</summary>
+    /// <summary>Skips to a revision. The caller must know that none of the skipped changes matches.</summary>
     public void SkipTo(long revision)
     {
         if (revision > NextRevision) (NextRevision, _offset) = (revision, 0);
     }
 
     /// <summary>
-    /// Adds the next batches, each of one page at most, and moves behind them. A batch that is left unread comes alone. Anything but
-    /// <see cref="StoreStatus.Ok"/> ends the watch.
+    /// Adds the next batches, each of at most one page, and advances past them. A batch whose values are left unread is always returned alone. Any result other
+    /// than <see cref="StoreStatus.Ok"/> ends the watch.
     /// </summary>
     public StoreStatus Read(PublishedRoot root, List<WatchBatch> output)
     {
@@ -87,7 +90,7 @@ internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
             Matching found = Match(root, position);
             if (found.Count > 0)
             {
-                // Of a revision in several batches either all are read or none, for a face may send them as one.
+                // If a revision spans several batches, either all or none of them are read, because a front end may send them as one message.
                 int offset = revision == NextRevision ? _offset : 0, weight = WatchWindow.WeightOf(found.Count, found.Bytes);
                 bool isRead = Memory is null || (offset == 0 && found.NextOffset == 0 && Memory.TryHold(BatchBytes + weight));
                 if (!isRead && bytes > 0) break;
@@ -148,12 +151,12 @@ internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
     private WatchBatch BatchAt(PublishedRoot root, int position) => root.Shared!.Events.BatchOf(root.Changes[position], request.Options.WithPrevious, root.Values);
 
     /// <summary>The changes of one batch.</summary>
-    /// <param name="Count">How many.</param>
-    /// <param name="First">The position of the first.</param>
-    /// <param name="Further">The positions of the others; null: there are none.</param>
-    /// <param name="Bytes">Of their keys and values.</param>
-    /// <param name="PageBytes">The same as a page counts them.</param>
+    /// <param name="Count">The number of changes.</param>
+    /// <param name="First">The position of the first change.</param>
+    /// <param name="Further">The positions of the other changes, or null if there are none.</param>
+    /// <param name="Bytes">The total size of the changes' keys and values.</param>
+    /// <param name="PageBytes">The size of the changes as it counts toward the page limit.</param>
     /// <param name="NextOffset">See <see cref="WatchBatch.Offset"/>.</param>
-    /// <param name="End">The position behind the revision, if that is complete.</param>
+    /// <param name="End">The position after the revision's last change, if the batch completes the revision.</param>
     private record struct Matching(int Count, int First, List<int>? Further, int Bytes, long PageBytes, int NextOffset, int End);
 }

@@ -2,10 +2,12 @@ using System.Runtime.CompilerServices;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>Resizes the arrays of a slab. A reader may have the old array or the new one: both hold all that was published, at the same places.</summary>
+/// <summary>
+/// Resizes the arrays of a slab. A reader may use either the old array or the new one, because both hold all published data at the same positions.
+/// </summary>
 internal static class Column
 {
-    /// <summary>An array with less than this share unused is not worth a copy.</summary>
+    /// <summary>An array is trimmed only if its unused part exceeds its length divided by this number.</summary>
     private const int UnusedShare = 16;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -1,8 +1,10 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>A version with its value. What it hands to a caller is a copy, because a caller that kept a part of a slab would keep all of the slab in memory.</summary>
+/// <summary>
+/// A version together with its value. Callers are given copies, because a caller that kept part of a slab would keep the whole slab in memory.
+/// </summary>
 /// <param name="Row">The version.</param>
-/// <param name="Value">Never changes. Empty also where the caller has asked for keys only.</param>
+/// <param name="Value">The value, which never changes. It is also empty if the caller asked for keys only.</param>
 internal readonly record struct LoadedRow(Row Row, ReadOnlyMemory<byte> Value)
 {
     public ulong ComputeDigest() => Row.Facts.Digest(Row.KeyBytes, Value.Span);
@@ -13,7 +15,7 @@ internal readonly record struct LoadedRow(Row Row, ReadOnlyMemory<byte> Value)
 
     public KeyValueRecord ToRecord() => ToRecord(Row, Value);
 
-    /// <summary>Copies the key, and the value behind it. A large value has an array of its own already, and stays there.</summary>
+    /// <summary>Copies the key and the value into one array. A large value already has its own array, and is not copied.</summary>
     private static byte[] Copy(in Row row, ref ReadOnlyMemory<byte> value)
     {
         if (value.Length >= SlabValues.LargeBytesMin) return row.KeyBytes.ToArray();

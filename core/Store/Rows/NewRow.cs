@@ -2,21 +2,23 @@ using System.Runtime.InteropServices;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>A version on its way into a slab.</summary>
+/// <summary>A version that is about to be added to a slab.</summary>
 internal ref struct NewRow
 {
-    /// <summary>What the array of a large value may have beside the key and the value: enough for the headers of a put.</summary>
+    /// <summary>The extra bytes that the array of a large value may contain besides the key and the value: enough for the headers of a put.</summary>
     private const int SlackBytesMax = 48;
 
-    /// <summary>It may also have this share of the value: enough for the condition and the other branch of a transaction.</summary>
+    /// <summary>
+    /// The array may also contain extra bytes up to the value's length divided by this number: enough for the condition and the other branch of a transaction.
+    /// </summary>
     private const int SlackShare = 16;
 
     public ReadOnlySpan<byte> Key;
 
-    /// <summary>Empty for a long value that is in a page already.</summary>
+    /// <summary>The value, which is empty for a long value that is already in a page.</summary>
     public ReadOnlySpan<byte> Value;
 
-    /// <summary>Bytes that never change, in which the value may lie. The value then needs no copy.</summary>
+    /// <summary>Immutable bytes that may contain the value. If they do, the value need not be copied.</summary>
     public ReadOnlyMemory<byte> Source;
 
     public int ValueLength;
@@ -39,7 +41,7 @@ internal ref struct NewRow
         (ValueLength, Facts, Step, Digest) = (value.Length, facts, step, facts.Digest(key, value));
     }
 
-    /// <param name="paged">From a page's summary.</param>
+    /// <param name="paged">A row from a page's summary.</param>
     public NewRow(scoped in Row paged)
     {
         Key = paged.Key.Span;
@@ -47,7 +49,9 @@ internal ref struct NewRow
         (ValueLength, Facts, Step, Digest) = (paged.ValueLength, paged.Facts, paged.Step, paged.Digest);
     }
 
-    /// <returns>Empty: the value has to be copied. A large one is shared only if its array holds little else.</returns>
+    /// <returns>
+    /// The value as a slice of <see cref="Source"/>, or empty if it has to be copied. A large value is shared only if its array contains little else.
+    /// </returns>
     public readonly ReadOnlyMemory<byte> ValueInSource() =>
         Source.Span.Overlaps(Value, out int start)
         && (Value.Length < SlabValues.LargeBytesMin || (MemoryMarshal.TryGetArray(Source, out ArraySegment<byte> part) && HoldsLittleElse(part.Array!)))

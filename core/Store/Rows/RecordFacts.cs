@@ -2,14 +2,14 @@ using System.Runtime.CompilerServices;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>What a version has beside key and value. A tombstone has only its <paramref name="ModifyRevision"/>.</summary>
+/// <summary>The metadata of a version: everything except its key and value. A tombstone has only its <paramref name="ModifyRevision"/>.</summary>
 internal readonly record struct RecordFacts(long CreateRevision, long ModifyRevision, long Version, long Lease)
 {
     public static RecordFacts OfTombstone(long revision) => new(0, revision, 0, 0);
 
-    /// <summary>Of the put that follows this version. The default stands for a key that does not exist.</summary>
-    /// <param name="revision">Of the put.</param>
-    /// <param name="lease">0: none.</param>
+    /// <summary>Returns the metadata for a put that follows this version. The default instance represents a key that does not exist.</summary>
+    /// <param name="revision">The revision of the put.</param>
+    /// <param name="lease">The lease ID, or 0 for no lease.</param>
     public RecordFacts Next(long revision, long lease) => new(Version == 0 ? revision : CreateRevision, revision, Version + 1, lease);
 
     public ulong Digest(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
@@ -19,7 +19,7 @@ internal readonly record struct RecordFacts(long CreateRevision, long ModifyRevi
         return hash.Value();
     }
 
-    /// <summary>A record without a lease has the digest that it has at feature level 0.1.</summary>
+    /// <summary>Adds a record to a hash. A record without a lease has the same digest as at feature level 0.1.</summary>
     public void AddTo(ref StateHash hash, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         hash.Add(key);

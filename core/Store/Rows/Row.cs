@@ -5,29 +5,32 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// One version of a key, decoded from its bytes. These are the same in a <see cref="Slab"/> and in a page's summary (docs/internals/snapshot-format.md), but
-/// a slab adds a link to the key's previous version. A short value is part of the row. In place of a long value the row has the version's digest.
+/// One version of a key, decoded from its bytes. The encoding is the same in a <see cref="Slab"/> and in a page's summary (docs/internals/snapshot-format.md),
+/// except that a slab adds a link to the key's previous version. A short value is part of the row. Instead of a long value, the row contains the version's
+/// digest.
 /// </summary>
-/// <remarks>A row keeps its whole slab in memory, so it is for the length of a read. Callers get copies: see <see cref="LoadedRow"/>.</remarks>
+/// <remarks>A row keeps its whole slab in memory, so hold it only for the duration of a read. Callers get copies; see <see cref="LoadedRow"/>.</remarks>
 internal readonly struct Row
 {
-    /// <summary>A value up to this length is short: its digest and its place in a page would take as much.</summary>
+    /// <summary>The maximum length of a short value. Storing its digest and its location in a page would take as much space as the value itself.</summary>
     public const int ShortValueBytesMax = 32;
 
-    /// <summary>What a row takes beside its key: nine numbers, and a short value.</summary>
+    /// <summary>The maximum size of a row without its key: nine numbers and a short value.</summary>
     public const int OverheadBytesMax = (9 * 10) + ShortValueBytesMax;
 
     private readonly byte[] _bytes;
     private readonly int _start, _keyStart, _end;
 
-    /// <summary>0: no previous version. Else twice the distance to its address, plus 1 if it is a tombstone.</summary>
+    /// <summary>Twice the distance to the previous version's address, plus 1 if that version is a tombstone. It is 0 if there is no previous version.</summary>
     private readonly long _link;
 
-    /// <param name="bytes">Have the row.</param>
-    /// <param name="start">Of the row.</param>
-    /// <param name="address">Of the version.</param>
-    /// <param name="slab">Null: the bytes are a summary, and <see cref="IsValid"/> has to be asked.</param>
-    /// <param name="slot">In the slab.</param>
+    /// <param name="bytes">The bytes that contain the row.</param>
+    /// <param name="start">The offset of the row.</param>
+    /// <param name="address">The address of the version.</param>
+    /// <param name="slab">
+    /// The slab that contains the row, or null if the bytes are a page's summary. In that case, the caller must check <see cref="IsValid"/>.
+    /// </param>
+    /// <param name="slot">The row's slot in the slab.</param>
     public Row(byte[] bytes, int start, long address, Slab? slab = null, int slot = 0)
     {
         (_bytes, _start, Address, Slab, Slot) = (bytes, start, address, slab, slot);
@@ -45,17 +48,19 @@ internal readonly struct Row
         if (slab is not null) _link = ReadNumber(bytes, ref at);
     }
 
-    /// <summary>The number of the version in its store, from 1. It stays when the row moves to another slab or page, and is not replicated.</summary>
+    /// <summary>
+    /// The number of the version in its store, starting at 1. It does not change when the row moves to another slab or page, and is not replicated.
+    /// </summary>
     public long Address { get; }
 
-    /// <summary>Null: the row is from a page's summary.</summary>
+    /// <summary>The slab that contains the row, or null if the row is from a page's summary.</summary>
     public Slab? Slab { get; }
 
     public int Slot { get; }
 
     public RecordFacts Facts { get; }
 
-    /// <summary>The step of the transaction that made it, which orders the changes of one revision.</summary>
+    /// <summary>The transaction step that created the version. It orders the changes within one revision.</summary>
     public int Step { get; }
 
     public int KeyLength { get; }
@@ -72,39 +77,39 @@ internal readonly struct Row
 
     public ReadOnlySpan<byte> KeyBytes => _bytes.AsSpan(_keyStart, KeyLength);
 
-    /// <summary>Points into the slab, so it is not for keeping.</summary>
+    /// <summary>The key. It references the slab, so do not keep it.</summary>
     public ReadOnlyMemory<byte> Key => _bytes.AsMemory(_keyStart, KeyLength);
 
-    /// <summary>The key was deleted at <see cref="ModifyRevision"/>. Only history holds tombstones.</summary>
+    /// <summary>Whether the row records that the key was deleted at <see cref="ModifyRevision"/>. Only history holds tombstones.</summary>
     public bool IsTombstone => Version == 0;
 
     public bool HasLongValue => ValueLength > ShortValueBytesMax;
 
-    /// <summary>Of the key's version before this one, which may be a tombstone, and may have been compacted; 0: there was none.</summary>
+    /// <summary>The address of the key's previous version, or 0 if there was none. That version may be a tombstone, and may have been compacted.</summary>
     public long PreviousAddress => _link == 0 ? 0 : Address - (_link >> 1);
 
-    /// <summary>Of the live version that this one has replaced or deleted; 0: the key did not exist.</summary>
+    /// <summary>The address of the live version that this one replaced or deleted, or 0 if the key did not exist.</summary>
     public long ReplacedAddress => (_link & 1) == 0 ? PreviousAddress : 0;
 
-    /// <summary>As a page's summary has it.</summary>
+    /// <summary>The row as it is encoded in a page's summary.</summary>
     public ReadOnlySpan<byte> Encoded => _bytes.AsSpan(_start, _end - _start);
 
-    /// <summary>As a slab has it.</summary>
+    /// <summary>The row as it is encoded in a slab.</summary>
     public ReadOnlySpan<byte> EncodedWithLink => _bytes.AsSpan(_start, _end - _start + FieldWriter.BytesOf(_link));
 
-    /// <summary>Whether the bytes of a summary were a row. If not, no other member has a meaning.</summary>
+    /// <summary>Whether the bytes from a page's summary are a valid row. If not, the other members are meaningless.</summary>
     public bool IsValid => _end <= _bytes.Length && ValueLength < int.MaxValue
         && ModifyRevision >= 1 && Version >= 0 && CreateRevision >= 0 && CreateRevision <= ModifyRevision && Step <= StoreLimits.PartsCeiling;
 
-    /// <summary>The digest of the version with its value, without a look at a long value.</summary>
+    /// <summary>The digest of the version, including its value. A long value does not have to be read for it.</summary>
     public ulong Digest => HasLongValue ? BinaryPrimitives.ReadUInt64LittleEndian(Tail.Span) : Facts.Digest(KeyBytes, Tail.Span);
 
-    /// <summary>The short value, or the digest.</summary>
+    /// <summary>The value if it is short, and otherwise the digest.</summary>
     public ReadOnlyMemory<byte> Tail => _bytes.AsMemory(_end - TailLength, TailLength);
 
     private int TailLength => HasLongValue ? sizeof(ulong) : ValueLength;
 
-    /// <summary>The key of the row at a place, which is all that a search needs.</summary>
+    /// <summary>Returns the key of the row at an offset, without decoding the rest, which a search does not need.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ReadOnlySpan<byte> KeyAt(byte[] bytes, int start)
     {
@@ -113,10 +118,10 @@ internal readonly struct Row
     }
 
     /// <summary>Writes a row for a slab.</summary>
-    /// <param name="bytes">Have space for the key and <see cref="OverheadBytesMax"/>.</param>
-    /// <param name="row">What to write.</param>
-    /// <param name="address">Of the new row.</param>
-    /// <returns>Its length.</returns>
+    /// <param name="bytes">The destination, which must have space for the key plus <see cref="OverheadBytesMax"/> bytes.</param>
+    /// <param name="row">The version to write.</param>
+    /// <param name="address">The address of the new row.</param>
+    /// <returns>The length of the row.</returns>
     public static int Write(Span<byte> bytes, in NewRow row, long address)
     {
         int at = 0;
@@ -134,7 +139,7 @@ internal readonly struct Row
         return at;
     }
 
-    /// <returns>False: the value is long, and its slab does not have it.</returns>
+    /// <returns>False if the value is long and is not in the row's slab.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool TryGetValue(out ReadOnlyMemory<byte> value)
     {
@@ -142,15 +147,19 @@ internal readonly struct Row
         return value.Length == ValueLength;
     }
 
-    /// <summary>For rows of different stores, whose addresses say nothing.</summary>
+    /// <summary>
+    /// Returns true if two rows are the same version of the same key. Use it for rows of different stores, whose addresses cannot be compared.
+    /// </summary>
     public bool IsSameVersion(in Row other) => ModifyRevision == other.ModifyRevision && KeyBytes.SequenceEqual(other.KeyBytes);
 
-    /// <summary>For an encoder that is done with the entry at once: it points into the slab.</summary>
+    /// <summary>Returns an entry that references the slab without copying. Use it only for an encoder that is done with the entry immediately.</summary>
     public KeyValueEntry BorrowEntry(ReadOnlyMemory<byte> value = default) => Facts.ToEntry(Key, value);
 
     public override string ToString() => $"{KeyLength}-byte key, version {Version}, revisions {CreateRevision}..{ModifyRevision}";
 
-    /// <summary>Past the end of the bytes it gives 0 and still moves on, so a row that is cut is found at its end.</summary>
+    /// <summary>
+    /// Reads a variable-length integer. Past the end of the array, it reads zeros and still advances, so a truncated row is detected by its end offset.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static long ReadNumber(byte[] bytes, ref int at)
     {

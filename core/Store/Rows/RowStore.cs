@@ -4,29 +4,34 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// The slabs on the writer's side. New versions go to the last slab. A slab with many dead rows is cleaned: its survivors are copied to a new slab, and the garbage
-/// collector frees the old one when no view has it any more. Nothing here changes a reply, a digest or a snapshot.
+/// Holds the slabs for the writer. New versions go to the last slab. A slab with many dead rows is cleaned: its live rows are copied to a new slab, and the
+/// garbage collector frees the old one once no view references it. Nothing here affects a reply, a digest or a snapshot.
 /// </summary>
-/// <param name="rowsMax">Of one slab.</param>
-/// <param name="place">Of the long values.</param>
-/// <param name="limits">Of one cleaning.</param>
+/// <param name="rowsMax">The maximum number of rows in one slab.</param>
+/// <param name="place">Where long values are stored.</param>
+/// <param name="limits">The limits on the work of one cleaning.</param>
 internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits = default)
 {
-    /// <summary>One cleaning copies so many bytes, and more in proportion to what has died, so that it keeps up with any compaction.</summary>
+    /// <summary>
+    /// One cleaning copies a fixed number of bytes, plus an amount proportional to the bytes dropped since the last cleaning, so that it keeps up with any
+    /// compaction.
+    /// </summary>
     private const int StepBytes = 1 << 20, StepBytesPerDeadByte = 4;
 
-    /// <summary>Cleaning copies the table, so it waits until it frees so many bytes for each slab there.</summary>
+    /// <summary>Cleaning copies the slab table, so it waits until it can free this many bytes for each slab in the table.</summary>
     private const int WorthwhileBytesPerSlab = 64;
 
-    /// <summary>A neighbour up to this size is merged into a slab that is cleaned, or slabs would dwindle to a row each.</summary>
+    /// <summary>A neighbor up to this size is merged with a slab that is being cleaned. Otherwise, slabs would shrink to one row each.</summary>
     private const int SmallBytesMax = 4 << 10;
 
-    /// <summary>The memory budget charges a version at least this much more than it takes. So a slab may keep this many dead bytes for each live row.</summary>
+    /// <summary>
+    /// The memory budget charges each version at least this many bytes more than it uses, so a slab may keep this many dead bytes for each live row.
+    /// </summary>
     private const int PaidBytesPerRow = 64;
 
     private readonly List<Slab> _due = [];
 
-    /// <summary>For values that come from no entry, such as those of a snapshot.</summary>
+    /// <summary>Holds copies of values that do not come from a log entry, such as those from a snapshot.</summary>
     private readonly PayloadSlabs _copies = new();
 
     private Slab? _open;
@@ -37,7 +42,7 @@ internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits 
 
     public SlabTable Table { get; private set; } = SlabTable.Empty;
 
-    /// <summary>Of the next version. A checkpoint that is being loaded skips the addresses of its dead versions.</summary>
+    /// <summary>The address of the next version. Loading a checkpoint skips the addresses of its dead versions.</summary>
     public long NextAddress
     {
         get;
@@ -48,7 +53,7 @@ internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits 
         }
     } = 1;
 
-    /// <summary>Counts the bytes of all slabs that have left the table.</summary>
+    /// <summary>The cumulative size of all slabs that have been removed from the table.</summary>
     public long RetiredBytes { get; private set; }
 
     public bool NeedsCleaning => _due.Count > 0;
@@ -64,7 +69,7 @@ internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits 
         return address;
     }
 
-    /// <param name="row">Found in <see cref="Table"/> since the last cleaning.</param>
+    /// <param name="row">A row that was looked up in <see cref="Table"/> after the last cleaning.</param>
     public void Drop(in Row row)
     {
         Slab slab = row.Slab!;
@@ -76,13 +81,13 @@ internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits 
         else if (slab != _open && IsSparse(slab)) MarkDue(slab, slab.DeadBytes);
     }
 
-    /// <summary>Ends the last slab, which is neither cleaned nor evicted before that.</summary>
+    /// <summary>Closes the last slab to new rows. A slab is neither cleaned nor evicted until it is sealed.</summary>
     public void Seal()
     {
         if (_open is not { } slab) return;
         slab.Seal(sharesValues: place == ValuePlace.SlabsUntilEvicted);
 
-        // A little more than this slab has taken, so that under a steady load the next one neither grows nor is trimmed.
+        // Size the next slab slightly larger than this one, so that under a steady load it neither grows nor is trimmed.
         (int rows, int rowBytes) = slab.Size;
         (_open, _expected) = (null, new SlabSize(Padded(rows), Padded(Math.Min(rowBytes, Slab.RowBytesMax)) + Row.OverheadBytesMax));
         if (IsSparse(slab)) MarkDue(slab, slab.DeadBytes);
@@ -91,7 +96,7 @@ internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits 
     }
 
     /// <summary>Frees the long values of all slabs that end at or before an address.</summary>
-    /// <param name="address">Every live version below it is in a durable page.</param>
+    /// <param name="address">An address below which every live version is in a durable page.</param>
     public void EvictBelow(long address)
     {
         if (address <= _evictedBelow) return;
@@ -99,7 +104,8 @@ internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits 
         {
             if (slab == _open || slab.EndAddress > address) break;
 
-            // A version that died before its page was written is on no disk. Views that show it keep the old slab, and the newest state gets a new one.
+            // A version that was dropped before its page was written is not on disk. Views that contain it keep the old slab, and the newest state gets a new
+            // one.
             if (slab.DeadCount == 0) slab.EvictValues();
             else if (slab.HasValues) MarkDue(slab, slab.Bytes);
         }
@@ -107,8 +113,10 @@ internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits 
         _evictedBelow = address;
     }
 
-    /// <summary>Cleans some of the slabs that are due. Rows that were found before must not be dropped afterwards.</summary>
-    /// <param name="isThorough">Even a small gain is worth a copy of the table.</param>
+    /// <summary>
+    /// Cleans some of the slabs that are marked for cleaning. Rows that were looked up before this call must not be passed to <see cref="Drop"/> afterward.
+    /// </summary>
+    /// <param name="isThorough">True to clean even if the gain is small compared with the cost of copying the table.</param>
     public void Clean(bool isThorough = false)
     {
         if (_due.Count == 0 || (!isThorough && _dueBytes < (long)Table.Slabs.Length * WorthwhileBytesPerSlab)) return;
@@ -135,7 +143,10 @@ internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits 
         if (_due.Count == 0) _dueBytes = 0;
     }
 
-    /// <summary>A slab of small rows may be half dead. Where values make up most of it, a fifth.</summary>
+    /// <summary>
+    /// Returns true if a slab has enough dead bytes to be cleaned. A slab of small rows may be up to half dead, and a slab that consists mostly of values up to
+    /// about a fifth.
+    /// </summary>
     private static bool IsSparse(Slab slab) =>
         slab.DeadBytes > (slab.LiveColumnBytes / 4) + Math.Min(slab.LiveColumnBytes / 4 * 3, (slab.Count - slab.DeadCount) * PaidBytesPerRow);
 
@@ -168,7 +179,7 @@ internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits 
         return copies;
     }
 
-    /// <summary>Estimates what the next copy gets of these slabs, as if all rows of a slab had one size.</summary>
+    /// <summary>Estimates the size of the next slab that is copied from these slabs, assuming that all rows in a slab have the same size.</summary>
     private SlabSize SizeOfCopy(ReadOnlySpan<Slab> sources)
     {
         (long rows, long rowBytes) = (0, 0);

@@ -4,26 +4,26 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>The numbers that describe how much a slab holds.</summary>
-/// <param name="Rows">How many.</param>
-/// <param name="RowBytes">Of the rows.</param>
+/// <summary>Describes how much a slab holds.</summary>
+/// <param name="Rows">The number of rows.</param>
+/// <param name="RowBytes">The total size of the rows.</param>
 internal readonly record struct SlabSize(int Rows, int RowBytes);
 
 /// <summary>
-/// Some hundred versions in order of address, in a few arrays, so that the garbage collector has little to move or trace. Rows are added at
-/// the end and never change. The writer's thread adds rows and marks dead ones; any thread reads those that its state has.
+/// Holds a few hundred versions in address order, in a few arrays, so that the garbage collector has little to move or trace. Rows are appended and never
+/// change. The writer's thread adds rows and marks dead ones. Any thread may read the rows that belong to its state.
 /// </summary>
-/// <param name="firstAddress">Of its first row.</param>
-/// <param name="expected">What it has space for at first.</param>
+/// <param name="firstAddress">The address of the first row.</param>
+/// <param name="expected">The initial capacity.</param>
 internal sealed class Slab(long firstAddress, SlabSize expected)
 {
-    /// <summary>A slab is full at so many bytes of rows, so a row's start fits 16 bits.</summary>
+    /// <summary>The total row size at which a slab is full. It keeps a row's offset within 16 bits.</summary>
     public const int RowBytesMax = 60 << 10;
 
-    /// <summary>From the start of the object to the end of the fields that a lookup reads.</summary>
+    /// <summary>The number of bytes from the start of the object to the end of the fields that a lookup reads.</summary>
     public const int LookupBytes = 96;
 
-    /// <summary>Values are evicted and cleaned by the slab, so a slab must not hold too many.</summary>
+    /// <summary>The total value size at which a slab is full. Values are evicted and cleaned one slab at a time, so a slab must not hold too many.</summary>
     private const int ValueBytesMax = 256 << 10;
 
     private const int UsualRowBytes = 48;
@@ -31,7 +31,7 @@ internal sealed class Slab(long firstAddress, SlabSize expected)
     private byte[] _rows = new byte[expected.RowBytes];
     private ushort[] _starts = new ushort[expected.Rows];
 
-    /// <summary>By slot, the distance of its address from the first; null: the addresses have no gaps.</summary>
+    /// <summary>The distance of each slot's address from the first address, or null if the addresses have no gaps.</summary>
     private uint[]? _distances;
 
     private volatile SlabValues? _values;
@@ -42,26 +42,26 @@ internal sealed class Slab(long firstAddress, SlabSize expected)
 
     public long FirstAddress => firstAddress;
 
-    /// <summary>Behind its last row.</summary>
+    /// <summary>The address after the last row.</summary>
     public long EndAddress => Count == 0 ? firstAddress : AddressOf(Count - 1) + 1;
 
     public int Count { get; private set; }
 
     public int DeadCount { get; private set; }
 
-    /// <summary>It waits to be cleaned.</summary>
+    /// <summary>Whether the slab is waiting to be cleaned.</summary>
     public bool IsDue { get; set; }
 
     public bool HasValues => _values is not null;
 
     public SlabSize Size => new(Count, _rowBytes);
 
-    /// <summary>Of its rows and values, dead ones too.</summary>
+    /// <summary>The size of the rows and values, including dead ones.</summary>
     public long Bytes => _rowBytes + (_values is { } values ? values.SmallBytes + values.LargeBytes : 0);
 
     public long DeadBytes => _deadColumnBytes + _deadLargeBytes;
 
-    /// <summary>What cleaning has to copy. Large values move without a copy.</summary>
+    /// <summary>The number of bytes that cleaning has to copy. Large values are moved without copying.</summary>
     public int LiveColumnBytes => _rowBytes + (_values?.SmallBytes ?? 0) - _deadColumnBytes;
 
     private SlabValues Values => _values ??= new SlabValues(expected.Rows);
@@ -70,7 +70,7 @@ internal sealed class Slab(long firstAddress, SlabSize expected)
 
     public bool Reaches(long address) => address - firstAddress <= uint.MaxValue;
 
-    /// <returns>Below 0: the slab does not have that version.</returns>
+    /// <returns>The slot of the version, or a negative number if the slab does not contain it.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int SlotOf(long address) => _distances is { } distances ? Search(distances, address) : (ulong)(address - firstAddress) < (ulong)Count ? (int)(address - firstAddress) : -1;
 
@@ -82,7 +82,7 @@ internal sealed class Slab(long firstAddress, SlabSize expected)
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlySpan<byte> KeyAt(int slot) => Row.KeyAt(_rows, _starts[slot]);
 
-    /// <returns>Empty: the slab does not have the value.</returns>
+    /// <returns>The value, or empty if it is not in the slab.</returns>
     public ReadOnlyMemory<byte> ValueAt(int slot) => _values?.At(slot) ?? default;
 
     public void PrefetchStart(int slot) => Prefetch.Elements(_starts, slot, sizeof(ushort));
@@ -91,9 +91,9 @@ internal sealed class Slab(long firstAddress, SlabSize expected)
 
     public bool IsDead(int slot) => _dead is { } dead && slot < dead.Length && dead[slot];
 
-    /// <param name="address">Above all that the slab has. It may leave a gap only while no reader has the slab.</param>
+    /// <param name="address">An address above all those in the slab. It may leave a gap only while no reader has the slab.</param>
     /// <param name="row">The version.</param>
-    /// <param name="copies">Takes a long value that does not lie in the row's source. Null: the slab keeps no long value.</param>
+    /// <param name="copies">Receives a copy of a long value that cannot be shared with the row's source. If null, the slab keeps no long values.</param>
     public void Add(long address, in NewRow row, PayloadSlabs? copies)
     {
         Column.Reserve(ref _rows, _rowBytes + row.Key.Length + Row.OverheadBytesMax);
@@ -116,8 +116,8 @@ internal sealed class Slab(long firstAddress, SlabSize expected)
         OnAdded(row.Address, encoded.Length);
     }
 
-    /// <summary>No row is added after this.</summary>
-    /// <param name="sharesValues">Its values may stay in the arrays that they came in, if that wastes little.</param>
+    /// <summary>Trims the slab to its content. No row may be added afterward.</summary>
+    /// <param name="sharesValues">True if the values may stay in their original arrays, provided that this wastes little memory.</param>
     public void Seal(bool sharesValues)
     {
         Column.Trim(ref _rows, _rowBytes);
@@ -127,7 +127,7 @@ internal sealed class Slab(long firstAddress, SlabSize expected)
         if (_values is { } values && (!sharesValues || values.IsWasteful)) values.Pack();
     }
 
-    /// <summary>The newest state has dropped a row of this slab. Older states may still read it.</summary>
+    /// <summary>Marks a row as dropped from the newest state. Older states may still read it.</summary>
     public void MarkDead(in Row row)
     {
         _dead ??= new BitArray(_starts.Length);
@@ -140,7 +140,7 @@ internal sealed class Slab(long firstAddress, SlabSize expected)
         _deadColumnBytes += row.EncodedWithLink.Length;
     }
 
-    /// <summary>Frees the long values, also for older states. So each of them must be in a page, which a dead one need not be.</summary>
+    /// <summary>Frees the long values, for older states too. Every value must therefore be in a page, which the value of a dead row may not be.</summary>
     public void EvictValues() => _values = null;
 
     private void OnAdded(long address, int rowBytes)
@@ -163,7 +163,10 @@ internal sealed class Slab(long firstAddress, SlabSize expected)
         Count++;
     }
 
-    /// <summary>Survivors are spread about evenly, so a guess and its neighbourhood spare most of a binary search's cache misses.</summary>
+    /// <summary>
+    /// Finds the slot of an address. The surviving rows are spread about evenly, so searching near an interpolated position avoids most of a binary search's
+    /// cache misses.
+    /// </summary>
     private int Search(uint[] distances, long address)
     {
         const int Reach = 16;

@@ -4,15 +4,15 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// The slabs of one state in order of address. It finds a version by its address, so a row can move to another slab without a change to the trees or to history.
-/// It never changes, and any thread may read it.
+/// The slabs of one state, in address order. Versions are looked up by address, so a row can move to another slab without any change to the trees or the
+/// history. Immutable, so any thread may read it.
 /// </summary>
 internal sealed class SlabTable
 {
-    /// <summary>After a cleaning so many slabs can be added without another copy.</summary>
+    /// <summary>The number of slabs that can be added after a cleaning without copying the table again.</summary>
     private const int SpareSlots = 16;
 
-    /// <summary>The arrays may be longer than the table: a table that only adds a slab shares them with the one before it.</summary>
+    /// <summary>The slabs. The arrays may be longer than the table, because a table that only appends a slab shares them with the previous table.</summary>
     private readonly Slab[] _slabs;
 
     private readonly long[] _firstAddresses;
@@ -24,19 +24,21 @@ internal sealed class SlabTable
 
     public ReadOnlySpan<Slab> Slabs => _slabs.AsSpan(0, _count);
 
-    /// <summary>A version that the state has.</summary>
+    /// <summary>Returns the version at an address, which must exist in this state.</summary>
     public Row this[long address]
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
         get => Locate(address, out int slot).RowAt(slot, address);
     }
 
-    /// <returns>Null: the version has been dropped, and cleaned away. One that has only been dropped is still found.</returns>
+    /// <returns>The version, or null if it has been dropped and then removed by cleaning. A version that has only been dropped is still found.</returns>
     public Row? Find(long address) => IndexOf(address) is >= 0 and var index && _slabs[index].SlotOf(address) is >= 0 and var slot ? _slabs[index].RowAt(slot, address) : null;
 
     public ReadOnlySpan<byte> KeyOf(long address) => Locate(address, out int slot).KeyAt(slot);
 
-    /// <summary>Brings rows into the cache. Each takes three loads that depend on another, so all rows take each step together, and their misses overlap.</summary>
+    /// <summary>
+    /// Prefetches rows into the CPU cache. Each row needs three dependent loads, so each load is issued for all rows together, and their cache misses overlap.
+    /// </summary>
     public void Prefetch(ReadOnlySpan<long> addresses)
     {
         Span<(int Index, int Slot)> places = stackalloc (int, int)[addresses.Length];
@@ -45,7 +47,7 @@ internal sealed class SlabTable
         foreach ((int index, int slot) in places) _slabs[index].PrefetchRow(slot);
     }
 
-    /// <returns>The last slab that begins at or before an address; -1: there is none.</returns>
+    /// <returns>The index of the last slab that begins at or before the address, or -1 if there is none.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int IndexOf(long address)
     {
@@ -54,7 +56,7 @@ internal sealed class SlabTable
         int low = 0;
         for (int length = _count; length > 1; length -= length >> 1)
         {
-            // Without a branch, which would be mispredicted every other time: the sign of the difference is the mask.
+            // The sign of the difference serves as a mask. This avoids a branch, which would be mispredicted half of the time.
             int half = length >> 1;
             low += half & ~(int)((address - firstAddresses[low + half]) >> 63);
         }
@@ -62,7 +64,7 @@ internal sealed class SlabTable
         return low;
     }
 
-    /// <summary>Only the newest table may be added to.</summary>
+    /// <summary>Returns a table with one more slab. Call it only on the newest table.</summary>
     public SlabTable Append(Slab slab)
     {
         (Slab[] slabs, long[] firstAddresses) = (_slabs, _firstAddresses);
@@ -72,7 +74,9 @@ internal sealed class SlabTable
         return new SlabTable(slabs, firstAddresses, _count + 1);
     }
 
-    /// <param name="runs">In order: the slabs from <c>First</c> up to <c>End</c> give way to <c>Slabs</c>.</param>
+    /// <param name="runs">
+    /// The replacements, in order. In each one, the slabs from <c>First</c> up to but excluding <c>End</c> are replaced by <c>Slabs</c>.
+    /// </param>
     public SlabTable Replace(List<(int First, int End, List<Slab> Slabs)> runs)
     {
         int count = _count + runs.Sum(static run => run.Slabs.Count - (run.End - run.First));
@@ -88,7 +92,10 @@ internal sealed class SlabTable
         return new SlabTable(slabs, firstAddresses, count);
     }
 
-    /// <summary>The memory that this table keeps alive and a later one does not. That includes the slabs that were added to its arrays after it. The writer's thread.</summary>
+    /// <summary>
+    /// Returns the memory that this table keeps alive and a later table does not, including slabs that were later appended to this table's arrays. Call it only
+    /// on the writer's thread.
+    /// </summary>
     public long BytesNotIn(SlabTable later)
     {
         if (_slabs == later._slabs) return 0;

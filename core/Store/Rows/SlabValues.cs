@@ -4,42 +4,47 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// The long values of one <see cref="Slab"/>. They are apart from the rows, so that a paged store can evict them together. A new value stays where it is, in the
-/// log's payload, until the slab is packed. One thread adds, and any reads.
+/// The long values of one <see cref="Slab"/>. They are kept apart from the rows, so that a paged store can evict them together. A new value stays in the log
+/// entry's payload until the slab is packed. One thread adds values, and any thread may read them.
 /// </summary>
-/// <param name="slots">To have space for at first.</param>
+/// <param name="slots">The initial capacity.</param>
 internal sealed class SlabValues(int slots)
 {
-    /// <summary>A value of this length has an array of its own. One object for so many bytes costs the collector little, and the log and callers can share it.</summary>
+    /// <summary>
+    /// The length from which a value has its own array. One object for that many bytes costs the garbage collector little, and the log and callers can share
+    /// it.
+    /// </summary>
     public const int LargeBytesMin = PayloadSlabs.OwnArrayBytesMin;
 
-    /// <summary>A slab that is being filled may keep so many bytes of the log alive, however few values it has.</summary>
+    /// <summary>The number of bytes of the log that a slab may keep alive while it is being filled, however few values it has.</summary>
     private const int LooseBytesMax = 256 << 10;
 
-    /// <summary>By slot; empty: the value is not here.</summary>
+    /// <summary>The values by slot. An element is empty if the value is not stored here.</summary>
     private ReadOnlyMemory<byte>[] _values = new ReadOnlyMemory<byte>[slots];
 
     private byte[]? _lastArray;
 
-    /// <summary>Of the whole arrays that the small values lie in.</summary>
+    /// <summary>The total length of the arrays that contain the small values.</summary>
     private long _arrayBytes;
 
-    /// <summary>Of the values that are not large.</summary>
+    /// <summary>The total size of the values that are not large.</summary>
     public int SmallBytes { get; private set; }
 
     public long LargeBytes { get; private set; }
 
-    /// <summary>The log's arrays hold more beside these values than the values themselves, so sharing them costs more memory than it spares.</summary>
+    /// <summary>
+    /// Whether the log's arrays are more than twice the size of the small values in them, so that sharing them costs more memory than it saves.
+    /// </summary>
     public bool IsWasteful => _arrayBytes > 2L * SmallBytes;
 
-    /// <summary>So wasteful that packing cannot wait until the slab is full.</summary>
+    /// <summary>Whether so much memory is wasted that packing cannot wait until the slab is full.</summary>
     public bool IsLoose => _arrayBytes > (2L * SmallBytes) + LooseBytesMax;
 
-    /// <returns>Empty: the value is not here.</returns>
+    /// <returns>The value, or empty if it is not stored here.</returns>
     public ReadOnlyMemory<byte> At(int slot) => _values is var values && slot < values.Length ? values[slot] : default;
 
-    /// <param name="slot">Above all that were added before.</param>
-    /// <param name="value">Long, and never changes.</param>
+    /// <param name="slot">A slot above all slots that were added before.</param>
+    /// <param name="value">A long value, whose bytes must never change.</param>
     public void Add(int slot, ReadOnlyMemory<byte> value)
     {
         Column.Reserve(ref _values, slot + 1);
@@ -67,7 +72,7 @@ internal sealed class SlabValues(int slots)
             end += value.Length;
         }
 
-        // A reader would see half of an element that was changed in place.
+        // Replace the whole array, because a reader could see a torn element if it were changed in place.
         Volatile.Write(ref _values, values);
         (_lastArray, _arrayBytes) = (null, SmallBytes);
     }

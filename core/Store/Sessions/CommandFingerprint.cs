@@ -3,7 +3,10 @@ using System.Numerics;
 
 namespace DEngine.Core.StateMachine.Sessions;
 
-/// <summary>Tells a retry from another command under the same sequence (BUGS X7): length and CRC32C. Guards against mistakes, not against intent.</summary>
+/// <summary>
+/// The length and CRC32C of a command, which distinguish a retry from a different command with the same sequence number (BUGS X7). This protects against
+/// accidents, not against deliberate collisions.
+/// </summary>
 internal readonly record struct CommandFingerprint(int Length, uint Crc32C)
 {
     internal static CommandFingerprint Of(ReadOnlySpan<byte> command)

@@ -3,7 +3,10 @@ using System.Buffers.Binary;
 
 namespace DEngine.Core.StateMachine.Sessions;
 
-/// <content>Replies in a snapshot: u64 sequence, i32 and u32 of the command's fingerprint, i32 length, the reply. In order of sequence.</content>
+/// <content>
+/// The snapshot encoding of replies, in order of sequence number. Each has a u64 sequence number, the i32 and u32 of the command's fingerprint, an i32 length,
+/// and the reply.
+/// </content>
 internal sealed partial class RememberedReplies
 {
     private const int ReplyHeaderBytes = 8 + 4 + 4 + 4;
@@ -22,7 +25,7 @@ internal sealed partial class RememberedReplies
         }
     }
 
-    /// <summary>Writes all replies; how many bytes that were.</summary>
+    /// <summary>Writes all replies, and returns the number of bytes written.</summary>
     internal long Write(IBufferWriter<byte> output)
     {
         long written = 0;
@@ -43,7 +46,9 @@ internal sealed partial class RememberedReplies
         return written;
     }
 
-    /// <summary>Takes in one reply and moves <paramref name="piece"/> behind it; false when that is none that can be remembered here.</summary>
+    /// <summary>
+    /// Reads one reply and advances <paramref name="piece"/> past it. Returns false if the reply is malformed, outside the window or a duplicate.
+    /// </summary>
     internal bool TryRead(ref ReadOnlySpan<byte> piece)
     {
         if (piece.Length < ReplyHeaderBytes) return false;

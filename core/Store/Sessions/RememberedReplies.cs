@@ -3,23 +3,25 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Sessions;
 
 /// <summary>
-/// The replies that one session may still be asked for: a ring with the slot of a sequence at its remainder by the ring's size. All remembered sequences lie in
-/// <c>[AcknowledgedBelow, AcknowledgedBelow + ring size)</c>, so no two share a slot. The ring starts small and doubles up to the window.
+/// Holds the replies that one session may still ask for, in a ring that is indexed by the sequence number modulo the ring size. All remembered sequence numbers
+/// are in <c>[AcknowledgedBelow, AcknowledgedBelow + ring size)</c>, so no two share a slot. The ring starts small, and doubles until it covers the window.
 /// </summary>
-/// <param name="window">Most sequences from the first unacknowledged one on; 1 and up.</param>
+/// <param name="window">The maximum number of sequence numbers, counted from the first unacknowledged one. The minimum is 1.</param>
 internal sealed partial class RememberedReplies(int window)
 {
     private const int InitialSize = 4;
 
-    /// <summary>Reply arrays up to this size stay in their slot after use and serve its next reply, if that has the same length.</summary>
+    /// <summary>A reply array up to this size stays in its slot after use, and is reused for the slot's next reply if that has the same length.</summary>
     private const int ReusedReplyBytesMax = 64;
 
     private Slot[] _ring = [];
 
-    /// <summary>A capture holds this object too, and another thread may read it: it is never changed from here on, see <see cref="CopyForChange"/>.</summary>
+    /// <summary>
+    /// Whether a capture also references this object. Another thread may then read it, so it must never change again. See <see cref="CopyForChange"/>.
+    /// </summary>
     internal bool IsCaptured { get; set; }
 
-    /// <summary>Every sequence below this one is forgotten. From 1, never down.</summary>
+    /// <summary>The sequence number below which all replies are forgotten. It starts at 1 and never decreases.</summary>
     internal ulong AcknowledgedBelow { get; private set; } = 1;
 
     internal bool Fits(ulong sequence) => sequence >= AcknowledgedBelow && sequence - AcknowledgedBelow < (ulong)window;
@@ -34,7 +36,9 @@ internal sealed partial class RememberedReplies(int window)
         AcknowledgedBelow = below;
     }
 
-    /// <summary>The remembered command and reply of a sequence, if it has been applied and not acknowledged. Valid until the next change.</summary>
+    /// <summary>
+    /// Gets the command fingerprint and the reply for a sequence number that has been applied but not acknowledged. The reply is valid until the next change.
+    /// </summary>
     internal bool TryGet(ulong sequence, out CommandFingerprint command, out ReadOnlySpan<byte> reply)
     {
         Invariant.Holds(Fits(sequence), "only a sequence in the window is looked up", sequence, AcknowledgedBelow);
@@ -48,7 +52,7 @@ internal sealed partial class RememberedReplies(int window)
         return true;
     }
 
-    /// <summary>Remembers what a sequence was answered. Copies the reply.</summary>
+    /// <summary>Stores a copy of the reply for a sequence number.</summary>
     internal void Remember(ulong sequence, CommandFingerprint command, ReadOnlySpan<byte> reply)
     {
         Invariant.Holds(Fits(sequence) && !IsCaptured, "only a sequence in the window is remembered", sequence, AcknowledgedBelow);
@@ -62,7 +66,8 @@ internal sealed partial class RememberedReplies(int window)
     }
 
     /// <summary>
-    /// What a session goes on with when a capture holds this object. The replies themselves are shared, and a reply that a capture holds is never written over.
+    /// Returns a copy that a session can change while a capture holds this object. The reply arrays are shared, and one that a capture holds is never
+    /// overwritten.
     /// </summary>
     internal RememberedReplies CopyForChange()
     {
@@ -110,7 +115,7 @@ internal sealed partial class RememberedReplies(int window)
     {
         internal static readonly Slot Unused = new() { Reply = [] };
 
-        /// <summary>0: nothing is remembered here.</summary>
+        /// <summary>The sequence number, or 0 if the slot is empty.</summary>
         internal ulong Sequence;
         internal CommandFingerprint Command;
         internal byte[] Reply;

@@ -1,25 +1,25 @@
 namespace DEngine.Core.StateMachine.Sessions;
 
-/// <summary>One client's session, and a link in the table's list by last use.</summary>
+/// <summary>One client's session. It is also a node in the session table's list, which is ordered by last use.</summary>
 internal sealed class Session(ulong id, int window)
 {
-    /// <summary>Made of the position of the entry that opened it and of the branch of history that this was on.</summary>
+    /// <summary>The session ID, which is derived from the position of the entry that opened the session and from the log's branch at that time.</summary>
     internal ulong Id { get; } = id;
 
-    /// <summary>The login of the user that has opened it; 0: none.</summary>
+    /// <summary>The login ID of the user that opened the session, or 0 if no user did.</summary>
     internal long Owner { get; set; }
 
-    /// <summary>To be read; changes go through <see cref="OwnReplies"/>.</summary>
+    /// <summary>The replies, for reading only. Use <see cref="OwnReplies"/> to change them.</summary>
     internal RememberedReplies Replies { get; private set; } = new(window);
 
-    /// <summary>The replies, to be changed: a capture keeps them as they were.</summary>
+    /// <summary>Returns the replies for changing. They are copied first if a capture holds them.</summary>
     internal RememberedReplies OwnReplies()
     {
         if (Replies.IsCaptured) Replies = Replies.CopyForChange();
         return Replies;
     }
 
-    /// <summary>Applied index of the newest entry that named this session.</summary>
+    /// <summary>The index of the newest applied entry that used this session.</summary>
     internal long LastUsedIndex { get; set; }
 
     internal Session? LessRecent { get; set; }

@@ -4,8 +4,8 @@ using System.Buffers.Binary;
 namespace DEngine.Core.StateMachine.Sessions;
 
 /// <summary>
-/// All sessions as they were at one instant. Made by the loop; written out by one other thread. Nothing in it is changed any more: a session that is used
-/// meanwhile goes on with a copy of its replies.
+/// All sessions as of one instant. The event loop creates the capture, and one other thread writes it out. Its content never changes: a session that is used in
+/// the meantime continues with a copy of its replies.
 /// </summary>
 internal sealed class SessionCapture(ulong branch, CapturedSession[] sessions, int pieceBytes)
 {
@@ -15,7 +15,7 @@ internal sealed class SessionCapture(ulong branch, CapturedSession[] sessions, i
     private bool _hasWrittenBranch = branch == 0 && sessions.Length == 0;
     private int _next;
 
-    /// <summary>Writes the next piece, of whole sessions; false, with nothing written, when there are no more.</summary>
+    /// <summary>Writes the next piece, which consists of whole sessions. Returns false, and writes nothing, if there are no more.</summary>
     internal bool WriteNext(IBufferWriter<byte> output)
     {
         if (_hasWrittenBranch && _next == sessions.Length) return false;
@@ -29,7 +29,7 @@ internal sealed class SessionCapture(ulong branch, CapturedSession[] sessions, i
 
         while (_next < sessions.Length && written < pieceBytes)
         {
-            // A captured session is let go of as soon as it is written.
+            // Release each captured session as soon as it is written.
             CapturedSession session = sessions[_next];
             sessions[_next++] = default;
             Span<byte> header = output.GetSpan(SessionHeaderBytes);

@@ -3,8 +3,9 @@ using System.Buffers.Binary;
 namespace DEngine.Core.StateMachine.Sessions;
 
 /// <content>
-/// Sessions in a snapshot: u64 branch of history; then, least recently used first and in pieces of whole sessions, u64 id, u64 last used index,
-/// u64 acknowledged below, u32 replies, then the replies (<see cref="RememberedReplies"/>). Little-endian. Without sessions and branch: nothing.
+/// The snapshot encoding of sessions, which is little-endian. A u64 branch is followed by the sessions, least recently used first, in pieces of whole sessions.
+/// Each session has a u64 ID, a u64 last used index, a u64 acknowledged-below sequence number, a u32 reply count, and the replies
+/// (<see cref="RememberedReplies"/>). Nothing is written if there are no sessions and the branch is 0.
 /// </content>
 internal sealed partial class SessionTable
 {
@@ -14,8 +15,8 @@ internal sealed partial class SessionTable
     private bool _hasReadBranch;
 
     /// <summary>
-    /// All sessions as they are now, to be written out by another thread. Costs a few bytes for each session, however many replies it remembers: those are
-    /// copied when they change, one session at a time.
+    /// Captures all sessions so that another thread can write them out. This costs a few bytes for each session, however many replies it remembers, because a
+    /// session's replies are copied only when they next change.
     /// </summary>
     internal SessionCapture Capture()
     {
@@ -30,8 +31,8 @@ internal sealed partial class SessionTable
         return new SessionCapture(_branch, sessions, _options.PieceBytes);
     }
 
-    /// <summary>Adds the sessions of a piece behind those that are there.</summary>
-    /// <exception cref="InvalidDataException">They make no sense, or are more than this node may have.</exception>
+    /// <summary>Adds the sessions in a piece after the existing ones.</summary>
+    /// <exception cref="InvalidDataException">The sessions are malformed, or exceed this node's limit.</exception>
     internal void ReadFrom(ReadOnlySpan<byte> piece)
     {
         if (!_hasReadBranch)

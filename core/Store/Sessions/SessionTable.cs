@@ -5,8 +5,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Sessions;
 
 /// <summary>
-/// The clients' sessions (Raft §8; thesis §6.3): part of the replicated state. Everything here is decided by the entries applied and their indices alone,
-/// so that every replica remembers, refuses and evicts the same. Loop thread only.
+/// The client sessions (Raft §8; thesis §6.3), which are part of the replicated state. Everything here depends only on the applied entries and their indexes,
+/// so all replicas remember, reject and evict the same things. Use it only on the event loop.
 /// </summary>
 internal sealed partial class SessionTable
 {
@@ -14,7 +14,8 @@ internal sealed partial class SessionTable
     private readonly SessionOptions _options;
 
     /// <summary>
-    /// Ends of a list in order of <see cref="Session.LastUsedIndex"/>. Indices only rise, so moving a used session to the end keeps it sorted.
+    /// The ends of a list that is ordered by <see cref="Session.LastUsedIndex"/>. Indexes only increase, so moving a used session to the end keeps the list
+    /// sorted.
     /// </summary>
     private Session? _leastRecent, _mostRecent;
     private ulong _branch;
@@ -30,17 +31,18 @@ internal sealed partial class SessionTable
     internal ulong Branch => _branch;
 
     /// <summary>
-    /// Index at which the least recently used session was last used; null without sessions. A session that is not known was last used before, if ever: it was
-    /// the least recent one when it went. Or it was closed, and then no caller waits for its commands.
+    /// The index at which the least recently used session was last used, or null if there are no sessions. An unknown session was last used before this index,
+    /// if ever, because it was the least recently used one when it was evicted. The exception is a session that was closed, and no caller waits for its
+    /// commands.
     /// </summary>
     internal long? LeastRecentUse => _leastRecent?.LastUsedIndex;
 
-    /// <summary>The log is on this branch of its history from here on (<see cref="HistoryId.Branch"/>).</summary>
+    /// <summary>Records the branch that the log is on from now on (<see cref="HistoryId.Branch"/>).</summary>
     internal void OnBranch(ulong branch) => _branch = branch;
 
     /// <summary>
-    /// Opens a session, at the cost of the least recently used one if there are as many as allowed. Its identity is made of where it was opened and of the
-    /// branch: an index alone is given out again after an accepted loss or a restore, and an old client's retry would meet another client's session (X5).
+    /// Opens a session, and evicts the least recently used one if the table is full. The ID is derived from the log position and the branch. An index alone is
+    /// reused after an accepted data loss or a restore, so an old client's retry could reach another client's session (X5).
     /// </summary>
     internal ulong Register(LogPosition position, long owner = 0)
     {
@@ -53,7 +55,7 @@ internal sealed partial class SessionTable
 
     internal Session? Find(ulong id) => _byId.GetValueOrDefault(id);
 
-    /// <summary>The sessions that users have opened, by last use.</summary>
+    /// <summary>Returns the sessions that were opened by users, in order of last use.</summary>
     internal IEnumerable<Session> Owned()
     {
         for (Session? session = _leastRecent; session is not null; session = session.MoreRecent)
@@ -79,15 +81,15 @@ internal sealed partial class SessionTable
     }
 
     /// <summary>
-    /// Decides what becomes of a command of a session, before it is applied: <see cref="ApplyStatus.Applied"/> means "apply it, then
-    /// remember the reply"; anything else means that it must not be applied. Any entry that names a living session counts as its use, and
-    /// hands in its acknowledgement, whatever the answer.
+    /// Decides whether a session's command is to be applied. <see cref="ApplyStatus.Applied"/> means that the caller must apply the command and then remember
+    /// the reply. Any other result means that it must not be applied. Whatever the result, an entry for a live session counts as a use of that session, and its
+    /// acknowledgment takes effect.
     /// </summary>
-    /// <param name="index">Index of the entry.</param>
-    /// <param name="envelope">With a session.</param>
-    /// <param name="command">Fingerprint of the envelope's command.</param>
-    /// <param name="session">The session, unless expired.</param>
-    /// <param name="reply">The remembered reply of a duplicate; valid until the next call.</param>
+    /// <param name="index">The index of the entry.</param>
+    /// <param name="envelope">The envelope, which must have a session.</param>
+    /// <param name="command">The fingerprint of the envelope's command.</param>
+    /// <param name="session">The session, or null if it has expired.</param>
+    /// <param name="reply">The remembered reply if the command is a duplicate. It is valid until the next call.</param>
     internal ApplyStatus Admit(
         long index, scoped in SessionEnvelope envelope, CommandFingerprint command, out Session? session, out ReadOnlySpan<byte> reply)
     {
@@ -122,7 +124,7 @@ internal sealed partial class SessionTable
         return hash.Value();
     }
 
-    /// <summary>Checks list against map. For tests and the simulator: walks everything.</summary>
+    /// <summary>Checks that the list and the map agree, by visiting every session. Used by tests and the simulator.</summary>
     internal void Validate()
     {
         int seen = 0;

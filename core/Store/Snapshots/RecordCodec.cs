@@ -5,7 +5,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// A record in a snapshot of feature level 0.1: i32 length of key, i32 length of value, i64 create revision, i64 modify revision, i64 version, key, value. Little-endian.
+/// Encodes a record in a snapshot of feature level 0.1, in little-endian: i32 key length, i32 value length, i64 create revision, i64 modify revision, i64
+/// version, key, value.
 /// </summary>
 internal static class RecordCodec
 {
@@ -26,7 +27,7 @@ internal static class RecordCodec
         return size;
     }
 
-    /// <summary>Reads one record and moves <paramref name="bytes"/> behind it; false when there is none.</summary>
+    /// <summary>Reads one record and advances <paramref name="bytes"/> past it. Returns false if the bytes do not start with a valid record.</summary>
     internal static bool TryRead(ref ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out KeyValueRecord? record)
     {
         record = null;

@@ -6,41 +6,44 @@ using DEngine.Protocol.Quotas;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>What follows in a piece of feature level 0.2. In snapshots: never renumber. See docs/internals/snapshot-format.md.</summary>
+/// <summary>
+/// The kind of an item in a snapshot piece of feature level 0.2 or later. The numbers are stored in snapshots, so never change them. See
+/// docs/internals/snapshot-format.md.
+/// </summary>
 internal enum StoreItem : byte
 {
     Header = 0,
 
-    /// <summary>A version that is older than every kept change.</summary>
+    /// <summary>A version that is older than every retained change.</summary>
     Base = 1,
     Put = 2,
     Delete = 3,
     Lease = 4,
 
-    /// <summary>A key of the lease before it.</summary>
+    /// <summary>A key that is attached to the preceding lease.</summary>
     LeaseKey = 5,
 
-    /// <summary>A lease with its owner behind it, from feature level 0.5 on.</summary>
+    /// <summary>A lease followed by its owner, from feature level 0.5 on.</summary>
     OwnedLease = 6,
 
-    /// <summary>From feature level 0.5 on.</summary>
+    /// <summary>A quota, from feature level 0.5 on.</summary>
     Quota = 7,
 
-    /// <summary>Never written: stands for <see cref="StoreCapture.PagesMark"/>.</summary>
+    /// <summary>A placeholder for <see cref="StoreCapture.PagesMark"/>. This value is never written.</summary>
     Pages = byte.MaxValue,
 }
 
 /// <summary>
-/// Writes a published state in pieces. Without history they hold the records in order of key (<see cref="RecordCodec"/>). With it they hold the header, the
-/// records that no kept change has made, the changes in order, the leases, and the quotas. Every version passes by, so this is where memory that has changed by itself is
-/// found out.
+/// Writes a published state in pieces. Without history, the pieces hold the records in key order (<see cref="RecordCodec"/>). With history, they hold the
+/// header, the records that are older than every retained change, the changes in order, the leases and the quotas. Every version passes through here, so this
+/// is where memory corruption is detected.
 /// </summary>
-/// <param name="root">Of an open view. A checkpoint reads neither trees nor values, and needs none.</param>
-/// <param name="pieceBytes">Of keys and values in one piece, about.</param>
-/// <param name="isCheckpoint">The versions are in pages, and <see cref="PagesMark"/> stands for them.</param>
+/// <param name="root">The root of an open view. A checkpoint reads neither trees nor values, so it needs no view.</param>
+/// <param name="pieceBytes">The approximate size of the keys and values in one piece.</param>
+/// <param name="isCheckpoint">True if the versions are in pages, in which case <see cref="PagesMark"/> is written instead of them.</param>
 internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoint = false) : IStateCapture
 {
-    /// <summary>What an item counts as beside its key and value.</summary>
+    /// <summary>The overhead that is counted for an item, in addition to its key and value.</summary>
     private const int ItemBytes = 16;
 
     private IEnumerator<Item>? _items;
@@ -48,19 +51,21 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
     private bool _isMarkDue;
     private int _bytesInPiece;
 
-    /// <summary>Begins each piece of feature level 0.2: as the length of a key it would be -2.</summary>
+    /// <summary>The marker that begins each piece from feature level 0.2 on. Read as a key length of the older format, it would be -2.</summary>
     public static ReadOnlySpan<byte> Mark => [0xFE, 0xFF, 0xFF, 0xFF];
 
-    /// <summary>A piece of its own, in place of what is in pages.</summary>
+    /// <summary>A separate piece that is written in place of the versions that are in pages.</summary>
     public static ReadOnlySpan<byte> PagesMark => [0xFD, 0xFF, 0xFF, 0xFF];
 
-    /// <summary>Null: each value is read when it is written.</summary>
+    /// <summary>Reads values ahead in batches. If null, each value is read when it is written.</summary>
     public IReadAhead? ReadAhead { get; init; }
 
-    /// <summary>The last <see cref="WriteNext"/> has done a step of <see cref="ReadAhead"/> and has not ended its piece. The next call needs the same output.</summary>
+    /// <summary>
+    /// Whether the last <see cref="WriteNext"/> did a step of <see cref="ReadAhead"/> without finishing its piece. The next call must use the same output.
+    /// </summary>
     public bool IsPaused { get; private set; }
 
-    /// <summary>Writes a version as an item, behind its kind.</summary>
+    /// <summary>Writes the fields of a version item that follow its kind.</summary>
     public static void WriteVersion(FieldWriter fields, StoreItem kind, in Row row, ReadOnlySpan<byte> value)
     {
         fields.Bytes(row.KeyBytes).Number(row.ModifyRevision);
@@ -89,7 +94,7 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
                 return true;
             }
 
-            // The header precedes it, so the piece is not empty.
+            // The header precedes this item, so the piece is not empty.
             _isMarkDue = item.Kind == StoreItem.Pages;
             if (_isMarkDue) break;
             if (bytes == 0 && root.Header.HasHistory) output.Write(Mark);
@@ -157,7 +162,7 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
         return value;
     }
 
-    /// <returns>Bytes of key and value.</returns>
+    /// <returns>The size of the item's key and value.</returns>
     private int Write(FieldWriter fields, in Item item)
     {
         fields.Byte((byte)item.Kind);

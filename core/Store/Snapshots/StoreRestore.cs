@@ -5,7 +5,7 @@ using DEngine.Protocol.Quotas;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>Builds a store from the pieces of a <see cref="StoreCapture"/>.</summary>
-/// <param name="engine">Empty.</param>
+/// <param name="engine">An empty engine.</param>
 internal class StoreRestore(StoreEngine engine) : IStateRestore
 {
     private byte[] _piece = [];
@@ -89,7 +89,7 @@ internal class StoreRestore(StoreEngine engine) : IStateRestore
         string owner = kind == StoreItem.OwnedLease ? fields.Name() : "";
         fields.Require(lease.Id != 0 && (kind == StoreItem.Lease || (owner.Length > 0 && !lease.IsImplicit)));
 
-        // The leases of one owner share its name, as they do when they are granted.
+        // The leases of one owner share one name string, as they do when they are granted.
         if (fields.IsValid) engine.Leases.Set(lease with { Owner = engine.Leases.CountsByOwner.TryGetKey(owner, out string known) ? known : owner });
     }
 

@@ -1,6 +1,6 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>A whole snapshot of a view, which stays open until the capture is disposed of.</summary>
+/// <summary>Captures a full snapshot of a view, which stays open until the capture is disposed of.</summary>
 internal sealed class ViewCapture(StoreView view, int pieceBytes) : StoreCapture(view.Root, pieceBytes)
 {
     public override void Dispose()

@@ -3,22 +3,22 @@ using System.Collections.Immutable;
 namespace DEngine.Core.StateMachine.Times;
 
 /// <summary>
-/// A bounded list of marks, the oldest first. Immutable. The newest marks each cover a second. A mark that leaves that tier joins the others of its minute, later
-/// of its hour and of its day, and is dropped at last. Only counts decide, so a store that seldom changes keeps its seconds for long. The sizes belong to
-/// feature level 0.4: replicas must thin alike.
+/// An immutable, bounded list of marks, oldest first. Each of the newest marks covers one second. A mark that leaves that tier is merged with the others of its
+/// minute, then of its hour and of its day, and is finally dropped. Only the number of marks triggers this, so a store that rarely changes keeps one-second
+/// precision for a long time. The tier sizes are part of feature level 0.4, because all replicas must merge marks identically.
 /// </summary>
 internal sealed class TimeMarks
 {
     public const long SecondMs = 1000;
 
-    /// <summary>The coarsest first. The seconds cover the default hour of history, with room for steps of the date.</summary>
+    /// <summary>The tiers, coarsest first. The tier of seconds covers the default hour of history, with spare capacity for steps of the date.</summary>
     private static readonly (long UnitMs, int MarksMax)[] Sizes = [(86_400_000, 1024), (3_600_000, 1024), (60_000, 2048), (SecondMs, 4096)];
 
     private TimeMarks(ImmutableArray<ImmutableList<TimeMark>> tiers) => (Tiers, Count) = (tiers, tiers.Sum(static tier => tier.Count));
 
     public static TimeMarks Empty { get; } = new([.. Sizes.Select(static _ => ImmutableList<TimeMark>.Empty)]);
 
-    /// <summary>Days, hours, minutes and seconds.</summary>
+    /// <summary>The marks of days, hours, minutes and seconds, in that order.</summary>
     public ImmutableArray<ImmutableList<TimeMark>> Tiers { get; }
 
     public int Count { get; }
@@ -33,7 +33,7 @@ internal sealed class TimeMarks
         }
     }
 
-    /// <param name="tierOf">Gives the marks of each tier in turn, and is told how many it may have.</param>
+    /// <param name="tierOf">Called for each tier in turn with its maximum number of marks. Returns the marks of that tier.</param>
     public static TimeMarks Of(Func<int, IEnumerable<TimeMark>> tierOf) => new([.. Sizes.Select(size => tierOf(size.MarksMax).ToImmutableList())]);
 
     public TimeMarks Add(TimeMark mark)

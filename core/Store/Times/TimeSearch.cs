@@ -3,21 +3,21 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Core.StateMachine.Times;
 
 /// <summary>
-/// Finds the revision that the store had at a date: after every change up to that date, and before any later one (L6). Steps of the date cut a timeline into
-/// runs, in each of which the date only rises. A date has an answer if exactly one run covers it. A date that no run covers has an answer if exactly one step
-/// went over it: that is what a time without a leader looks like, and nothing changed in it.
+/// Finds the revision that the store had at a date: after every change up to that date, and before any later change (L6). Steps of the date divide a timeline
+/// into runs, in each of which the date only increases. A date can have a result if exactly one run covers it. A date that no run covers has a result if
+/// exactly one step skipped over it, as happens in a period without a leader, during which nothing changed.
 /// </summary>
 internal sealed class TimeSearch
 {
-    /// <summary>Bounds the search for the nearest exact time, for a clock that has stepped to and fro for long.</summary>
+    /// <summary>Limits the search for the nearest date with an exact result, in case the clock has stepped back and forth many times.</summary>
     private const int ObstaclesMax = 64;
 
     private readonly Timeline _timeline;
     private readonly long _nowMs;
     private readonly List<Run> _runs = [];
 
-    /// <param name="timeline">Has every change that was committed when the question was asked.</param>
-    /// <param name="nowMs">The cluster's present date.</param>
+    /// <param name="timeline">A timeline that includes every change that was committed when the query was made.</param>
+    /// <param name="nowMs">The cluster's current date.</param>
     public TimeSearch(Timeline timeline, long nowMs)
     {
         (_timeline, _nowMs) = (timeline, Math.Max(nowMs, timeline.Newest.LastMs));
@@ -54,7 +54,9 @@ internal sealed class TimeSearch
         return 0;
     }
 
-    /// <summary>A refusal names the times on both sides of its obstacle, which may have obstacles of their own.</summary>
+    /// <summary>
+    /// Looks up one date. If there is no exact result, the result contains the dates on both sides of the obstacle, which may not have exact results either.
+    /// </summary>
     private TimeAnswer Look(long dateMs)
     {
         if (dateMs > _nowMs) return new(TimeVerdict.Future, EarlierMs: _nowMs);
@@ -75,7 +77,7 @@ internal sealed class TimeSearch
 
     private TimeAnswer LookBetweenRuns(long dateMs)
     {
-        // No run has this date, so a step went over it wherever two runs that follow each other lie on different sides of it.
+        // No run covers this date, so a step skipped over it wherever two consecutive runs are on different sides of it.
         int[] steps = [.. Enumerable.Range(1, _runs.Count - 1).Where(i => (_runs[i - 1].ToMs < dateMs) != (_runs[i].ToMs < dateMs))];
         if (steps is [var only] && _runs[only].FromMs > dateMs) return new(TimeVerdict.Exact, _timeline[_runs[only].Start].Revision);
         return new(
@@ -84,6 +86,8 @@ internal sealed class TimeSearch
             LaterMs: _runs.Select(static run => run.FromMs).Where(fromMs => fromMs > dateMs).DefaultIfEmpty().Min());
     }
 
-    /// <summary>The marks from <paramref name="Start"/> to before <paramref name="End"/>. They cover the two dates and all between.</summary>
+    /// <summary>
+    /// The marks from <paramref name="Start"/> up to but excluding <paramref name="End"/>. They cover the range between the two dates, inclusive.
+    /// </summary>
     private readonly record struct Run(int Start, int End, long FromMs, long ToMs);
 }

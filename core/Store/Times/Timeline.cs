@@ -4,9 +4,9 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Core.StateMachine.Times;
 
-/// <summary>When the store's revisions were made, as of one entry (L6). It is a function of the log alone. Immutable, so any thread may read it.</summary>
+/// <summary>Records when the store's revisions were created, as of one entry (L6). It depends only on the log. Immutable, so any thread may read it.</summary>
 /// <param name="closed">All marks but the newest.</param>
-/// <param name="newest">The one that the next change may join.</param>
+/// <param name="newest">The newest mark, which the next change may be merged into.</param>
 internal sealed class Timeline(TimeMarks closed, TimeMark newest)
 {
     public TimeMarks Closed => closed;
@@ -15,14 +15,14 @@ internal sealed class Timeline(TimeMarks closed, TimeMark newest)
 
     public int Count => closed.Count + 1;
 
-    /// <summary>The oldest first.</summary>
+    /// <summary>All marks, oldest first.</summary>
     public IEnumerable<TimeMark> Marks => closed.Tiers.SelectMany(static tier => tier).Append(newest);
 
     public TimeMark this[int position] => position == closed.Count ? newest : closed[position];
 
     /// <summary>Reads what <see cref="ToBytes"/> has written.</summary>
-    /// <returns>Null: there are no bytes.</returns>
-    /// <exception cref="InvalidDataException">The bytes are no timeline.</exception>
+    /// <returns>The timeline, or null if the bytes are empty.</returns>
+    /// <exception cref="InvalidDataException">The bytes are not a valid timeline.</exception>
     public static Timeline? Read(ReadOnlyMemory<byte> bytes)
     {
         if (bytes.IsEmpty) return null;
@@ -43,7 +43,7 @@ internal sealed class Timeline(TimeMarks closed, TimeMark newest)
         }
     }
 
-    /// <summary>For a snapshot: see docs/internals/snapshot-format.md.</summary>
+    /// <summary>Encodes the timeline for a snapshot. See docs/internals/snapshot-format.md.</summary>
     public ReadOnlyMemory<byte> ToBytes()
     {
         var bytes = new ArrayBufferWriter<byte>();
@@ -66,7 +66,7 @@ internal sealed class Timeline(TimeMarks closed, TimeMark newest)
         }
     }
 
-    /// <summary>When a revision was made. An index that changed nothing stands for the last change before it.</summary>
+    /// <summary>Returns the time span in which a revision was created. For an index that changed nothing, it uses the last change before that index.</summary>
     public TimeAnswer TimeOf(long revision)
     {
         int position = LastWhere(0, Count, mark => mark.Index <= revision);
@@ -74,8 +74,11 @@ internal sealed class Timeline(TimeMarks closed, TimeMark newest)
         return position < 0 ? new(TimeVerdict.Span) : new(TimeVerdict.Span, EarlierMs: this[position].FirstMs, LaterMs: this[position].LastMs);
     }
 
-    /// <summary>A binary search among the positions from <paramref name="start"/> to before <paramref name="end"/>, of which the first ones hold.</summary>
-    /// <returns>One less than the start if none does.</returns>
+    /// <summary>
+    /// Returns the last position from <paramref name="start"/> up to but excluding <paramref name="end"/> that satisfies a predicate, by binary search. The
+    /// positions that satisfy it must come first.
+    /// </summary>
+    /// <returns>The position, or one less than <paramref name="start"/> if no position satisfies the predicate.</returns>
     public int LastWhere(int start, int end, Func<TimeMark, bool> holds)
     {
         while (start < end)

@@ -4,26 +4,26 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Core.StateMachine.Times;
 
-/// <summary>Adds applied entries to the <see cref="Timeline"/>, and publishes it. The loop's thread, but for <see cref="Answer"/>.</summary>
+/// <summary>Adds applied entries to the <see cref="Timeline"/>, and publishes it. Use it only on the event loop, except for <see cref="Answer"/>.</summary>
 internal sealed class TimelineKeeper
 {
-    /// <summary>Null: no entry has had a date yet.</summary>
+    /// <summary>All marks but the newest, or null if no entry has had a date yet.</summary>
     private TimeMarks? _closed;
     private TimeMark _newest;
     private Timeline? _published;
     private long _dateOffsetMs;
     private long _clockOffsetTicks;
 
-    /// <summary>As of the last entry applied; null: the cluster is below feature level 0.4.</summary>
+    /// <summary>The timeline as of the last applied entry, or null if the cluster is below feature level 0.4.</summary>
     public Timeline? Current => _closed is null ? null
         : _published is { } same && same.Closed == _closed && same.Newest == _newest ? same
         : new Timeline(_closed, _newest);
 
-    /// <summary>An entry with a date has been applied.</summary>
-    /// <param name="index">Of the entry.</param>
-    /// <param name="revision">The store's, after the entry.</param>
-    /// <param name="expectedMs">The date that the entry would have by what was recorded before it.</param>
-    /// <param name="dateMs">The date that it has.</param>
+    /// <summary>Records an applied entry that has a date.</summary>
+    /// <param name="index">The index of the entry.</param>
+    /// <param name="revision">The store's revision after the entry.</param>
+    /// <param name="expectedMs">The date that the entry would have according to what was recorded before it.</param>
+    /// <param name="dateMs">The entry's actual date.</param>
     public void OnApplied(long index, long revision, long expectedMs, long dateMs)
     {
         if (_closed is null) (_closed, _newest) = (TimeMarks.Empty, new TimeMark(index, revision, dateMs, dateMs, IsStep: true));
@@ -33,20 +33,23 @@ internal sealed class TimelineKeeper
 
     public void Restore(Timeline? timeline) => (_closed, _newest) = (timeline?.Closed, timeline?.Newest ?? default);
 
-    /// <summary>Called before the store publishes, so that every revision that a reader sees has its time.</summary>
+    /// <summary>Publishes the timeline. It is called before the store publishes, so that every revision that a reader sees has a time.</summary>
     public void Publish(RecordedDate? date)
     {
         Volatile.Write(ref _dateOffsetMs, date?.OffsetMs ?? 0);
         if (Current is var current && current != _published) Volatile.Write(ref _published, current);
     }
 
-    /// <summary>Lets readers tell the cluster's present date, which the log of an idle cluster does not say, without trusting this node's wall clock.</summary>
+    /// <summary>
+    /// Sets the offset that lets readers compute the cluster's current date without trusting this node's wall clock. The log of an idle cluster does not
+    /// contain that date.
+    /// </summary>
     public void SetClock(TimeSpan clusterTime, TimeSpan now) => Volatile.Write(ref _clockOffsetTicks, (clusterTime - now).Ticks);
 
-    /// <summary>Answers a <see cref="StoreQuery.RevisionAt"/> or a <see cref="StoreQuery.TimeOf"/>. Any thread.</summary>
+    /// <summary>Executes a <see cref="StoreQuery.RevisionAt"/> or <see cref="StoreQuery.TimeOf"/> query. Thread-safe.</summary>
     /// <param name="root">The store's newest published state.</param>
-    /// <param name="query">What is asked.</param>
-    /// <param name="now">The present instant by the loop's monotonic clock.</param>
+    /// <param name="query">The query.</param>
+    /// <param name="now">The current time on the event loop's monotonic clock.</param>
     public StoreAnswer Answer(PublishedRoot root, StoreQuery query, TimeSpan now)
     {
         Timeline? timeline = Volatile.Read(ref _published);

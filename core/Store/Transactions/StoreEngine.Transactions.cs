@@ -2,14 +2,14 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <content>Transactions. Everything that can refuse one is checked before its first change, so none is half done (V2).</content>
+/// <content>Transactions. Every reason to reject a transaction is checked before its first change, so no transaction is partly applied (V2).</content>
 internal sealed partial class StoreEngine
 {
     private StoreReply Transact(Txn transaction, in ApplyContext context)
     {
         var steps = new TxnSteps(transaction, Keys.Live.Present, Held);
 
-        // No step deletes what another one puts, so what is to be deleted can be listed beforehand.
+        // No step deletes a key that another step puts, so the keys to delete can be listed in advance.
         long[]?[] deletions = new long[steps.Operations.Count][];
         for (int step = 0; step < deletions.Length; step++)
         {
@@ -30,10 +30,13 @@ internal sealed partial class StoreEngine
         return Done([.. steps.Numbers]) with { Succeeded = steps.Succeeded };
     }
 
-    /// <returns>How many of the keys still existed.</returns>
+    /// <returns>The number of keys that still existed.</returns>
     private int Delete(long[] addresses, int step) => addresses.Count(address => Delete(Keys.Rows.Table.KeyOf(address), step));
 
-    /// <summary>A get at a revision that is not kept refuses the whole transaction here, on every replica, although only one of them will read it.</summary>
+    /// <summary>
+    /// Returns the reply that rejects the operations, or null if they are valid. A get at a revision that is not retained rejects the whole transaction here,
+    /// on every replica, although only one replica will execute the get.
+    /// </summary>
     private StoreReply? RefusalOf(List<TxnOperation> operations)
     {
         int attached = 0;
@@ -50,7 +53,10 @@ internal sealed partial class StoreEngine
         return null;
     }
 
-    /// <summary>A transaction without a put always passes, so a full store can be emptied.</summary>
+    /// <summary>
+    /// Returns the reply that rejects the operations for exceeding the quota, or null. A transaction without a put is always accepted, so that a full store can
+    /// be emptied.
+    /// </summary>
     private StoreReply? RefusalByQuota(List<TxnOperation> operations, long[]?[] deletions)
     {
         if (_header.QuotaBytes == 0 || !operations.Exists(static operation => operation is PutOperation)) return null;
@@ -60,7 +66,7 @@ internal sealed partial class StoreEngine
         return ExceedsQuota(moreBytes) ? Refused(StoreStatus.QuotaExceeded, _header.QuotaBytes) : null;
     }
 
-    /// <returns>The lease that was made for the put; 0: none.</returns>
+    /// <returns>The ID of the lease that was created for the put, or 0 if none was.</returns>
     private long Put(PutOperation put, in ApplyContext context, int step)
     {
         PutOptions options = put.Options;
@@ -68,7 +74,8 @@ internal sealed partial class StoreEngine
         long made = options.TimeToLive is { } timeToLive ? AddLease(Leases.NewId(context, step), TxnCodec.Milliseconds(timeToLive), isImplicit: true) : 0;
         long lease = options.KeepLease ? kept.Lease : made != 0 ? made : options.Lease;
 
-        // A large value that is kept is shared, or a few bytes of a command could cost a megabyte of memory. A small one would keep its old slab alive.
+        // A large value that is kept is shared, because otherwise a command of a few bytes could cost a megabyte of memory. A small value is copied, because
+        // sharing it would keep its old slab alive.
         if (options.KeepValue && Held.Load(kept) is var value) Put(put.Key.Span, value.Span, lease, step, value.Length < SlabValues.LargeBytesMin ? default : value);
         else Put(put.Key.Span, put.Value.Span, lease, step, _payload);
         if (options.KeepValue) KeptBytes += kept.ValueLength;

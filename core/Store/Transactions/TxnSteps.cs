@@ -3,8 +3,8 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// Which operations of a transaction run: all its conditions are evaluated on one state, before anything changes. The loop does this for a transaction that
-/// writes, and a reader for one that does not.
+/// Selects the operations of a transaction that run. All conditions are evaluated against one state, before anything changes. The event loop does this for a
+/// transaction that writes, and a reader does it for a read-only transaction.
 /// </summary>
 internal sealed class TxnSteps
 {
@@ -21,22 +21,22 @@ internal sealed class TxnSteps
 
     public bool Succeeded { get; }
 
-    /// <summary>By step: see <see cref="TxnOutcome"/>.</summary>
+    /// <summary>The selected operations, by step. See <see cref="TxnOutcome"/>.</summary>
     public List<TxnOperation> Operations { get; } = [];
 
-    /// <summary>For the reply, by step. Those of puts and deletes are filled in when they run.</summary>
+    /// <summary>The numbers for the reply, by step. Those of puts and deletes are filled in when they run.</summary>
     public List<long> Numbers { get; } = [];
 
-    /// <summary>The transaction has met more keys or stored bytes than it may, so what it has found is incomplete.</summary>
+    /// <summary>Whether the transaction has exceeded its limit on visited keys or stored bytes, in which case its results are incomplete.</summary>
     public bool IsTooLarge { get; private set; }
 
-    /// <summary>In the unit of <see cref="StoreEngine.Work"/>.</summary>
+    /// <summary>The work done so far, in the unit of <see cref="StoreEngine.Work"/>.</summary>
     public long Work => Operations.Count + _keys + (_bytes >> 10);
 
-    /// <summary>The live records of a range, as long as the transaction may meet more.</summary>
+    /// <summary>Returns the live records of a range, until the transaction reaches its limit on visited keys.</summary>
     public IEnumerable<Row> Visit(KeyRange keys) => TreeReader.Range(_live, keys).TakeWhile(_ => !(IsTooLarge |= ++_keys > StoreLimits.KeysPerRevisionMax));
 
-    /// <summary>Counts the values that its puts keep, and gives the records that it may read.</summary>
+    /// <summary>Counts the existing values that the transaction's puts keep, and returns the records whose values it may read within its limit.</summary>
     public List<Row> KeptValues()
     {
         List<Row> kept = [];
@@ -48,7 +48,7 @@ internal sealed class TxnSteps
         return kept;
     }
 
-    /// <summary>Counts a stored value that is to be read. False: the transaction has read too much.</summary>
+    /// <summary>Counts a stored value that is about to be read. Returns false if the transaction has exceeded its limits.</summary>
     private bool MayLoad(Row record)
     {
         IsTooLarge |= _bytes >= StoreLimits.StoredBytesMax;
@@ -88,7 +88,7 @@ internal sealed class TxnSteps
             if (!Holds(condition, record)) return false;
             isEmpty = false;
 
-            // Txn.Exists: what holds for one key that exists holds for all.
+            // This is the condition of Txn.Exists, which holds for every existing key, so one key is enough.
             if (condition is { Target: CompareTarget.CreateRevision, Result: CompareResult.Greater, Number: 0 }) break;
         }
 

@@ -3,13 +3,13 @@ using System.Runtime.CompilerServices;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// An inner node. <c>Separators[i] &lt;= every key in Children[i] &lt; Separators[i + 1]</c>. A separator may outlive the key that it was taken from: it
-/// stays a true bound. <c>Separators[0]</c> is the bound that the parent keeps for this node (null at the left edge of the tree); no search looks at it,
-/// and keeping it lets slots move between neighbours without asking the parent.
+/// An inner node. Invariant: <c>Separators[i] &lt;= every key in Children[i] &lt; Separators[i + 1]</c>. A separator may outlive the key that it was taken
+/// from, and remains a valid bound. <c>Separators[0]</c> is the bound that the parent keeps for this node, or null at the left edge of the tree. No search uses
+/// it, but it lets slots move between neighbors without consulting the parent.
 /// </summary>
 internal sealed class BranchNode(long stamp) : TreeNode(stamp)
 {
-    /// <summary>A whole leaf, and a branch up to its separators.</summary>
+    /// <summary>The number of bytes to prefetch for a search: a whole leaf, or a branch up to its separators.</summary>
     private const int SearchedBytes = 448;
 
     private ChildSlots _children;
@@ -25,7 +25,7 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
 
     private Span<byte[]> SeparatorSpan => _separators;
 
-    /// <summary>Which child holds the key, if any does: the last one whose separator is not above it.</summary>
+    /// <summary>Returns the position of the child that would hold a key: the last one whose separator is not greater than the key.</summary>
     internal int ChildFor(ReadOnlySpan<byte> key)
     {
         (int low, int high, bool isExact) = _heads.Locate(key, Count - 1);
@@ -40,7 +40,7 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
         return low;
     }
 
-    /// <summary>The child that holds the key, with its heads and slots on their way into the cache.</summary>
+    /// <summary>Returns the child that would hold a key, and prefetches its heads and slots.</summary>
     internal TreeNode Descend(ReadOnlySpan<byte> key)
     {
         TreeNode child = _children[ChildFor(key)];
@@ -110,7 +110,7 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
 
     internal override void Reindex(SlabTable rows) => Reindex();
 
-    /// <summary>The head at a position is that of the separator behind it.</summary>
+    /// <summary>Recomputes the heads. The head at position i belongs to the separator at position i + 1.</summary>
     private void Reindex()
     {
         if (Count > 1) _heads.Reset(_separators[1], _separators[Count - 1]);

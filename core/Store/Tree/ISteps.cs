@@ -2,14 +2,17 @@ using System.Runtime.CompilerServices;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>Marks where the store's writer and its readers meet, so that tests can try every order. Struct-constrained, so that production pays nothing.</summary>
+/// <summary>
+/// Marks the points where the store's writer and its readers interact, so that tests can try every interleaving. Implementations are structs, so that the calls
+/// cost nothing in production.
+/// </summary>
 internal interface ISteps
 {
-    /// <summary>Comes before each load or store of what the other side may store or load at the same time.</summary>
+    /// <summary>Called before each load or store of a location that the other side may access concurrently.</summary>
     static abstract void Step([CallerMemberName] string at = "");
 }
 
-/// <summary>Production's: no code.</summary>
+/// <summary>The production implementation, which does nothing.</summary>
 internal readonly struct NoSteps : ISteps
 {
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -7,18 +7,18 @@ using System.Runtime.Intrinsics;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// Lets a node be searched without reading its keys, each of which would be a cache miss. It has the prefix that all keys share, and a head for each key: the
-/// next three bytes, and how many bytes follow the prefix (4: more than three). Heads sort as their keys do. Behind the prefix <c>key-00</c>, the head of
-/// <c>key-0017</c> is 0x31_37_00_02.
+/// Lets a node be searched without reading its keys, each of which would be a cache miss. It stores the prefix that all keys share, and a head for each key:
+/// the next three bytes, and the number of bytes after the prefix (4 for more than three). Heads sort in the same order as their keys. With the prefix
+/// <c>key-00</c>, the head of <c>key-0017</c> is 0x31_37_00_02.
 /// </summary>
 internal struct KeyHeads
 {
     private const int HeadBytes = 3;
 
-    /// <summary>Above every head, so that a search needs no count.</summary>
+    /// <summary>The value of an unused slot. It is greater than every head, so that a search needs no count.</summary>
     private const uint Unused = uint.MaxValue;
 
-    /// <summary>A prefix up to this length lies in the node, where it costs no cache miss of its own.</summary>
+    /// <summary>A prefix up to this length is stored in the node itself, where it causes no additional cache miss.</summary>
     private const int ShortPrefixBytes = 28;
 
     private byte[]? _longPrefix;
@@ -31,8 +31,10 @@ internal struct KeyHeads
     [UnscopedRef]
     private readonly ReadOnlySpan<byte> Prefix => _longPrefix is null ? _shortPrefix[.._prefixLength] : _longPrefix;
 
-    /// <summary>Narrows a search among so many keys: those before <c>Low</c> are below the key, those from <c>High</c> on are above it.</summary>
-    /// <returns>With <c>IsExact</c>, the key is the one at <c>Low</c>.</returns>
+    /// <summary>
+    /// Narrows a search among <paramref name="count"/> keys. The keys before <c>Low</c> are less than the given key, and those from <c>High</c> on are greater.
+    /// </summary>
+    /// <returns>The remaining range. If <c>IsExact</c> is true, the key is at <c>Low</c>.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly (int Low, int High, bool IsExact) Locate(ReadOnlySpan<byte> key, int count)
     {
@@ -46,7 +48,7 @@ internal struct KeyHeads
         return (low, high, high > low && (byte)head <= HeadBytes);
     }
 
-    /// <summary>Begins anew, for keys from <paramref name="first"/> to <paramref name="last"/>.</summary>
+    /// <summary>Clears the heads, and sets the prefix for keys from <paramref name="first"/> to <paramref name="last"/>.</summary>
     public void Reset(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last)
     {
         ReadOnlySpan<byte> prefix = first[..first.CommonPrefixLength(last)];
@@ -56,10 +58,10 @@ internal struct KeyHeads
         ((Span<uint>)_heads).Fill(Unused);
     }
 
-    /// <summary>The key has the prefix.</summary>
+    /// <summary>Sets the head at a position. The key must have the shared prefix.</summary>
     public void Set(int position, ReadOnlySpan<byte> key) => _heads[position] = HeadOf(key);
 
-    /// <returns>False: the key does not have the prefix, and nothing has changed.</returns>
+    /// <returns>False if the key does not have the shared prefix, in which case nothing has changed.</returns>
     public bool TryInsert(int position, ReadOnlySpan<byte> key)
     {
         if (!key.StartsWith(Prefix)) return false;
@@ -80,7 +82,10 @@ internal struct KeyHeads
     private static int CountBelow(ReadOnlySpan<uint> eightHeads, Vector256<uint> sought) =>
         BitOperations.PopCount(Vector256.LessThan(Vector256.Create(eightHeads), sought).ExtractMostSignificantBits());
 
-    /// <summary>A short prefix is compared as one number: a comparison by length branches differently at each level of the tree.</summary>
+    /// <summary>
+    /// Returns true if a key has the shared prefix. A short prefix is compared as one number, because a length-dependent comparison would branch differently at
+    /// each level of the tree.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private readonly bool HasPrefix(ReadOnlySpan<byte> key) => _prefixLength < sizeof(ulong) && key.Length >= sizeof(ulong)
         ? ((BinaryPrimitives.ReadUInt64LittleEndian(key) ^ BinaryPrimitives.ReadUInt64LittleEndian(_shortPrefix)) & ((1UL << (8 * _prefixLength)) - 1)) == 0

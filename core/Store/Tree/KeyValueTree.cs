@@ -5,14 +5,14 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// <inheritdoc cref="KeyValueTree{TSteps}"/>
 internal sealed class KeyValueTree(NodeFill fill, RowStore rows) : KeyValueTree<NoSteps>(fill, rows)
 {
-    /// <summary>The tree with nothing in it. Its stamp is before every writer's first, so it is never written.</summary>
+    /// <summary>The root of the empty tree. Its stamp is lower than any writer's first stamp, so it is never modified.</summary>
     internal static readonly TreeNode Empty = new LeafNode(0);
 }
 
 /// <summary>
-/// The writer's side of the store: a persistent (copy-on-write) B+tree over the addresses of rows, ordered by the unsigned bytes of the key. One thread only; what it hands
-/// out in <see cref="Freeze"/> may be read by any. A write goes down from the root once, splitting full nodes and refilling poor ones on its way, so that
-/// it never has to come back up; it copies the nodes on its path that have been published, and no others. Most changes copy one leaf or nothing: see
+/// The writer's side of the store: a persistent (copy-on-write) B+tree of row addresses, ordered by the unsigned bytes of the key. Use it from one thread only.
+/// Any thread may read the view that <see cref="Freeze"/> returns. A write descends from the root once, splitting full nodes and refilling minimally filled
+/// ones on the way, so that it never has to go back up. It copies only the published nodes on its path. Most changes copy one leaf or nothing; see
 /// <see cref="TreeView"/>.
 /// </summary>
 internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
@@ -23,25 +23,25 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
     /// <summary>Nodes up to this stamp may be in a view that a reader holds.</summary>
     private long _heldStamp;
 
-    /// <summary>Null: no published node is written.</summary>
+    /// <summary>The maximum number of replaced slots of each kind that a published view records.</summary>
     private readonly int _notesMax = fill.Limits.Of(StepLimit.ViewNotes, TreeView.NotesMax);
     private TreeView? _published;
     internal TreeNode Root { get; private set; } = KeyValueTree.Empty;
 
     internal long Count { get; private set; }
 
-    /// <summary>Counts the nodes that have been copied or merged away.</summary>
+    /// <summary>The number of nodes that have been replaced by a copy or removed by a merge.</summary>
     internal long RetiredNodes { get; private set; }
 
-    /// <summary>For the writer's own reads, until the tree next changes.</summary>
+    /// <summary>A view for the writer's own reads, which is valid until the tree next changes.</summary>
     internal TreeView Present => new(Root, rows.Table);
 
-    /// <summary>Ends the writer's ownership of every node made so far.</summary>
+    /// <summary>Returns a view of the current tree, and ends the writer's ownership of every node created so far.</summary>
     internal TreeView Freeze() => new(Root, rows.Table, rows.NextAddress, _stamp++);
 
-    /// <summary>Allows slots in published nodes to be replaced.</summary>
-    /// <param name="view">From the last <see cref="Freeze"/>. No reader can come to hold the view before it any more.</param>
-    /// <param name="isPreviousHeld">A reader has held the view before it.</param>
+    /// <summary>Records that a view has been published, which allows slots in published nodes to be replaced.</summary>
+    /// <param name="view">The view from the last <see cref="Freeze"/>. It must no longer be possible for a reader to start holding the previous view.</param>
+    /// <param name="isPreviousHeld">True if a reader has held the previous view.</param>
     internal void OnPublished(TreeView view, bool isPreviousHeld)
     {
         if (isPreviousHeld && _published is not null) _heldStamp = _published.Stamp;
@@ -62,7 +62,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
         return new TreeSlot(leaf, leaf.Find(key, rows.Table));
     }
 
-    /// <summary>Puts the version that was added last into the slot that was sought for its key.</summary>
+    /// <summary>Stores the most recently added version in the slot that <see cref="Seek"/> returned for its key.</summary>
     internal void Set(in TreeSlot slot, long address)
     {
         if (slot.Found < 0)
@@ -80,7 +80,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
 
     private bool MayOverwrite(TreeNode node) => node.Stamp > _heldStamp && _published?.TakesNote(rows.NextAddress, _notesMax) == true;
 
-    /// <summary>The node itself if the writer owns it; else a copy that it owns.</summary>
+    /// <summary>Returns the node if the writer owns it, and otherwise a copy that the writer owns.</summary>
     private TreeNode Own(TreeNode node)
     {
         if (node.Stamp == _stamp) return node;
@@ -88,8 +88,8 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
         return node.CopyFor(_stamp);
     }
 
-    /// <param name="branch">The writer's own already.</param>
-    /// <param name="position">Of the child.</param>
+    /// <param name="branch">A branch that the writer already owns.</param>
+    /// <param name="position">The position of the child.</param>
     private TreeNode OwnChild(BranchNode branch, int position)
     {
         TreeNode child = branch.Children[position];
@@ -97,7 +97,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
         return child;
     }
 
-    /// <summary>Makes the key's leaf the writer's own without the path to it; null: that cannot be done.</summary>
+    /// <summary>Gives the writer ownership of a key's leaf without copying the path to it. Returns null if that is not possible.</summary>
     private LeafNode? OwnAlone(LeafNode leaf, BranchNode? parent, ReadOnlySpan<byte> key)
     {
         if (leaf.Stamp == _stamp) return leaf;
@@ -110,7 +110,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
         return copy;
     }
 
-    /// <summary>The leaf that has, or is to have, the key: the writer's own, and not full.</summary>
+    /// <summary>Returns the leaf that contains or will contain a key. The writer owns the leaf, and it is not full.</summary>
     private LeafNode OwnLeafFor(ReadOnlySpan<byte> key)
     {
         if (Root.Count == fill.CountMax) GrowRoot();
@@ -132,8 +132,8 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
         return (LeafNode)node;
     }
 
-    /// <summary>Removes the key. Copies nothing when it is not there.</summary>
-    /// <returns>The address of its version; 0: it was not there.</returns>
+    /// <summary>Removes a key. Nothing is copied if the key is absent.</summary>
+    /// <returns>The address of the key's version, or 0 if the key was absent.</returns>
     internal long Remove(ReadOnlySpan<byte> key)
     {
         LeafNode leaf = TreeReader.LeafFor(Root, key, out BranchNode? parent);
@@ -147,7 +147,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
         return removed;
     }
 
-    /// <summary>The leaf that has the key: the writer's own, and with a slot to spare.</summary>
+    /// <summary>Returns the leaf that contains a key. The writer owns the leaf, and it can lose a slot without becoming underfull.</summary>
     private LeafNode OwnLeafToShrink(ReadOnlySpan<byte> key)
     {
         TreeNode node = Root = Own(Root);
@@ -171,8 +171,8 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
     }
 
     /// <summary>
-    /// Splits a full child. The branch is the writer's own and not full. At the right edge of the tree the new node gets the fewest slots allowed: keys that
-    /// arrive in ascending order then leave nodes three quarters full behind them, not half.
+    /// Splits a full child. The writer must own the branch, which must not be full. At the right edge of the tree, the new node gets the minimum number of
+    /// slots, so keys that arrive in ascending order leave nodes three quarters full instead of half full.
     /// </summary>
     private void SplitChild(BranchNode branch, int position, bool isRightmost)
     {
@@ -187,10 +187,10 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
     }
 
     /// <summary>
-    /// Gives a child with the fewest allowed slots more of them, so that one can be removed below it. The branch is the writer's own, and holds more than the
-    /// fewest allowed itself (or is the root), so it can lose a child here.
+    /// Adds slots to a child that has the minimum number, so that one can be removed from it. The writer must own the branch. The branch must be the root or
+    /// have more than the minimum number of slots, because it may lose a child here.
     /// </summary>
-    /// <returns>Where the child's keys are now.</returns>
+    /// <returns>The position of the child that now holds the original child's keys.</returns>
     private int RefillChild(BranchNode branch, int position)
     {
         int first = Math.Max(position - 1, 0), second = first + 1;
@@ -225,11 +225,11 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
     }
 }
 
-/// <summary>Where a key's version is, or belongs.</summary>
-/// <param name="Leaf">The writer's own and not full, unless it has the key.</param>
+/// <summary>The position in a leaf where a key's version is, or would be inserted.</summary>
+/// <param name="Leaf">The leaf. Unless it contains the key, the writer owns it and it is not full.</param>
 /// <param name="Found">See <see cref="LeafNode.Find"/>.</param>
 internal readonly record struct TreeSlot(LeafNode Leaf, int Found)
 {
-    /// <summary>0: the key is not in the tree.</summary>
+    /// <summary>The address of the key's version, or 0 if the key is not in the tree.</summary>
     public long Address { get; } = Found >= 0 ? Leaf[Found] : 0;
 }

@@ -2,23 +2,26 @@ using System.Runtime.CompilerServices;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>A leaf: the addresses of versions in ascending order of key. The keys themselves are in the rows. A put replaces an address with one store.</summary>
+/// <summary>
+/// A leaf, which holds the addresses of versions in ascending key order. The keys themselves are in the rows. A put replaces an address with a single memory
+/// write.
+/// </summary>
 internal sealed class LeafNode(long stamp) : TreeNode(stamp)
 {
-    /// <summary>What <see cref="Find"/> gives if it meets a version that its view cannot undo.</summary>
+    /// <summary>The result of <see cref="Find"/> if it encounters a newer version that its view cannot resolve.</summary>
     public const int Overtaken = int.MinValue;
 
     private AddressSlots _slots;
 
     private Span<long> Slots => _slots;
 
-    /// <summary>In a published leaf it may be later than the reader's view: see <see cref="TreeView.Resolve(long)"/>.</summary>
+    /// <summary>The address in a slot. In a published leaf, it may be newer than the reader's view. See <see cref="TreeView.Resolve(long)"/>.</summary>
     internal long this[int position] => Volatile.Read(ref _slots[position]);
 
-    /// <summary>Where the key is, or the complement of where it would go.</summary>
-    /// <param name="key">Any.</param>
-    /// <param name="rows">Of the state.</param>
-    /// <param name="view">Null for the writer.</param>
+    /// <summary>Returns the position of a key, or the bitwise complement of its insertion point if it is absent.</summary>
+    /// <param name="key">The key to find.</param>
+    /// <param name="rows">The rows of the state.</param>
+    /// <param name="view">The reader's view, or null for the writer.</param>
     internal int Find(ReadOnlySpan<byte> key, SlabTable rows, TreeView? view = null)
     {
         (int low, int high, bool isExact) = _heads.Locate(key, Count);
@@ -37,7 +40,7 @@ internal sealed class LeafNode(long stamp) : TreeNode(stamp)
         return ~low;
     }
 
-    /// <returns>The address of the first version that may be the key's, without a look at any row; 0: none is.</returns>
+    /// <returns>The address of the first version that may belong to the key, or 0 if there is none. No row is read to determine it.</returns>
     internal long Guess(ReadOnlySpan<byte> key) => _heads.Locate(key, Count) is var (low, high, _) && low < high ? this[low] : 0;
 
     internal void Replace(int position, long address) => Volatile.Write(ref Slots[..Count][position], address);

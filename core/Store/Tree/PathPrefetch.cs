@@ -7,14 +7,14 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// Brings into the cache what the next entries will change. One descent waits for memory at each level; several that go down side by side wait once. It changes
-/// nothing, so an entry that is misread only wastes time.
+/// Prefetches the memory that the next entries will change. A single descent waits for memory at each level, whereas several interleaved descents share each
+/// wait. Nothing is modified, so an entry that is misparsed only wastes time.
 /// </summary>
 internal static class PathPrefetch
 {
     public const int EntriesMax = 16;
 
-    /// <summary>With fewer, the second descent costs more than it saves.</summary>
+    /// <summary>The minimum number of entries for a prefetch. With fewer, the additional descent costs more than it saves.</summary>
     private const int EntriesMin = 4;
 
     public static void Run(TreeNode root, SlabTable rows, RaftLog log, long first, long last)

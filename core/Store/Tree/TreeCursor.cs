@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>Walks the addresses of a held tree once, in order of key, at whatever pace. One thread.</summary>
+/// <summary>Iterates once over the addresses in a held tree, in key order and at the caller's pace. Not thread-safe.</summary>
 internal sealed class TreeCursor
 {
     private readonly Stack<(BranchNode Branch, int Child)> _path = new();
@@ -12,16 +12,18 @@ internal sealed class TreeCursor
     private LeafNode _leaf;
     private int _position;
 
-    /// <param name="view">Must not change meanwhile.</param>
-    /// <param name="bound">The walk begins at this key, or just below it if it descends. Empty: at the tree's edge.</param>
-    /// <param name="descending">From higher keys to lower ones.</param>
+    /// <param name="view">A view that must not change during the iteration.</param>
+    /// <param name="bound">
+    /// The key at which the iteration begins, or just below which it begins if it is descending. If empty, it begins at the edge of the tree.
+    /// </param>
+    /// <param name="descending">True to iterate from higher keys to lower ones.</param>
     internal TreeCursor(TreeView view, ReadOnlySpan<byte> bound, bool descending)
     {
         (_view, _direction) = (view, descending ? -1 : 1);
         Descend(view.Root, bound);
     }
 
-    /// <returns>0: the tree has ended.</returns>
+    /// <returns>The next address, or 0 at the end of the tree.</returns>
     internal long Next()
     {
         while (_position < 0 || _position == _leaf.Count)

@@ -1,19 +1,19 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// A node of the copy-on-write B+tree. A node whose <see cref="Stamp"/> is the tree's current one was made since the last publish, is searched by the writer
-/// only, and is changed in place; every other node may be under a reader's eyes, and keeps its keys (see <see cref="TreeView"/>).
+/// A node of the copy-on-write B+tree. If its <see cref="Stamp"/> is the tree's current stamp, the node was created since the last publish, is searched only by
+/// the writer, and is changed in place. Any other node may be in use by a reader, so its keys never change (see <see cref="TreeView"/>).
 /// </summary>
 /// <remarks>
-/// Fill: <c>CountMin &lt;= Count &lt;= CountMax</c> for every node but the root. A split leaves 16 + 16 (at the right edge 24 + 8). A node that would fall
-/// below 8 is merged when it and its neighbour hold at most 24 together, else the two share evenly (12 or more each). The gaps between 8, 12, 16 and 24 keep
-/// a key that is deleted and put back from splitting and merging the same node every time.
+/// Invariant: <c>CountMin &lt;= Count &lt;= CountMax</c> for every node except the root. A split leaves 16 + 16 slots, or 24 + 8 at the right edge. A node that
+/// would fall below 8 slots is merged with its neighbor if they have at most 24 together. Otherwise, the two share their slots evenly, with at least 12 each.
+/// The gaps between 8, 12, 16 and 24 prevent a key that is repeatedly deleted and put back from splitting and merging the same node every time.
 /// </remarks>
 internal abstract class TreeNode
 {
     internal const int Capacity = 32;
 
-    /// <summary>About what a leaf takes in memory.</summary>
+    /// <summary>The approximate memory size of a leaf.</summary>
     internal const int Bytes = 464;
 
     private protected KeyHeads _heads = new();
@@ -22,19 +22,22 @@ internal abstract class TreeNode
 
     internal long Stamp { get; private set; }
 
-    /// <summary>Versions of a leaf, children of a branch.</summary>
+    /// <summary>The number of versions in a leaf, or of children in a branch.</summary>
     internal int Count { get; private protected set; }
 
-    /// <summary>A key that is above every key left of this node and at most every key in it. Not asked of a tree's leftmost node.</summary>
+    /// <summary>
+    /// Returns a key that is greater than every key to the left of this node, and not greater than any key in it. It is not meaningful for the leftmost node of
+    /// a tree.
+    /// </summary>
     internal abstract byte[] LowerBound(SlabTable rows);
 
-    /// <summary>An empty node of the same level.</summary>
+    /// <summary>Creates an empty node for the same level.</summary>
     internal abstract TreeNode NewSibling(long stamp);
 
-    /// <summary>Adds copies of the first <paramref name="count"/> slots of the neighbour to the right, which is only read.</summary>
+    /// <summary>Appends copies of the first <paramref name="count"/> slots of the right neighbor, which is not modified.</summary>
     internal abstract void AppendFrom(TreeNode right, int count);
 
-    /// <summary>Adds copies of the last <paramref name="count"/> slots of the neighbour to the left, which is only read.</summary>
+    /// <summary>Prepends copies of the last <paramref name="count"/> slots of the left neighbor, which is not modified.</summary>
     internal abstract void PrependFrom(TreeNode left, int count);
 
     internal abstract void DropFirst(int count);
@@ -48,6 +51,6 @@ internal abstract class TreeNode
         return copy;
     }
 
-    /// <summary>Computes the heads anew. It is due after slots have moved between neighbours.</summary>
+    /// <summary>Recomputes the heads. Call it after slots have moved between neighbors.</summary>
     internal abstract void Reindex(SlabTable rows);
 }

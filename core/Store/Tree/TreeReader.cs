@@ -2,7 +2,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>Reads a tree from a root. Writes nothing; on a published view it may run on any thread.</summary>
+/// <summary>Reads a tree from its root, without modifying anything. Any thread may use it on a published view.</summary>
 internal static class TreeReader
 {
     internal static LeafNode LeafFor(TreeNode root, ReadOnlySpan<byte> key, out BranchNode? parent)
@@ -12,7 +12,7 @@ internal static class TreeReader
         return (LeafNode)node;
     }
 
-    /// <summary>For a view that is held.</summary>
+    /// <summary>Returns a key's version, or null if the key is absent. The view must be held.</summary>
     internal static Row? Find(TreeView view, ReadOnlySpan<byte> key)
     {
         Invariant.Holds(TryFind<NoSteps>(view, key, out long address), "a tree that is searched is held (R6)");
@@ -20,7 +20,9 @@ internal static class TreeReader
     }
 
     /// <summary>Finds the address of a key's version, which is 0 if the key is not in the tree.</summary>
-    /// <returns>False: the view is not held, and the writer has gone on by more than one run and has overwritten what the view had.</returns>
+    /// <returns>
+    /// False if the view is not held, and the writer has advanced by more than one run of entries and overwritten a slot that the lookup needs.
+    /// </returns>
     internal static bool TryFind<TSteps>(TreeView view, ReadOnlySpan<byte> key, out long address)
         where TSteps : struct, ISteps
     {
@@ -38,15 +40,18 @@ internal static class TreeReader
         return (address = view.Resolve(present)) != 0;
     }
 
-    /// <summary>The versions of a range in order of key, at whatever pace. The tree must not change meanwhile.</summary>
+    /// <summary>Returns the versions of a range in key order, lazily. The tree must not change during the enumeration.</summary>
     internal static IEnumerable<Row> Range(TreeView view, KeyRange keys, bool descending = false) =>
         !keys.IsSingleKey ? Interval(view, keys, descending) : Find(view, keys.Start.Span) is { } row ? [row] : [];
 
-    /// <summary>The keys of an interval, in a view that is held. It adds up the sizes of leaves, and searches only the two at the ends.</summary>
+    /// <summary>Counts the keys of an interval in a held view. It adds up the sizes of the leaves, and searches only the two at the ends.</summary>
     internal static long Count(TreeView view, KeyRange keys) => keys.Contains(keys.Start.Span) ? Count(view, view.Root, keys.Start.Span, keys.End.Span) : 0;
 
-    /// <summary>Walks the versions that begin with a prefix and lie above <paramref name="after"/> (empty: all), in order. It allocates nothing.</summary>
-    /// <returns>False: the visitor has ended the walk.</returns>
+    /// <summary>
+    /// Visits, in key order, the versions whose keys begin with a prefix and are greater than <paramref name="after"/>. An empty <paramref name="after"/>
+    /// excludes no keys. The method does not allocate.
+    /// </summary>
+    /// <returns>False if the visitor ended the scan.</returns>
     internal static bool Scan<TVisitor>(TreeView view, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, ref TVisitor visitor)
         where TVisitor : struct, IRowVisitor
     {
@@ -54,7 +59,7 @@ internal static class TreeReader
         return Walk(view, view.Root, startsAbove ? after : prefix, startsAbove, prefix, ref visitor) != WalkState.Ended;
     }
 
-    /// <remarks>An empty bound is none.</remarks>
+    /// <remarks>An empty bound means that there is no bound.</remarks>
     private static long Count(TreeView view, TreeNode node, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
         if (node is not BranchNode branch)
@@ -112,9 +117,9 @@ internal static class TreeReader
     }
 }
 
-/// <summary>Takes the versions of a <see cref="TreeReader.Scan"/>.</summary>
+/// <summary>Receives the versions of a <see cref="TreeReader.Scan"/>.</summary>
 internal interface IRowVisitor
 {
-    /// <returns>False: it has left this version out, and wants no more.</returns>
+    /// <returns>False if the visitor did not take this version, and wants no more.</returns>
     bool TryTake(in Row row);
 }

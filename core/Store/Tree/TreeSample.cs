@@ -6,8 +6,8 @@ namespace DEngine.Core.StateMachine.KeyValue;
 internal static class TreeSample
 {
     /// <summary>
-    /// The versions of evenly spread leaves, each with the number of versions that it stands for. A descent through branches of 20 and 30 children finds one
-    /// of 600 leaves, so with 100 descents each of its versions stands for 6.
+    /// Returns the versions in evenly spaced leaves, each with the number of versions that it represents. For example, a descent through branches of 20 and 30
+    /// children finds one of 600 leaves, so with 100 descents each version in that leaf represents 6.
     /// </summary>
     internal static IEnumerable<(Row Row, double Weight)> Of(TreeView view, int leaves)
     {
@@ -16,7 +16,7 @@ internal static class TreeSample
         {
             (LeafNode? leaf, double among) = descent < leaves ? LeafAt(view, (descent + 0.5) / leaves) : default((LeafNode?, double));
 
-            // Neighbouring descents may meet in one leaf, whose versions are then given once.
+            // Consecutive descents may reach the same leaf, whose versions are then returned only once.
             if (leaf != last)
             {
                 for (int position = 0; position < (last?.Count ?? 0); position++) yield return (view.Rows[view.Resolve(last![position])], weight);
@@ -27,8 +27,8 @@ internal static class TreeSample
         }
     }
 
-    /// <param name="view">Held.</param>
-    /// <param name="place">From 0 at the lowest key up to 1.</param>
+    /// <param name="view">A held view.</param>
+    /// <param name="place">The relative position in the tree, from 0 at the lowest key up to 1.</param>
     private static (LeafNode Leaf, double Among) LeafAt(TreeView view, double place)
     {
         (TreeNode node, double among) = (view.Root, 1);

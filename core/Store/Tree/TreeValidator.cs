@@ -3,7 +3,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// Checks a whole tree: sorted, bounded by its separators, filled within limits, all leaves at one depth, counted right. For tests and the simulator.
+/// Checks the invariants of a whole tree: the keys are sorted and within their separators, the nodes are filled within their limits, all leaves are at the same
+/// depth, and the count is correct. Used by tests and the simulator.
 /// </summary>
 internal static class TreeValidator
 {

@@ -1,29 +1,32 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// A tree as of one publish, for <see cref="TreeReader"/>. A copy of the whole path for each change would be most of its cost. So the writer replaces one slot in a
-/// published node: an address in its leaf, or a leaf in its parent. It notes the old content in the newest view only: an older view stays right only if a reader
-/// has held it (<see cref="PublishedRootCell{TSteps}"/>), for the writer then leaves its nodes alone.
+/// A tree as of one publish, for <see cref="TreeReader"/>. Copying the whole path would be most of the cost of a change, so the writer instead replaces one
+/// slot in a published node: an address in a leaf, or a leaf in its parent. It records the old content in an undo note, in the newest view only. An older view
+/// therefore stays correct only if a reader has held it (<see cref="PublishedRootCell{TSteps}"/>), in which case the writer does not modify its nodes.
 /// </summary>
-/// <param name="root">Of the tree.</param>
-/// <param name="rows">Has the versions that it names.</param>
-/// <param name="nextAddress">Versions that are made later have this address or a higher one.</param>
-/// <param name="stamp">Nodes that are made later have a higher one.</param>
+/// <param name="root">The root of the tree.</param>
+/// <param name="rows">The table that holds the versions that the tree references.</param>
+/// <param name="nextAddress">The lowest address that a version created after this view can have.</param>
+/// <param name="stamp">The view's stamp. Nodes that are created later have a higher stamp.</param>
 internal sealed class TreeView(TreeNode root, SlabTable rows, long nextAddress = long.MaxValue, long stamp = long.MaxValue)
 {
-    /// <summary>Bounds the notes of a view, and the search of a reader that meets a later leaf.</summary>
+    /// <summary>The maximum number of undo notes of each kind in a view. It also bounds the search by a reader that encounters a newer leaf.</summary>
     public const int NotesMax = 1024;
 
     private const int NotesMin = 16;
 
-    /// <summary>By the distance of a later address from <see cref="NextAddress"/>, the address that it has replaced; 0: none.</summary>
+    /// <summary>
+    /// For each newer address, the address that it replaced, or 0 if none is recorded. The index is the newer address's distance from
+    /// <see cref="NextAddress"/>.
+    /// </summary>
     private long[] _replacedAddresses = [];
 
     private LeafNote? _newestLeafNote;
 
     public static TreeView Empty { get; } = new(KeyValueTree.Empty, SlabTable.Empty);
 
-    /// <summary>Its leaves and addresses have to be resolved.</summary>
+    /// <summary>The root. The leaves and addresses that are reached from it must be resolved through this view.</summary>
     public TreeNode Root => root;
 
     public SlabTable Rows => rows;
@@ -32,10 +35,10 @@ internal sealed class TreeView(TreeNode root, SlabTable rows, long nextAddress =
 
     public long Stamp => stamp;
 
-    /// <summary>Whether the writer may replace one more slot, before it makes the version with this address.</summary>
+    /// <summary>Returns true if the writer may replace one more slot before it creates the version with this address.</summary>
     public bool TakesNote(long address, int notesMax = NotesMax) => address - nextAddress < notesMax && (_newestLeafNote?.Count ?? 0) < notesMax;
 
-    /// <summary>The writer's thread, before the slot is replaced.</summary>
+    /// <summary>Records the old content of a slot. Call it on the writer's thread, before the slot is replaced.</summary>
     public void Note(long written, long replaced)
     {
         int distance = (int)(written - nextAddress);
@@ -46,12 +49,12 @@ internal sealed class TreeView(TreeNode root, SlabTable rows, long nextAddress =
     /// <inheritdoc cref="Note(long, long)"/>
     public void Note(LeafNode written, LeafNode replaced) => Volatile.Write(ref _newestLeafNote, new LeafNote(written, replaced, _newestLeafNote));
 
-    /// <summary>The address that was in a slot when the view was made, from the one that is there now.</summary>
-    /// <returns>0: the view is not held, and the slot was replaced after the next publish.</returns>
+    /// <summary>Maps the address that is in a slot now to the address that was there when the view was created.</summary>
+    /// <returns>The original address, or 0 if the view is not held and the slot was replaced after the next publish.</returns>
     public long Resolve(long address) => address < nextAddress ? address : Undo(address);
 
-    /// <summary>The leaf that was in a slot when the view was made, from the one that is there now.</summary>
-    /// <returns>Null: the view is not held, and the slot was replaced after the next publish.</returns>
+    /// <summary>Maps the leaf that is in a slot now to the leaf that was there when the view was created.</summary>
+    /// <returns>The original leaf, or null if the view is not held and the slot was replaced after the next publish.</returns>
     public LeafNode? Resolve(LeafNode leaf) => leaf.Stamp <= stamp ? leaf : Undo(leaf);
 
     private long Undo(long address)
@@ -63,7 +66,8 @@ internal sealed class TreeView(TreeNode root, SlabTable rows, long nextAddress =
 
     private LeafNode? Undo(LeafNode leaf)
     {
-        // The writer stores the note and then the slot, both as releases. The slot was loaded plainly, so this keeps the loads of the notes behind it.
+        // The writer stores the note and then the slot, both with release semantics. The slot was read with a plain load, so this barrier keeps the loads of
+        // the notes after it.
         Volatile.ReadBarrier();
         for (LeafNote? note = Volatile.Read(ref _newestLeafNote); note is not null; note = note.Earlier)
         {

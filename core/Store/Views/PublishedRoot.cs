@@ -5,8 +5,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// One published state of the store, with its history. What it shows never changes, whatever is written or compacted later. Any thread may read its numbers, its
-/// changes and its leases. Its trees and its values are for a reader with a <see cref="StoreView"/>.
+/// One published state of the store, with its history. Its content never changes, whatever is written or compacted later. Any thread may read its counters,
+/// changes and leases. Reading its trees and values requires a <see cref="StoreView"/>.
 /// </summary>
 internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count, IValueStore values)
 {
@@ -14,7 +14,7 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
 
     private bool _isHeld;
 
-    /// <summary>The keys that exist.</summary>
+    /// <summary>The tree of live keys.</summary>
     internal TreeView Tree => tree;
 
     internal SlabTable Rows => tree.Rows;
@@ -25,7 +25,7 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
 
     internal IValueStore Values => values;
 
-    /// <summary>The tombstones of deleted keys that history keeps.</summary>
+    /// <summary>The tree of tombstones that history retains for deleted keys.</summary>
     internal TreeView Deleted { get; init; } = TreeView.Empty;
 
     internal ChangeList Changes { get => IsReleased ? throw new StoreReleasedException() : field; init; }
@@ -35,15 +35,15 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
     /// <summary>Whether the store has released its contents (<see cref="IStore.Release"/>), so that this state has only its numbers and quotas.</summary>
     internal bool IsReleased { get; private init; }
 
-    /// <summary>How many granted leases each user has. The empty name has those without an owner.</summary>
+    /// <summary>The number of granted leases for each user. Leases without an owner are counted under the empty name.</summary>
     internal ImmutableSortedDictionary<string, int> LeasesByOwner { get; init; } = LeaseTable.NoOwners;
 
-    /// <summary>The counts of its prefixes are those of the present, and not of this state.</summary>
+    /// <summary>The quotas. The usage counts of their prefixes are the current ones, not those of this state.</summary>
     internal QuotaTable Quotas { get; init; } = QuotaTable.Empty;
 
     internal StoreHeader Header { get; init; }
 
-    /// <summary>Of the last change. Without history that is not known, and the applied index stands for it.</summary>
+    /// <summary>The revision of the last change. Without history that is unknown, and the applied index is used instead.</summary>
     internal long StoreRevision => Header.HasHistory ? Header.Revision : appliedIndex;
 
     internal ulong Digest { get; init; }
@@ -54,7 +54,7 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
     /// <inheritdoc cref="VersionedKeys.HistoryBytes"/>
     internal long HistoryBytes { get; init; }
 
-    /// <summary>The same object in all states up to the next restore. Null: nothing has been published yet.</summary>
+    /// <summary>A cache that all states share until the next restore, or null if nothing has been published yet.</summary>
     internal RecentReads? Recent { get; init; }
 
     /// <inheritdoc cref="Recent"/>
@@ -64,7 +64,7 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
 
     internal StepLimits Limits { get; init; }
 
-    /// <summary>A reader may keep its trees for any time.</summary>
+    /// <summary>Whether a reader holds this state, and so may use its trees indefinitely.</summary>
     internal bool IsHeld
     {
         get => Volatile.Read(ref _isHeld);
@@ -83,15 +83,15 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
         HistoryBytes = HistoryBytes,
     };
 
-    /// <summary>The version or tombstone of a key before another one.</summary>
-    /// <returns>Null: there was none, or it is compacted.</returns>
+    /// <summary>Returns the version or tombstone that precedes a row of the same key.</summary>
+    /// <returns>The previous row, or null if there was none or it has been compacted.</returns>
     internal Row? PreviousOf(in Row row)
     {
         long firstKept = Changes.FirstRevision;
         if (row.PreviousAddress == 0 || row.ModifyRevision < firstKept) return null;
         if (row.ReplacedAddress != 0) return Rows[row.ReplacedAddress];
 
-        // A tombstone that has been dropped stays in its slab until that is cleaned, which must not show.
+        // A dropped tombstone stays in its slab until the slab is cleaned, but must not be visible.
         return Rows.Find(row.PreviousAddress) is { } tombstone && tombstone.ModifyRevision >= firstKept ? tombstone : null;
     }
 
@@ -120,8 +120,10 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
     }
 }
 
-/// <summary>Counts what the writer has replaced in one store's memory. The difference between two states bounds what a view of the older one retains.</summary>
-/// <param name="RetiredSlabBytes">Of the slabs that have left the table.</param>
-/// <param name="RetiredNodeBytes">Of the nodes that have left the trees.</param>
-/// <param name="TreeBytes">Of the trees as they are, about.</param>
+/// <summary>
+/// Counts the memory that the writer has replaced in one store. The difference between two states bounds what a view of the older state retains.
+/// </summary>
+/// <param name="RetiredSlabBytes">The cumulative size of the slabs that have been removed from the table.</param>
+/// <param name="RetiredNodeBytes">The cumulative size of the nodes that have been removed from the trees.</param>
+/// <param name="TreeBytes">The approximate current size of the trees.</param>
 internal readonly record struct IndexWear(long RetiredSlabBytes, long RetiredNodeBytes, long TreeBytes);

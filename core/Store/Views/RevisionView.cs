@@ -3,16 +3,17 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// Shows one revision to a reader that takes its time, such as a long answer to a slow client. It reads from one view for as long as that is not revoked, and then
-/// from a view of the newest state if history still has the revision. So a reader gets exactly that revision, or is told that it is compacted (V1). One thread at a time.
+/// Provides one revision to a slow reader, such as a large response to a slow client. It reads from one view until that view is revoked, and then from a view
+/// of the newest state, if the history still has the revision. The reader therefore gets either exactly that revision, or an error that it has been compacted
+/// (V1). Use it from one thread at a time.
 /// </summary>
 /// <param name="open">Opens a revocable view of the newest state.</param>
-/// <param name="revision">What the reader shows; 0: any state will do.</param>
+/// <param name="revision">The revision to read, or 0 if any state will do.</param>
 internal sealed class RevisionView(Func<StoreView> open, long revision)
 {
     private StoreView? _view;
 
-    /// <returns>Anything but <see cref="StoreStatus.Ok"/>: nothing was read.</returns>
+    /// <returns>The status. If it is not <see cref="StoreStatus.Ok"/>, nothing was read.</returns>
     public StoreStatus TryRead<TResult>(Func<PublishedRoot, TResult> read, out TResult result)
     {
         result = default!;
@@ -27,9 +28,9 @@ internal sealed class RevisionView(Func<StoreView> open, long revision)
         return StoreStatus.Ok;
     }
 
-    /// <summary>A later read opens another view. Any thread.</summary>
+    /// <summary>Closes the current view. A later read opens another one. Thread-safe.</summary>
     public void Close() => _view?.Dispose();
 
-    /// <summary>A state shows its own index even without history.</summary>
+    /// <summary>Checks whether a state has the revision. A state can always be read at its own applied index, even without history.</summary>
     private StoreStatus Judge(PublishedRoot root) => revision == root.AppliedIndex ? StoreStatus.Ok : root.Header.Judge(revision, root.AppliedIndex);
 }

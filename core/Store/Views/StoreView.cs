@@ -2,29 +2,33 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>What a <see cref="StoreView"/> is opened for.</summary>
+/// <summary>Specifies how a <see cref="StoreView"/> will be used.</summary>
 [Flags]
 internal enum ViewOptions
 {
     None = 0,
 
-    /// <summary>Its reader looks only at the list of changes, which spares the writer its copies of the trees' paths.</summary>
+    /// <summary>The reader uses only the list of changes, so the writer does not have to copy tree paths for it.</summary>
     WithoutTrees = 1,
 
-    /// <summary>Its reader waits for a client, and can go on without it. So the <see cref="ViewBudget"/> may revoke it.</summary>
+    /// <summary>The reader waits for a client, and can continue without this view, so the <see cref="ViewBudget"/> may revoke the view.</summary>
     Revocable = 2,
 }
 
 /// <summary>
-/// The one way to read the store for longer than a lookup in memory. Every version that its root shows, in the trees and in history, can be read until the view is
-/// closed (K7). Its reference keeps the slabs from the garbage collector, and its place among the <see cref="OpenViews"/> keeps the values on disk. Any thread.
+/// A read view, which is required for any read that lasts longer than an in-memory lookup. Every version in its root, in the trees and in the history, can be
+/// read until the view is closed (K7). The view's reference to the root keeps the slabs alive, and its registration in <see cref="OpenViews"/> keeps the values
+/// on disk. Thread-safe.
 /// </summary>
 internal sealed class StoreView : IDisposable
 {
     private readonly OpenViews _views;
     private volatile PublishedRoot? _root;
 
-    /// <summary>One for the owner until it disposes of the view or loses it, and one for each read under way. At 0 the view is closed for good.</summary>
+    /// <summary>
+    /// The reference count: one for the owner until the view is disposed of or revoked, and one for each read in progress. At 0, the view is permanently
+    /// closed.
+    /// </summary>
     private int _users = 1;
 
     private int _isGivenUp;
@@ -37,10 +41,10 @@ internal sealed class StoreView : IDisposable
 
     public ViewOptions Options { get; }
 
-    /// <summary>The <see cref="OpenViews.RetiredDiskBytes"/> when it was opened.</summary>
+    /// <summary>The value of <see cref="OpenViews.RetiredDiskBytes"/> when the view was opened.</summary>
     public long RetiredDiskBytes { get; }
 
-    /// <summary>For the owner of a view that cannot be revoked. Any other uses <see cref="TryRead{TResult}"/>.</summary>
+    /// <summary>The root, for the owner of a view that cannot be revoked. For a revocable view, use <see cref="TryRead{TResult}"/>.</summary>
     public PublishedRoot Root
     {
         get
@@ -51,33 +55,33 @@ internal sealed class StoreView : IDisposable
         }
     }
 
-    /// <summary>For the bookkeeping. Null: the view is just being opened, or is closed.</summary>
+    /// <summary>The root, for accounting, or null if the view is still being opened or has been closed.</summary>
     public PublishedRoot? RootIfOpen => _root;
 
-    /// <summary>It is revoked or disposed of. It closes as soon as no read is under way.</summary>
+    /// <summary>Whether the view has been revoked or disposed of. It then closes as soon as no read is in progress.</summary>
     public bool IsGivenUp => Volatile.Read(ref _isGivenUp) != 0;
 
-    /// <summary>When the <see cref="ViewBudget"/> last found that it had been read.</summary>
+    /// <summary>The time at which the <see cref="ViewBudget"/> last noticed that the view had been read.</summary>
     public TimeSpan LastReadAt { get; private set; }
 
-    /// <summary>Once, by whoever opens it.</summary>
+    /// <summary>Sets the view's root. The code that opens the view calls this exactly once.</summary>
     public void Attach(PublishedRoot root)
     {
         Invariant.Holds(_root is null && ((Options & ViewOptions.WithoutTrees) != 0 || root.IsHeld), "a view has one root, whose trees are held (R6)");
         _root = root;
     }
 
-    /// <summary>The loop's thread.</summary>
+    /// <summary>Updates <see cref="LastReadAt"/> if the view has been read since the last call. Call it only on the event loop.</summary>
     public void NoteReads(TimeSpan now)
     {
         if (_hasBeenRead) (_hasBeenRead, LastReadAt) = (false, now);
     }
 
-    /// <summary>Runs a read, which a revocation does not disturb.</summary>
-    /// <returns>False: the view has been revoked, and nothing was read.</returns>
+    /// <summary>Runs a read. A revocation does not affect a read that is in progress.</summary>
+    /// <returns>False if the view has been revoked, in which case nothing was read.</returns>
     public bool TryRead<TResult>(Func<PublishedRoot, TResult> read, out TResult result) => TryRead<NoSteps, TResult>(read, out result);
 
-    /// <summary>Also revokes it. Any thread, any number of times.</summary>
+    /// <summary>Closes or revokes the view. Thread-safe and idempotent.</summary>
     public void Dispose() => GiveUp<NoSteps>();
 
 #pragma warning disable RS0030 // The loop revokes a view that another thread may be reading.

@@ -1,42 +1,48 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>What the revocable views of a node may retain beyond the newest state.</summary>
-/// <param name="MemoryBytes">Of slabs and nodes, for all views together.</param>
-/// <param name="DiskBytes">Of the pages or values that views have retained since the oldest was opened.</param>
+/// <summary>The limits on what a node's revocable views may retain in addition to the newest state.</summary>
+/// <param name="MemoryBytes">The limit on retained slabs and tree nodes, for all views together.</param>
+/// <param name="DiskBytes">The limit on the pages or values on disk that have been retained since the oldest view was opened.</param>
 internal readonly record struct ViewLimits(long MemoryBytes, long DiskBytes)
 {
-    /// <summary>For a node without a memory budget.</summary>
+    /// <summary>The memory limit for a node that has no memory budget.</summary>
     public const long MemoryBytesDefault = 256 << 20;
 
     public const long DiskBytesDefault = 512 << 20;
 }
 
 /// <summary>
-/// Revokes the oldest views when they retain too much, so that slow clients cannot fill the node. The reader of a revoked view goes on by history, or is told
-/// that its revision is compacted. The loop's thread.
+/// Revokes the oldest views when they retain too much, so that slow clients cannot exhaust the node's memory or disk. The reader of a revoked view continues
+/// from the history, or gets an error that its revision has been compacted. Use it only on the event loop.
 /// </summary>
 internal sealed class ViewBudget
 {
-    /// <summary>Ends a view that a face has abandoned. It is long, because a later list of an answer is not read while the client takes the first.</summary>
+    /// <summary>
+    /// The idle time after which a view that a front end has abandoned is closed. It is long, because a later list in a response is not read while the client
+    /// is receiving the first one.
+    /// </summary>
     public static readonly TimeSpan IdleTimeMax = TimeSpan.FromHours(1);
 
-    /// <summary>Measuring walks the tables of slabs, so it waits until the writer has replaced this share of the limit, or until the interval is over.</summary>
+    /// <summary>
+    /// Measuring scans the slab tables, so it waits until the writer has replaced more than the memory limit divided by this number, or until the review
+    /// interval has elapsed.
+    /// </summary>
     private const int ReviewShare = 16;
 
     private static readonly TimeSpan ReviewInterval = TimeSpan.FromSeconds(1);
 
     private (TimeSpan At, long RetiredBytes) _review;
 
-    /// <summary>For the simulator, whose stores are tiny: lowers both limits.</summary>
+    /// <summary>A cap on both limits. The simulator sets it, because its stores are tiny.</summary>
     public long BytesMax { get; set; } = long.MaxValue;
 
     /// <summary>The memory that views retained at the last review.</summary>
     public long RetainedBytes { get; private set; }
 
-    /// <summary>Views that were revoked because of what they retained.</summary>
+    /// <summary>The number of views that were revoked because they retained too much.</summary>
     public long Revocations { get; private set; }
 
-    /// <summary>At the end of a pass.</summary>
+    /// <summary>Revokes the views that exceed the limits or have been idle for too long. Call it at the end of a pass.</summary>
     public void Enforce(OpenViews views, PublishedRoot newest, ViewLimits limits, TimeSpan now)
     {
         if (!views.HasRevocable)
@@ -47,12 +53,12 @@ internal sealed class ViewBudget
 
         limits = new ViewLimits(Math.Min(limits.MemoryBytes, BytesMax), Math.Min(limits.DiskBytes, BytesMax));
 
-        // A restore begins the count anew, which calls for a review too.
+        // A restore resets the count, which must also trigger a review.
         long retiredBytes = newest.Wear.RetiredSlabBytes + newest.Wear.RetiredNodeBytes;
         if (Math.Abs(retiredBytes - _review.RetiredBytes) <= limits.MemoryBytes / ReviewShare && now - _review.At < ReviewInterval) return;
         (_review, RetainedBytes) = ((now, retiredBytes), 0);
 
-        // A slab is in the states from its making to its cleaning. So each view adds just what the next younger one lacks.
+        // A slab belongs to every state from its creation until its cleaning. So each view adds only what the next newer view lacks.
         (PublishedRoot younger, bool isOverBudget) = (newest, false);
         foreach (StoreView view in views.ListRevocable().AsEnumerable().Reverse())
         {
@@ -66,7 +72,10 @@ internal sealed class ViewBudget
         }
     }
 
-    /// <summary>Slabs are measured. Nodes are estimated from above, for they are a small part.</summary>
+    /// <summary>
+    /// Returns the memory that a state retains and a newer state does not. Slabs are measured. For tree nodes, which are a small part, an upper estimate is
+    /// used.
+    /// </summary>
     private static long BytesNotIn(PublishedRoot root, PublishedRoot younger)
     {
         long retiredNodeBytes = younger.Wear.RetiredNodeBytes - root.Wear.RetiredNodeBytes;
