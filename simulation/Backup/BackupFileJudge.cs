@@ -8,12 +8,15 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Backups;
 
-/// <summary>A backup verifies, in whatever pieces it is read. With a flipped bit, cut short or made longer it does not, and it is not restored.</summary>
+/// <summary>
+/// Checks that a backup passes verification, however it is split into pieces for reading. A backup that has a flipped bit, is truncated or has extra bytes must
+/// fail verification, and must not be restored.
+/// </summary>
 internal static class BackupFileJudge
 {
     private const int Rounds = 3;
 
-    /// <returns>What the verifier has found the backup to be.</returns>
+    /// <returns>The backup's snapshot ID, as determined by the verifier.</returns>
     public static SnapshotId Verify(Backup backup, ref DeterministicRandom random)
     {
         SnapshotVerifier verifier = Read(backup.Bytes, ref random);
@@ -21,7 +24,7 @@ internal static class BackupFileJudge
         return verifier.Last == backup.Last ? verifier.Id : throw new ViolationException($"BAK {backup} says that it ends at {verifier.Last}");
     }
 
-    /// <summary>Every chunk is as likely to be hit as any other, however short it is.</summary>
+    /// <summary>Checks that corrupted copies of the backup are rejected. Every chunk is equally likely to be corrupted, however short it is.</summary>
     public static void JudgeDamaged(Backup backup, Func<IStateMachine> createMachine, ref DeterministicRandom random)
     {
         SnapshotId id = Verify(backup, ref random);
@@ -60,7 +63,9 @@ internal static class BackupFileJudge
         if (!IsRefused(damaged.Bytes, id, machine)) throw new ViolationException($"BAK {damaged} is restored {how}, or leaves files behind");
     }
 
-    /// <summary>After a loss of power in a restore the directory has all of the backup, or nothing that a start would use.</summary>
+    /// <summary>
+    /// Checks that a power loss during a restore leaves the directory with either the complete backup or nothing that a node would use at startup.
+    /// </summary>
     public static void JudgeInterrupted(Backup backup, SimulatedDisk disk)
     {
         if (disk.Shown().Any(name => name.EndsWith(".snap", StringComparison.Ordinal) && !disk.Peek(name).AsSpan().SequenceEqual(backup.Bytes)))
@@ -82,7 +87,10 @@ internal static class BackupFileJudge
         return verifier;
     }
 
-    /// <summary>The file is damaged between the reading that verifies it and the one that restores it.</summary>
+    /// <summary>
+    /// Returns true if the restore rejects the file and leaves no files behind. This simulates a file that is corrupted after it was verified but before it is
+    /// restored.
+    /// </summary>
     private static bool IsRefused(byte[] damaged, SnapshotId id, IStateMachine machine)
     {
         using var disk = new SimulatedDisk();

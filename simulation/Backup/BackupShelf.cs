@@ -15,17 +15,20 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Backups;
 
-/// <summary>Takes the backups of one run, by the classes of production, and keeps them.</summary>
+/// <summary>Takes backups with the production classes during one run, and stores them.</summary>
 internal sealed class BackupShelf(SimulatedWorld world, RunPlan plan)
 {
     private readonly List<Func<Backup>> _taken = [];
 
     public int Count => _taken.Count;
 
-    /// <summary>A capture is written out only now: the node has gone on for as long as possible.</summary>
+    /// <summary>
+    /// Gets a backup by its number. An online capture is serialized lazily, so that the node keeps running for as long as possible between the capture and the
+    /// write.
+    /// </summary>
     public Backup this[int number] => _taken[number]();
 
-    /// <summary>Why no backup can be taken of a node, or none could be judged; null: one can.</summary>
+    /// <summary>Returns the reason why a backup of the node cannot be taken or could not be checked, or null if there is no such reason.</summary>
     public string? FindObstacle(SimulatedNode node, bool isOfDirectory)
     {
         if (node.IsWitness || !node.HasOwnDirectory || world.Divergence.WrongCount > 0) return $"{node.Id} need not have the data of this cluster";
@@ -65,7 +68,10 @@ internal sealed class BackupShelf(SimulatedWorld world, RunPlan plan)
         return file.WrittenSpan.ToArray();
     }
 
-    /// <summary>The backup has every entry that the disk has reported as written, or it comes with a warning.</summary>
+    /// <summary>
+    /// Takes a backup from a copy of the node's data directory. The backup must either contain every entry that the disk has reported as written, or come with
+    /// a warning.
+    /// </summary>
     private void TakeOfDirectory(SimulatedNode node)
     {
         using SimulatedDisk copy = node.Disk.Copy();
@@ -92,7 +98,7 @@ internal sealed class BackupShelf(SimulatedWorld world, RunPlan plan)
         if (warning.Length == 0 && verifier.Last < owed)
             throw new ViolationException($"BAK the backup of the directory of {node.Id} ends at {verifier.Last} without a warning; the node has acknowledged {owed}");
 
-        // A snapshot that has just arrived can join the log that was set aside, so the directory may be whole before its running node is (Y4).
+        // A newly received snapshot can connect to the log that was set aside, so the directory may be complete before the running node has recovered (Y4).
         if (warning.Length == 0 && node.Durable.IsIncomplete && node.Durable.HasLostBeyond(verifier.Last))
             throw new ViolationException($"BAK {node.Id} has not got back what it has lost, and the backup of its directory comes without a warning");
         _taken.Add(() => backup);

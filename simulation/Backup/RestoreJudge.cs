@@ -9,12 +9,17 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Backups;
 
-/// <summary>Restores the backups of a run: each gives the model's state, a cluster forms with it, and no node mixes two histories (Z6).</summary>
+/// <summary>
+/// Restores the backups of a run, and checks that each one produces the model's state, that a cluster forms from it, and that no node mixes two histories (Z6).
+/// </summary>
 internal sealed class RestoreJudge(SimulatedWorld world, RunPlan plan)
 {
     private long _clusters;
 
-    /// <summary>The run is over. The cluster of the last backup meets a node of the old one, which is of no use to that any more afterwards.</summary>
+    /// <summary>
+    /// Checks all backups after the run has ended. The cluster restored from the last backup also meets a node of the old cluster, which the old cluster cannot
+    /// use afterwards.
+    /// </summary>
     public void JudgeAll()
     {
         for (int number = 0; number < world.Backups.Count; number++) Judge(world.Backups[number], meetsOld: number == world.Backups.Count - 1);
@@ -33,7 +38,7 @@ internal sealed class RestoreJudge(SimulatedWorld world, RunPlan plan)
             return;
         }
 
-        // The old node is there before the cluster has formed, which it cannot do then; or it comes back afterwards.
+        // The old node either is present before the new cluster has formed, which prevents it from forming, or returns afterwards.
         meetsOld = meetsOld && MayMeet(world.Nodes[odd]);
         if (!meetsOld || random.Chance(0.7))
         {
@@ -49,9 +54,13 @@ internal sealed class RestoreJudge(SimulatedWorld world, RunPlan plan)
         world.Contents.Reach(Quantity.MixedHistories, world.Contents[Quantity.MixedHistories] + 1);
     });
 
-    /// <summary>A backup whose state machine may have commands left to apply forms a cluster, which has the state that the entries give.</summary>
-    /// <param name="backup">From a replay of the archive.</param>
-    /// <param name="lacksReplies">The tool had no code for a service, so the sessions remember its calls as deferred.</param>
+    /// <summary>
+    /// Checks that a backup forms a cluster with the state that its entries produce. The backup's state machine may still have commands to apply.
+    /// </summary>
+    /// <param name="backup">A backup produced by replaying the archive.</param>
+    /// <param name="lacksReplies">
+    /// Whether the restore tool ran without a service's code, in which case the sessions record that service's calls as deferred.
+    /// </param>
     public void JudgeState(Backup backup, bool lacksReplies) => Within(backup, cluster =>
     {
         for (int position = 0; position < cluster.VoterCount; position++) cluster.Restore(position);
@@ -60,9 +69,9 @@ internal sealed class RestoreJudge(SimulatedWorld world, RunPlan plan)
         cluster.Form();
     });
 
-    /// <summary>The directory that a node gets by a restore of the latest backup.</summary>
-    /// <param name="position">Of the node.</param>
-    /// <param name="isFormed">All other voters are restored too, and form a cluster with it.</param>
+    /// <summary>Returns the data directory that a node gets by restoring the latest backup.</summary>
+    /// <param name="position">The position of the node in the cluster.</param>
+    /// <param name="isFormed">Whether all other voters are restored too, and form a cluster with the node.</param>
     public DirectoryImage MakeDirectory(int position, bool isFormed)
     {
         DirectoryImage? made = null;
@@ -93,7 +102,10 @@ internal sealed class RestoreJudge(SimulatedWorld world, RunPlan plan)
         }
     }
 
-    /// <summary>It starts there as it would here, and cannot lead by itself.</summary>
+    /// <summary>
+    /// Returns true if a node of the old cluster may be added to a restored cluster. It must start there as it would in the old cluster, and must be unable to
+    /// become leader by itself.
+    /// </summary>
     private bool MayMeet(SimulatedNode node) =>
         node is { HasOwnDirectory: true, IsWitness: false, IsHurt: false, Durable.LastIndex: > 0 } && world.Divergence.WrongCount == 0
         && world.TakesPart(node) && !world.Checker.IsAlone(node.Id, node.Durable);

@@ -20,15 +20,15 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Backups;
 
 /// <summary>
-/// A new cluster that begins with a backup, in a world of its own. The checkers and the model of that world take the entries of the backup for committed, so
-/// they judge the restored nodes as any others.
+/// A new cluster that starts from a backup, in a separate simulated world. The checkers and the model of that world treat the backup's entries as committed, so
+/// they check the restored nodes like any other nodes.
 /// </summary>
 internal sealed class RestoredCluster
 {
-    /// <summary>Operations of the disk that a restore of a small backup takes, about.</summary>
+    /// <summary>The approximate number of disk operations needed to restore a small backup.</summary>
     private const int RestoreOperations = 20;
 
-    /// <summary>Of the commands that the backup lacks.</summary>
+    /// <summary>The maximum number of commands missing from the backup that callers may retry.</summary>
     private const int RepeatsMax = 24;
 
     private const double RepeatChance = 0.8;
@@ -39,14 +39,14 @@ internal sealed class RestoredCluster
     private readonly RunPlan _plan;
     private readonly SimulatedWorld _world;
 
-    /// <summary>Has applied the entries one by one, and was never restored.</summary>
+    /// <summary>The reference state, which applied the backup's entries one by one and was never restored.</summary>
     private readonly Applier _reference;
     private DeterministicRandom _random;
 
-    /// <param name="old">Of the cluster that the backup is of.</param>
-    /// <param name="backup">What it begins with.</param>
-    /// <param name="random">Its stream.</param>
-    /// <param name="oldBooks">Of the old cluster's own state machine.</param>
+    /// <param name="old">The plan of the cluster from which the backup was taken.</param>
+    /// <param name="backup">The backup from which the new cluster starts.</param>
+    /// <param name="random">The random stream for the new cluster.</param>
+    /// <param name="oldBooks">The tracker of the old cluster's application state machine, or null if there is none.</param>
     public RestoredCluster(RunPlan old, Backup backup, DeterministicRandom random, MachineBooks? oldBooks = null)
     {
         (_backup, _random) = (backup, random);
@@ -56,7 +56,7 @@ internal sealed class RestoredCluster
         _plan = _plan with { Application = old.Application with { SlowCallMax = TimeSpan.Zero } };
         SnapshotPolicy quick = old.Node.Snapshots with { ChunkBytes = 32 << 10, WindowBytes = 64 << 10, BytesPerSecondMax = 0 };
 
-        // These nodes have no pages, so the values would not fit a budget that did not count them.
+        // These nodes have no pages. If the old cluster had pages, its memory budget did not count the values, so they would not fit in that budget here.
         _plan = _plan with { Node = old.Node with { Snapshots = quick, Memory = old.Pages.PageBytes > 0 ? null : old.Node.Memory } };
         _world = new SimulatedWorld(_plan, new RunScript());
         if (oldBooks is not null) _world.Machine!.Inherit(oldBooks);
@@ -72,12 +72,14 @@ internal sealed class RestoredCluster
         _reference.Publish();
     }
 
-    /// <summary>The nodes that form it.</summary>
+    /// <summary>The number of nodes that form the cluster.</summary>
     public int VoterCount => _plan.NodeCount - _plan.Spares;
 
     public void JudgeDamagedFiles() => BackupFileJudge.JudgeDamaged(_backup, CreateMachine, ref _random);
 
-    /// <summary>Restores a node's directory, and the power fails right after that. Often it has failed in the middle of a first attempt too.</summary>
+    /// <summary>
+    /// Restores a node's directory, and simulates a power loss immediately afterwards. Half of the time, a power loss also interrupts an earlier attempt.
+    /// </summary>
     public void Restore(int position)
     {
         SimulatedDisk disk = _world.Nodes[position].Disk;
@@ -87,7 +89,7 @@ internal sealed class RestoredCluster
         disk.PowerLoss(ref _random, _random.Chance(0.5) ? PowerLossPolicy.LoseEverything : PowerLossPolicy.Shuffle);
     }
 
-    /// <summary>The power fails at some operation of a restore.</summary>
+    /// <summary>Runs a restore that a power loss interrupts at a random disk operation.</summary>
     public void Interrupt(int position)
     {
         using var disk = new SimulatedDisk(new FaultAt(_random.Next(RestoreOperations), new DiskFault(DiskFaultKind.CrashAfter)));
@@ -104,14 +106,17 @@ internal sealed class RestoredCluster
         _world.Nodes[position].Disk.Become(disk);
     }
 
-    /// <summary>Starts a node whose restore has come to its end. Its start compares the records with the model.</summary>
+    /// <summary>Starts a node whose restore has completed. At startup, its records are compared with the model.</summary>
     public void StartRestored(int position)
     {
         Start(position);
         JudgeState(position, lacksReplies: false);
     }
 
-    /// <summary>Like <see cref="StartRestored"/>, but the node gets time for the commands that a tool without the application's code has left to it.</summary>
+    /// <summary>
+    /// Starts a restored node like <see cref="StartRestored"/>, but gives it time to apply the commands that a restore tool without the application's code has
+    /// deferred.
+    /// </summary>
     public void StartAlone(int position, bool lacksReplies)
     {
         Start(position);
@@ -120,7 +125,7 @@ internal sealed class RestoredCluster
         if (!IsRunning() && !_world.RunUntil(_world.Queue.Now + (_plan.Node.Raft.ElectionTimeoutMax * 100), IsRunning))
             throw new ViolationException($"BAK {started.Id} is restored, and its state machine does not come to run: {Phases.Describe(_world)}");
 
-        // The only voter may have gone on meanwhile.
+        // If the node is the only voter, it may have applied further entries in the meantime.
         if (started.Node!.AppliedIndex <= _backup.Last.Index) JudgeState(position, lacksReplies);
     }
 
@@ -141,7 +146,10 @@ internal sealed class RestoredCluster
         Propose();
     }
 
-    /// <summary>All voters run. Callers repeat most commands that the backup lacks. The calls of those, and the calls that were pending, all end.</summary>
+    /// <summary>
+    /// Retries most of the commands that are missing from the backup, and checks that their external calls and the previously pending calls all finish. All
+    /// voters must be running.
+    /// </summary>
     public void EndCalls()
     {
         if (_world.Machine is not { Own.Answerers.IsEmpty: false } books) return;
@@ -154,7 +162,9 @@ internal sealed class RestoredCluster
         if (ServiceJudge.FindEndlessCall(_world, _plan.Node.Raft.ElectionTimeoutMax * 100) is { Length: > 0 } endless) throw new ViolationException(endless);
     }
 
-    /// <summary>A node runs for a while on the directory that it has in the old cluster. It takes nothing from the others, nor they from it.</summary>
+    /// <summary>
+    /// Runs a node for a while on its data directory from the old cluster. The node must not accept entries from the other nodes, nor they from it.
+    /// </summary>
     public void Meet(int position, DirectoryImage old)
     {
         SimulatedNode node = _world.Nodes[position];
@@ -166,7 +176,7 @@ internal sealed class RestoredCluster
         if (node.Node?.Raft.Log.Last != last) throw new ViolationException($"BAK {node.Id} has the old history up to {last}, and takes entries of the new one");
     }
 
-    /// <summary>What a node's directory is now. Its process ends.</summary>
+    /// <summary>Stops a node's process and returns a copy of its data directory.</summary>
     public DirectoryImage TakeDirectory(int position)
     {
         _world.Nodes[position].Crash(Unsynced.Stays);
@@ -187,7 +197,7 @@ internal sealed class RestoredCluster
         {
             _world.Perform(new ProposeStep(leader, 2));
 
-            // Its event gets a number that the old cluster may have given to another.
+            // This command's event gets a number that the old cluster may have assigned to a different event.
             if (_plan.Machine == AlarmService.Plain) _world.Nodes[leader].Call(_world.Machine!.CallOf(AlarmService.NoteOf(token: -2), _random.NextUInt64()));
         }
 

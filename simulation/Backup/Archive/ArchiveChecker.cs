@@ -14,33 +14,41 @@ using DEngine.Storage.Archive;
 namespace DEngine.Simulation.Archives;
 
 /// <summary>
-/// Judges the archive while a run goes on: which points it gets (B1) and loses (B4), what nodes claim about it, and what they keep for it (B3).
-/// <see cref="ArchiveJudge"/> restores the points at the end.
+/// Checks the archive during a run: which restore points it gains (B1) and loses (B4), what nodes report about it, and which entries they retain for it (B3).
+/// <see cref="ArchiveJudge"/> restores the points at the end of the run.
 /// </summary>
 internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryArchive archive)
 {
-    /// <summary>A node may take a few passes to drop what exceeds the bound of its log.</summary>
+    /// <summary>The number of passes that a node may take to drop the entries that exceed its log size limit.</summary>
     private const int ExcessPassesMax = 3;
 
     private readonly Seen?[] _seen = new Seen?[plan.NodeCount];
 
-    /// <summary>Entries that a node was entitled to drop before the archive had them.</summary>
+    /// <summary>The indexes of the entries that a node was allowed to drop before they were archived.</summary>
     private readonly HashSet<long> _forfeited = [];
     private readonly HashSet<ArchiveHistory> _histories = [];
 
-    /// <summary>What leaders have left out before a new history, because the entry behind the listed runs was forfeited.</summary>
+    /// <summary>
+    /// The index ranges that leaders skipped before starting a new archive history, because the entry after the listed log files was allowed to be dropped.
+    /// </summary>
     private readonly List<(long FirstIndex, long LastIndex)> _skipped = [];
     private List<Stretch> _present = [];
 
-    /// <summary>What the archive would restore if nothing were ever deleted.</summary>
+    /// <summary>The restore points that the archive would have if nothing were ever deleted.</summary>
     private List<Stretch> _ever = [];
     private long _lastLogged;
     private long _lastForfeited;
 
-    /// <summary>No entry up to here is owed, because a leader has then found no file of its branch, or the entry has outlived the period before its run was written.</summary>
+    /// <summary>
+    /// Entries up to and including this index need not be archived. Either a leader found no file of its branch at that point, or the entry outlived the
+    /// retention period before its log file was written.
+    /// </summary>
     private long _owedAfter;
 
-    /// <summary>A start may find its log damaged, or a snapshot that the log does not reach. The log then begins anew.</summary>
+    /// <summary>
+    /// Records the entries that a restarted node may lack. At startup, a node may find a corrupted log, or a snapshot that the log does not reach, and it then
+    /// starts a new log.
+    /// </summary>
     public void OnStarted(SimulatedNode node)
     {
         RaftNode raft = node.Node!.Raft;
@@ -49,14 +57,15 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
 
     public void OnSubmitted(SimulatedNode node, ArchiveJob job)
     {
-        // What this very pass has committed must be known before the job is judged.
+        // The checker must know what the current pass has committed before the job is checked.
         Node running = node.Node!;
         world.Checker.Check(node.Position, running);
         Seen seen = SeenOf(node);
         if (job is ArchiveJob.Survey) seen.HasFoundBranch = archive.Files.Any(file => file.History.IsOf(running.Raft.Membership.History));
         if (job is ArchiveJob.Survey) seen.LastListed = _lastLogged;
 
-        // A run may have landed without this leader's knowledge, so the entries behind its own tip count, unless a listing has shown it more.
+        // A log file may have reached the archive without this leader's knowledge. So the entries after the leader's own tip count, unless a listing has shown
+        // it more.
         if (job is ArchiveJob.Gap { Previous.Index: var tip } && seen.Heard.Term == job.Begun.Term && tip >= seen.Heard.LastListed && tip < _lastForfeited)
             _forfeited.Add(tip + 1);
         if (job is not ArchiveJob.Full full || !_histories.Add(full.History)) return;
@@ -64,14 +73,14 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         if (_lastForfeited > seen.LastListed) _skipped.Add((seen.LastListed + 1, full.Point.Index));
     }
 
-    /// <summary>A job has come back to the life of the node that submitted it.</summary>
+    /// <summary>Records that a job's result has reached the node incarnation that submitted it.</summary>
     public void OnAnswered(SimulatedNode node, ArchiveJob job)
     {
         Seen seen = SeenOf(node);
         if (job is ArchiveJob.Survey { Failure: null }) seen.Heard = (job.Begun.Term, seen.LastListed);
     }
 
-    /// <summary>A job has written or deleted files.</summary>
+    /// <summary>Checks the archive after a job has written or deleted files.</summary>
     public void OnChanged()
     {
         (List<Stretch> before, _present, _ever) = (_present, Stretch.In(archive), Stretch.In(archive.Copy!));
@@ -83,7 +92,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         foreach (Stretch stretch in before) JudgeDeletion(stretch);
     }
 
-    /// <summary>Call it before each pass of a node that has the archive.</summary>
+    /// <summary>Records the node's state before a pass. Call it before each pass of a node that uses the archive.</summary>
     public void BeforePass(SimulatedNode node)
     {
         SeenOf(node).PassAt = node.Now;
@@ -93,7 +102,10 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         if (!SeenOf(node).HasFoundBranch && raft.IsLeader && node.Node.Archive!.RestorableIndex == 0) _owedAfter = Math.Max(_owedAfter, raft.Log.LastIndex);
     }
 
-    /// <summary>A node may lack the entries up to an index. A start takes the first entry on disk as the log's base, so it may come to lack the next one too.</summary>
+    /// <summary>
+    /// Records that a node is allowed to lack the entries up to <paramref name="lastIndex"/>. At startup, the first entry on disk becomes the log's base, so
+    /// the node may lose the next entry too.
+    /// </summary>
     public void Forfeit(long lastIndex)
     {
         for (long index = Math.Max(_lastLogged, _lastForfeited) + 1; index <= lastIndex + 1; index++) _forfeited.Add(index);
@@ -119,7 +131,10 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         seen.Claim = claim;
     }
 
-    /// <summary>Once the runs have caught up: every revision since the first backup could be restored at some time, unless a bound or a fault explains the hole.</summary>
+    /// <summary>
+    /// Checks that every revision since the first backup was restorable at some time, unless a limit or a fault explains the hole. Call it once the archived
+    /// log has caught up.
+    /// </summary>
     public void JudgeHoles()
     {
         (long reach, ArchiveHistory reached) = (0, default);
@@ -128,11 +143,11 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
             long missing = reach + 1;
             bool isHole = reach > 0 && missing > _owedAfter && stretch.FirstIndex > missing;
 
-            // A backup may lie within the entries that no run has.
+            // A full backup may lie within the range of entries that no log file contains.
             long unlogged = missing;
             while (isHole && unlogged > 1 && !_forfeited.Contains(unlogged) && !HasRunWith(unlogged - 1, reached)) unlogged--;
 
-            // A run that the leader did not know of may have filled the beginning of a gap, or of what a new history has skipped.
+            // A log file that the leader did not know about may have filled the beginning of a gap, or of the range that a new history skipped.
             ArchiveFile[] gaps = [.. archive.Copy!.Files.Where(file => file.Kind == ArchiveFileKind.Gap && file.FirstIndex <= missing && missing <= file.Last.Index)];
             bool isSkipped = _skipped.Exists(skipped => skipped.FirstIndex <= missing && missing <= skipped.LastIndex);
             if (isHole && !isSkipped && !_forfeited.Contains(unlogged) && !gaps.Any(gap => _forfeited.Any(index => index >= gap.FirstIndex && index <= missing)))
@@ -147,7 +162,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         }
     }
 
-    /// <summary>The last revision of the cluster's present branch that the archive can restore now; 0: there is none.</summary>
+    /// <summary>Returns the last revision of the cluster's current branch that the archive can restore now, or 0 if there is none.</summary>
     public long LastRestorableIndex() => LastIndexOn(world.States, _present);
 
     private bool HasRunWith(long index, ArchiveHistory history) =>
@@ -155,7 +170,10 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
 
     private long LastIndexOn(CommittedStates branch, List<Stretch> stretches) => stretches.Select(stretch => stretch.LastIndexOn(branch, world.Branches)).Append(0).Max();
 
-    /// <summary>A point stands for all the time until the next point of its history, so that one has to be older than the period too.</summary>
+    /// <summary>
+    /// Checks that any restore points deleted from a stretch had expired. A point covers all the time until the next point of its history, so that next point
+    /// must be older than the retention period too.
+    /// </summary>
     private void JudgeDeletion(Stretch before)
     {
         long lost = before.Last.Index;
@@ -174,8 +192,9 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     }
 
     /// <summary>
-    /// A node may claim a revision that it has not applied yet. Its age may leave out time without a leader, and time before it had the entry, so the age is held
-    /// against the lesser of two times: since this life applied the entry, and from that entry to the newest.
+    /// Checks the restorable revision and the archive age that a node reports. A node may report a revision that it has not applied yet. The reported age may
+    /// omit time without a leader, and time before the node had the oldest unarchived entry. It is therefore compared with the lesser of two durations: the
+    /// time since this incarnation applied that entry, and the time between that entry and the newest applied one.
     /// </summary>
     private void JudgeClaim(SimulatedNode node, ArchiveKeeper keeper, Seen seen)
     {
@@ -184,42 +203,44 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
             throw new ViolationException($"ARC {node.Id} says that revision {claimed} can be restored, which the archive has never been able to");
         long oldest = LastIndexOn(branch, _ever) + 1;
 
-        // Entries that only record elapsed time are no writes.
+        // Entries that only record elapsed time do not count as writes.
         while (oldest > 1 && oldest <= applied && branch.EntryAt(oldest).Kind == EntryKind.Noop && branch.EntryAt(oldest).Term == branch.EntryAt(oldest - 1).Term) oldest++;
         if (oldest > applied || world.HasClockFault) return;
         TimeSpan least = branch.EntryAt(applied).Stamp.Time - branch.EntryAt(oldest).Stamp.Time;
         if (least > seen.PassAt - seen.AppliedAt[(int)oldest - 1]) least = seen.PassAt - seen.AppliedAt[(int)oldest - 1];
 
-        // Stamps are of other clocks, and a node works the age out only in its passes, which heartbeats pace.
+        // Allow some slack: the timestamps come from other clocks, and a node computes the age only during its passes, which heartbeats pace.
         if (keeper.Age < (least * (1 - (2 * plan.Clocks.Drift))) - plan.Node.Raft.HeartbeatInterval)
             throw new ViolationException($"ARC {node.Id} gives the age {keeper.Age.TotalSeconds:F3} s, and revision {oldest} has waited for {least.TotalSeconds:F3} s at least");
     }
 
     private Seen SeenOf(SimulatedNode node) => _seen[node.Position] is { } seen && seen.Life == node.Life ? seen : _seen[node.Position] = new Seen(node.Life);
 
-    /// <summary>Of one life of a node.</summary>
+    /// <summary>What the checker has observed about one incarnation of a node.</summary>
     private sealed record Seen(int Life)
     {
-        /// <summary>When the last pass began. The node works with that instant, even if its process is paused in the pass.</summary>
+        /// <summary>
+        /// The time at which the last pass began. The node uses this time throughout the pass, even if its process is paused during the pass.
+        /// </summary>
         public TimeSpan PassAt { get; set; }
 
-        /// <summary>When it has applied or restored each entry, from the first on, by its own clock.</summary>
+        /// <summary>The time, by the node's own clock, at which it applied or restored each entry, starting with the first entry.</summary>
         public List<TimeSpan> AppliedAt { get; } = [];
 
         public (long RestorableIndex, long AppliedIndex) Claim { get; set; }
 
-        /// <summary>Of its log, before the present pass.</summary>
+        /// <summary>The base index of the node's log before the current pass.</summary>
         public long BaseIndex { get; set; }
 
         public int ExcessPasses { get; set; }
 
-        /// <summary>False: when its last listing began, the archive had no file of its branch.</summary>
+        /// <summary>False if the archive had no file of the node's branch when the node's last listing began.</summary>
         public bool HasFoundBranch { get; set; } = true;
 
-        /// <summary>Where the runs and gaps ended when its last listing began; a listing may miss what lands later.</summary>
+        /// <summary>The last index covered by log files and gaps when the node's last listing began. A listing may miss files that arrive later.</summary>
         public long LastListed { get; set; }
 
-        /// <summary>Of the last listing whose result it has received.</summary>
+        /// <summary>The term and the <see cref="LastListed"/> value of the last listing whose result the node received.</summary>
         public (long Term, long LastListed) Heard { get; set; }
     }
 }

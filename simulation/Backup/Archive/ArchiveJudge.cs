@@ -22,7 +22,10 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Archives;
 
-/// <summary>At the end of a run the archive has everything, and each point that it lists, or has ever listed, restores to the model's state (B2, B5).</summary>
+/// <summary>
+/// Checks at the end of a run that the archive is complete, and that every restore point that it lists, or has ever listed, restores to the model's state (B2,
+/// B5).
+/// </summary>
 internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, SimulatedArchive archive)
 {
     private const int TimesPerSpan = 4;
@@ -31,18 +34,18 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
 
     private DeterministicRandom _random = new Draws(plan.Seed).Of(Concern.Archive, 4);
 
-    /// <summary>Lets a cluster at peace go on until the archive has all its entries, and its nodes say so.</summary>
-    /// <returns>What does not come about; empty: nothing.</returns>
+    /// <summary>Runs a fault-free cluster until the archive has all of its entries and the nodes report this.</summary>
+    /// <returns>A description of what did not happen in time, or an empty string if the archive caught up.</returns>
     public string FindLag(TimeSpan quiet)
     {
-        // A backup that has failed late is followed by a pause of several times its duration.
+        // A backup that fails late is followed by a pause of several times its duration.
         TimeSpan patience = quiet + (archive.JobTimeMax * 6) + (plan.Node.Archive.RunInterval * 4) + plan.Node.Archive.IdleRunInterval;
         for (TimeSpan at = world.Queue.Now, end = at + patience; DescribeLag() is { } lag; world.RunUntil(at += plan.Node.Raft.HeartbeatInterval))
         {
             if (at > end) return $"LIVE {lag} after {patience.TotalSeconds:F3} s of quiet: {Phases.Describe(world)}";
         }
 
-        // A node with a wrong state may have led, and nothing is promised of what it has written.
+        // A node with an incorrect state may have been the leader, and there is no guarantee for what it wrote.
         if (!IsWritten || world.Divergence.WrongCount > 0 || archive.Checker.LastRestorableIndex() < world.States.LastIndex) return "";
         archive.Checker.JudgeHoles();
         Within("the last point", JudgeLastPointAsOperator);
@@ -79,7 +82,10 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
         }
     }
 
-    /// <summary>A damaged file may stand in the way only if the refusal names it, so that it can be moved out.</summary>
+    /// <summary>
+    /// Checks the last restore point as an operator would. A corrupted file may block the restore only if the error names that file, so that it can be moved
+    /// out of the archive.
+    /// </summary>
     private void JudgeLastPointAsOperator()
     {
         try
@@ -92,7 +98,7 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
         }
     }
 
-    /// <summary>The date of each entry of a branch, by its index.</summary>
+    /// <summary>Returns the date of each entry of a branch in milliseconds, indexed by log index.</summary>
     private static long[] DatesOf(CommittedStates branch)
     {
         (long[] dates, RecordedDate? date, TimeSpan time) = (new long[branch.LastIndex + 1], null, TimeSpan.Zero);
@@ -139,20 +145,26 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
         return null;
     }
 
-    /// <summary>Dates help to tell which history came last, so wrong clocks may leave that choice to the operator. They never cause a wrong answer.</summary>
+    /// <summary>
+    /// Checks that the default restore point is the cluster's last revision. Dates help to determine which history is the latest, so incorrect clocks may leave
+    /// that choice to the operator. They must never cause a wrong result.
+    /// </summary>
     private void JudgeLastPoint()
     {
         var catalog = ArchiveCatalog.Read(archive.Files);
         var finder = new PointFinder(archive.Files, catalog);
 
-        // A leader that has missed the start of a history goes on with the one before, which a restore cannot tell from a copy.
+        // A leader that missed the start of a new history continues the previous one, which a restore cannot distinguish from a copy of the cluster.
         bool mayAsk = world.WallClocks.WrongCount > 0 || world.HasClockFault || HistoryOverlap.In(catalog) is not null;
         FoundPoint? found = mayAsk ? TryFind(finder, new RestorePoint()) : finder.Find(new RestorePoint());
         if (found is { } point && (point.Index != world.States.LastIndex || !world.States.Contains(point.Span.Last.Position)))
             throw new ViolationException($"it is {point}, and the cluster is at {world.States.Last}");
     }
 
-    /// <summary>Later code need not repeat what came before a raise, a skip or an adoption, so the last point is restored without one (B6).</summary>
+    /// <summary>
+    /// Checks that restoring the last point does not replay a version upgrade, a skip or an adoption, because later application code need not reproduce what
+    /// came before such a step (B6).
+    /// </summary>
     private void JudgeLastCommands()
     {
         if (world.Machine is not { } books || world.Nodes[world.LeaderOr(-1)].Node!.Machines?.Set.Find(OwnMachine.Name) is not { IsRunning: true }) return;
@@ -170,7 +182,9 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
         }
     }
 
-    /// <summary>Each backup is loaded, and one replay from the first of them passes every point.</summary>
+    /// <summary>
+    /// Loads each full backup of a span, and replays every restore point starting from the first backup, comparing each state with the model.
+    /// </summary>
     private void JudgeSpan(IArchive files, ArchiveSpan span)
     {
         CommittedStates branch = world.Branches.Of(span.Last.Position);
@@ -195,7 +209,10 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
         }
     }
 
-    /// <summary>Some reads get damaged bytes, or those of the file before. Each point is then the model's, until the replay refuses to go on.</summary>
+    /// <summary>
+    /// Replays a span while some reads return corrupted bytes or the contents of the previously read file. Every point must still match the model, until the
+    /// replay fails with an error.
+    /// </summary>
     private void JudgeDamage(ArchiveSpan span)
     {
         (double share, byte[] before) = (2.0 / (span.Fulls.Count + span.Runs.Count), []);
@@ -218,7 +235,10 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
         }
     }
 
-    /// <summary>A time means the entry at which the date ran through it, or else stepped over it for good. It is refused if the history lists no such entry, or several.</summary>
+    /// <summary>
+    /// Checks restores to random dates. A date selects the entry during which the recorded date passed through it or, failing that, permanently jumped over it.
+    /// The restore must be rejected if the history lists no such entry, or more than one.
+    /// </summary>
     private void JudgeTimes(ArchiveCatalog catalog, ArchiveSpan span)
     {
         ArchiveSpan[] spans = [.. catalog.Spans.Where(other => other.History == span.History)];
@@ -244,10 +264,12 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
         }
     }
 
-    /// <summary>One point goes the whole way, into a new cluster. The tool has the application's code in half of the runs.</summary>
+    /// <summary>
+    /// Restores one random point all the way into a new cluster. If the run has an application state machine, the restore tool has its code half of the time.
+    /// </summary>
     private void JudgeRestore(ArchiveCatalog catalog, ArchiveSpan span)
     {
-        // As for other backups, a restored cluster is judged without releases and halts.
+        // As with other backups, restored clusters are checked only in runs without application releases and halts.
         if (world.Machine is { MayHalt: true }) return;
         long index = _random.Between(span.First.Index, span.Last.Index);
         bool lacksCode = world.Machine is not null && _random.Chance(0.5);

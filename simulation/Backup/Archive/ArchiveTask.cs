@@ -9,7 +9,9 @@ using DEngine.Storage.Backups;
 
 namespace DEngine.Simulation.Archives;
 
-/// <summary>A job on its way from one life of a node to the archive and back. It may outlive that process, as a request to a server does.</summary>
+/// <summary>
+/// An archive job in transit from one incarnation of a node to the archive and back. It may outlive the node's process, as a request to a server can.
+/// </summary>
 internal sealed class ArchiveTask
 {
     private readonly SimulatedPages? _pages;
@@ -22,7 +24,7 @@ internal sealed class ArchiveTask
         (Job, Position, Life, _pages, _holdings, _uncaptured) = (job, node.Position, node.Life, node.Pages, holdings, job as ArchiveJob.Full);
         if (_uncaptured is null) return;
 
-        // The capture is now the archive's to dispose of, and it pins the node's pages for as long as possible.
+        // The archive is now responsible for disposing of the capture, which pins the node's pages for as long as possible.
         holdings.States--;
         _pages?.Backups.Add(ReadCapture);
     }
@@ -33,14 +35,14 @@ internal sealed class ArchiveTask
 
     public int Life { get; }
 
-    /// <summary>What the archive had when a listing began.</summary>
+    /// <summary>The files that the archive had when this job began, if the job is a listing.</summary>
     public HashSet<ArchiveFile> FilesAtStart { get; init; } = [];
 
-    /// <summary>A state machine could not save its state for the backup.</summary>
+    /// <summary>Whether a state machine failed to save its state for the backup.</summary>
     public bool HasCaptureFailed { get; private set; }
 
-    /// <summary>Does the job by the code of production.</summary>
-    /// <exception cref="IOException">The archive has refused.</exception>
+    /// <summary>Runs the job with the production code.</summary>
+    /// <exception cref="IOException">The archive rejected the operation.</exception>
     public void Do(IArchive archive, StepLimits limits)
     {
         if (Job is not ArchiveJob.Full full)

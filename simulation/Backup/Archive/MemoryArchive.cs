@@ -4,7 +4,7 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Simulation.Archives;
 
-/// <summary>The files of an archive in memory. The properties that can be set make the next calls go wrong.</summary>
+/// <summary>An in-memory archive. The settable properties inject faults into subsequent calls.</summary>
 internal sealed class MemoryArchive : IArchive
 {
     private readonly SortedDictionary<string, (ArchiveFile File, byte[] Bytes)> _files = new(StringComparer.Ordinal);
@@ -13,37 +13,37 @@ internal sealed class MemoryArchive : IArchive
 
     public string Location => "the simulated archive";
 
-    /// <summary>The sound ones, in the order of their names, which within a history is that of their first entries.</summary>
+    /// <summary>The uncorrupted files in name order, which within a history is the order of their first entries.</summary>
     public IEnumerable<ArchiveFile> Files => _files.Where(named => !_damaged.Contains(named.Key)).Select(static named => named.Value.File);
 
-    /// <summary>Also gets every file that is written, and keeps it for good; null: none does.</summary>
+    /// <summary>A second archive that also receives every written file and keeps it permanently, or null if there is none.</summary>
     public MemoryArchive? Copy { get; init; }
 
-    /// <summary>Nothing can be written. Files can still be listed and deleted.</summary>
+    /// <summary>Whether writes fail. Files can still be listed and deleted.</summary>
     public bool IsFull { get; set; }
 
-    /// <summary>A deletion fails after so many files.</summary>
+    /// <summary>The number of files after which a deletion fails.</summary>
     public int DeletionsMax { get; set; } = int.MaxValue;
 
     /// <summary>Files that a listing misses, because they were written while it ran.</summary>
     public IReadOnlyCollection<ArchiveFile> Unlisted { get; set; } = [];
 
-    /// <summary>Gives what is stored in place of a file's bytes; null: the bytes stay as they are.</summary>
+    /// <summary>A function that returns the bytes to store in place of a file's contents, or null to store them unchanged.</summary>
     public Func<byte[], byte[]>? OnWrite { get; set; }
 
-    /// <summary>The same for what a read gets.</summary>
+    /// <summary>A function that returns the bytes that a read gets in place of a file's contents, or null to read them unchanged.</summary>
     public Func<byte[], byte[]>? OnRead { get; set; }
 
-    /// <summary>Flips a bit or cuts the end off.</summary>
+    /// <summary>Returns a copy of the bytes that is truncated or has one bit flipped.</summary>
     public static byte[] Garble(byte[] bytes, ref DeterministicRandom random)
     {
         int at = (int)random.Next(bytes.Length);
         return random.Chance(0.3) ? bytes[..at] : [.. bytes[..at], (byte)(bytes[at] ^ (1 << (int)random.Next(8))), .. bytes[(at + 1)..]];
     }
 
-    /// <summary>What an operator does when a restore names a damaged file.</summary>
-    /// <param name="refusal">Only the files that it names go; null: all damaged ones.</param>
-    /// <returns>Whether any has gone.</returns>
+    /// <summary>Removes corrupted files, as an operator does when a failed restore names one.</summary>
+    /// <param name="refusal">The restore's error message, to remove only the files that it names, or null to remove all corrupted files.</param>
+    /// <returns>True if any file was removed.</returns>
     public bool MoveDamagedOut(string? refusal = null) => _damaged.RemoveWhere(name => refusal?.Contains(name, StringComparison.Ordinal) != false && _files.Remove(name)) > 0;
 
     public IEnumerable<ArchiveItem> List(string prefix) =>
@@ -73,7 +73,7 @@ internal sealed class MemoryArchive : IArchive
 
     private void Put(string name, byte[] bytes)
     {
-        // The copy has every log, so none of its backups is kept without one.
+        // Monthly marks are not passed on to the copy. It has every log file, so none of its backups is kept without a log.
         if (name.EndsWith(ArchiveFile.MonthlyMark, StringComparison.Ordinal))
         {
             _marks.Add(name);

@@ -10,9 +10,9 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Archives;
 
 /// <summary>
-/// The one archive of a run, and the way there. A job takes effect some time after it was submitted, and its node hears of that later still. While faults last,
-/// the archive is slow, away or full for spells of a few election timeouts, and single jobs take very long on either way, or lose their answer.
-/// A merge, which alone reads files and replaces them, also meets damaged bytes.
+/// Simulates the single archive of a run and the connection to it. A job takes effect some time after it is submitted, and its node receives the result later
+/// still. While faults are injected, the archive is slow, unavailable or full for periods of a few election timeouts, and individual jobs are delayed for a
+/// long time in either direction or lose their response. A merge, which is the only job that reads files and replaces them, also encounters corrupted bytes.
 /// </summary>
 internal sealed class SimulatedArchive
 {
@@ -43,7 +43,7 @@ internal sealed class SimulatedArchive
 
     public ArchiveChecker Checker { get; }
 
-    /// <summary>The longest that a job takes, there and back.</summary>
+    /// <summary>The maximum round-trip time of a job.</summary>
     public TimeSpan JobTimeMax => Timeout * DelayTimeoutsMax * 2;
 
     private TimeSpan Timeout => _plan.Node.Raft.ElectionTimeoutMin;
@@ -54,13 +54,13 @@ internal sealed class SimulatedArchive
         ? (Spell)random.Between((long)Spell.Slow, (long)Spell.Full)
         : Spell.Well;
 
-    /// <summary>For the life of a node that is beginning.</summary>
+    /// <summary>Creates the archive port for a node incarnation that is starting.</summary>
     public IArchivePort Connect(SimulatedNode node, Holdings holdings) => new Port(this, node, holdings);
 
-    /// <summary>Whether a job of a running process has not come back.</summary>
+    /// <summary>Returns true if a job of the node's current incarnation has not yet returned.</summary>
     public bool HasJobOf(SimulatedNode node) => _tasks.Values.Any(task => (task.Position, task.Life) == (node.Position, node.Life));
 
-    /// <summary>A job reaches the archive.</summary>
+    /// <summary>Handles a job's arrival at the archive.</summary>
     public void OnArrival(long number)
     {
         ArchiveTask task = _tasks[number];
@@ -73,7 +73,7 @@ internal sealed class SimulatedArchive
         _world.Queue.After(DrawDelay(ref random), new SimulationEvent(EventKind.ArchiveAnswers, task.Position, task.Life, Number: number));
     }
 
-    /// <summary>A job has come back to its node.</summary>
+    /// <summary>Removes and returns a job whose result has arrived back at its node.</summary>
     public ArchiveTask Take(long number) => _tasks.Remove(number, out ArchiveTask? task) ? task : throw new InvalidOperationException($"job {number} has come back twice");
 
     private static Quantity? QuantityOf(ArchiveJob job) => job switch

@@ -4,7 +4,9 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Simulation.Archives;
 
-/// <summary>The points that one full backup and the runs behind it can restore. The checkers work these out themselves, without the engine's catalog.</summary>
+/// <summary>
+/// The restore points that one full backup and the log files after it can restore. The checkers compute them independently of the engine's catalog.
+/// </summary>
 internal readonly record struct Stretch(ArchiveHistory History, long FirstIndex, ArchivePoint Last)
 {
     public static List<Stretch> In(MemoryArchive archive)
@@ -17,7 +19,7 @@ internal readonly record struct Stretch(ArchiveHistory History, long FirstIndex,
 
     public bool Contains(long index) => index >= FirstIndex && index <= Last.Index;
 
-    /// <summary>The last of its points that is a state of this branch; 0: none is.</summary>
+    /// <summary>Returns the index of this stretch's last point that is a state of <paramref name="branch"/>, or 0 if there is none.</summary>
     public long LastIndexOn(CommittedStates branch, CommittedBranches branches)
     {
         CommittedStates own = branches.Of(Last.Position);
