@@ -10,12 +10,12 @@ internal enum ConfigurationVerdict
 }
 
 /// <summary>
-/// The configurations already searched in vain: which required steps are placed, in which state, with which optional steps used.
-/// Compared exactly, never by hash alone: a collision would turn into a wrong verdict.
+/// Stores the configurations that were already searched without success. A configuration consists of the required steps that are placed, the resulting state,
+/// and the optional steps used. Configurations are compared exactly, never by hash alone, because a collision would cause a wrong verdict.
 /// </summary>
 internal sealed class ConfigurationTable(int configurationsMax, OptionalSets sets)
 {
-    // Windows of placed steps are short as a rule; a history with very long-lived operations stops here instead of taking all memory.
+    // Windows of placed steps are usually short. This limit stops a history with very long-running operations from using all memory.
     private const int WordsPerConfigurationMax = 4;
     private const int BucketsMin = 1024;
 
@@ -25,15 +25,17 @@ internal sealed class ConfigurationTable(int configurationsMax, OptionalSets set
     private int _count;
     private int _wordCount;
 
-    /// <summary>Stored since the beginning, over all <see cref="Clear"/>.</summary>
+    /// <summary>The total number of configurations ever stored. <see cref="Clear"/> does not reset it.</summary>
     public long Total { get; private set; }
 
-    /// <summary>Adds a configuration unless one is there that is as far, in the same state, and has used up no more.</summary>
-    /// <param name="hash">Of the set of placed required steps.</param>
+    /// <summary>
+    /// Adds a configuration, unless the table has one with the same placed steps and state whose used optional steps are a subset of this one's.
+    /// </summary>
+    /// <param name="hash">The hash of the set of placed required steps.</param>
     /// <param name="state">The value of the key.</param>
     /// <param name="used">The optional steps used.</param>
-    /// <param name="base">Every required step below 64 times this is placed.</param>
-    /// <param name="window">The placed steps from there on as bits, up to the last word that has any.</param>
+    /// <param name="base">The start of the window, in 64-bit words. Every required step whose index is below 64 times this value is placed.</param>
+    /// <param name="window">A bitmap of the placed steps from the start of the window, up to the last nonzero word.</param>
     public ConfigurationVerdict TryAdd(ulong hash, int state, int used, int @base, ReadOnlySpan<ulong> window)
     {
         hash = Mixing.Mix(hash ^ ((ulong)(uint)state << 20));
@@ -61,10 +63,10 @@ internal sealed class ConfigurationTable(int configurationsMax, OptionalSets set
         return ConfigurationVerdict.New;
     }
 
-    /// <summary>Forgets all: the search has passed a point behind which it never returns.</summary>
+    /// <summary>Removes all configurations. Called when the search has passed a point to which it never backtracks.</summary>
     public void Clear()
     {
-        // Cheap when little was stored, which is when it is called often.
+        // Clearing only the used buckets is cheap when few configurations are stored, which is when this method is called often.
         for (int i = 0; i < _count; i++)
             _buckets[Bucket(_entries[i].Hash)] = 0;
         _count = 0;

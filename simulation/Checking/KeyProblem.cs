@@ -11,24 +11,24 @@ internal enum StepKind : byte
 }
 
 /// <summary>
-/// An operation in the terms of the search: values are ids of the key's <see cref="ValueTable"/>, a delete is a write of absence.
+/// An operation as the search represents it. Values are IDs in the key's <see cref="ValueTable"/>, and a delete is a write of the absent value.
 /// </summary>
-/// <param name="Kind">What it does.</param>
-/// <param name="First">Read, written, or expected by a cas; for an append the text's id.</param>
-/// <param name="Second">What a cas writes.</param>
-/// <param name="Class">The same for steps that do the same.</param>
-/// <param name="Invoke">Its place among all events of the history.</param>
-/// <param name="Complete">Its place among all events, or int.MaxValue.</param>
-/// <param name="Source">Where it comes from.</param>
+/// <param name="Kind">The kind of operation.</param>
+/// <param name="First">The value that is read, written, or expected by a compare-and-set. For an append, the ID of the appended text.</param>
+/// <param name="Second">The value that a compare-and-set writes.</param>
+/// <param name="Class">The equivalence class. Steps with the same kind and values have the same class.</param>
+/// <param name="Invoke">The position of the invocation among all events of the history.</param>
+/// <param name="Complete">The position of the completion among all events, or int.MaxValue if the operation is open.</param>
+/// <param name="Source">The operation from which the step was created.</param>
 internal readonly record struct SearchStep(StepKind Kind, int First, int Second, int Class, int Invoke, int Complete, Operation Source)
 {
-    /// <summary>The state that it leaves; not for appends, where it depends on the state before.</summary>
+    /// <summary>The state after the step. Not valid for an append, whose result depends on the previous state.</summary>
     public int Result => Kind == StepKind.Cas ? Second : First;
 }
 
 /// <summary>
-/// The history of one key, made ready for the search: required steps must each be placed between their invoke and their completion,
-/// optional ones (outcome unknown) after their invoke or nowhere. Failed operations and reads of unknown outcome constrain nothing.
+/// The history of one key, prepared for the search. Each required step must be placed between its invocation and its completion. An optional step, whose
+/// outcome is unknown, is placed after its invocation or not at all. Failed operations and reads with an unknown outcome impose no constraints.
 /// </summary>
 internal sealed class KeyProblem
 {
@@ -41,10 +41,10 @@ internal sealed class KeyProblem
         ClassCount = classCount;
     }
 
-    /// <summary>By invoke.</summary>
+    /// <summary>The required steps, in order of invocation.</summary>
     public SearchStep[] Required { get; }
 
-    /// <summary>By invoke.</summary>
+    /// <summary>The optional steps, in order of invocation.</summary>
     public SearchStep[] Optional { get; }
 
     public ValueTable Values { get; }
@@ -53,9 +53,9 @@ internal sealed class KeyProblem
 
     public int ClassCount { get; }
 
-    /// <summary>The part of the history up to and including the event at <paramref name="lastPosition"/>.</summary>
-    /// <param name="operations">Of one key, by invoke.</param>
-    /// <param name="lastPosition">An operation that completes later is open in this part.</param>
+    /// <summary>Builds the problem for the prefix of the history up to and including the event at <paramref name="lastPosition"/>.</summary>
+    /// <param name="operations">The operations on one key, in order of invocation.</param>
+    /// <param name="lastPosition">The position of the last event to include. An operation that completes later is treated as open.</param>
     public static KeyProblem Build(IReadOnlyList<Operation> operations, int lastPosition)
     {
         bool hasAppends = operations.Any(o => o.Function == HistoryFunction.Append && o.Outcome != OperationResult.Fail);
@@ -92,7 +92,7 @@ internal sealed class KeyProblem
             _ => throw new InvalidOperationException($"no such function: {operation.Function}"),
         };
 
-        // A cas to the value that it expects tells what a read tells, and changes as little.
+        // A compare-and-set that writes the value that it expects is equivalent to a read.
         if (kind == StepKind.Cas && first == second)
             (kind, second) = (StepKind.Read, 0);
         if (!classes.TryGetValue((kind, first, second), out int @class))
@@ -105,13 +105,12 @@ internal sealed class KeyProblem
         return new SearchStep(kind, first, second, @class, operation.InvokePosition, complete, operation);
     }
 
-    // Why an optional write or cas may be left out when no read gives, and no cas expects, what it writes:
-    // take any valid order in which it stands. Nothing between it and the next step that replaces the value depends on its value: a
-    // read there would have given it, a cas there would have expected it, and (for a key with appends) the same holds of every string
-    // grown from it. So the order without it is valid too, and leaving it out is allowed because its outcome is unknown. A *required*
-    // step cannot go: it did replace the value, and a later read of the old one must be found out.
-    // What an open cas expects counts as observed only while that cas itself is kept: hence the repetition.
-    // An optional append's result depends on where it is placed, so the search decides about it (Moves: IsUseful).
+    // An optional write or compare-and-set (CAS) can be dropped if no read returns, and no CAS expects, the value that it writes. To see why, take any valid
+    // order that contains it. No step between it and the next step that replaces the value depends on its value: a read there would have returned the value,
+    // and a CAS there would have expected it. For a key with appends, the same holds for every string that extends the value. So the order is also valid
+    // without the step, and omitting it is allowed because its outcome is unknown. A required step cannot be dropped: it did replace the value, and a later
+    // read of the old value must be detected. The value that an open CAS expects counts as observed only while that CAS itself is kept, which is why the loop
+    // repeats. The result of an optional append depends on where it is placed, so the search decides about it (see IsUseful).
     private static void DropUnobserved(List<SearchStep> required, List<SearchStep> optional, ValueTable values, bool hasAppends)
     {
         optional.RemoveAll(s => s.Kind == StepKind.Read);

@@ -1,14 +1,14 @@
 namespace DEngine.Simulation.Checking;
 
-// What is special about keys that are appended to: R3 and R6.
+// The parts of the search that are specific to keys with appends: rules R3 and R6.
 internal sealed partial class LinearizationSearch
 {
-    // By result of an overwrite that a read may need: the classes of optional overwrites that can bring it about.
+    // Maps a value that a read observed to the classes of optional overwrites whose result can grow into that value.
     private readonly Dictionary<int, int[]> _overwritesFor = [];
     private Lookouts? _lookouts;
     private int[] _classOfText = [];
 
-    // The read that must be possible first, of those that may come next and the next one after them; -1: none is left.
+    // The most urgent read: the one that completes first, among the reads that may be placed next and the first read after them. -1 if no read is left.
     private int _target = -1;
 
     private void PrepareAppends()
@@ -20,7 +20,7 @@ internal sealed partial class LinearizationSearch
                 _lookouts.Add(step.First, 1);
         }
 
-        // An optional cas may always still look.
+        // An optional compare-and-set can be placed at any later point, so it always counts as a possible observer.
         foreach (SearchStep step in _optional)
         {
             if (step.Kind == StepKind.Cas)
@@ -51,7 +51,7 @@ internal sealed partial class LinearizationSearch
         }
     }
 
-    // R6. Both the most urgent read and each that may come next.
+    // R6: Returns true if the most urgent read, and every read that may be placed next, remain possible after the move.
     private bool MayReach(int moved, int result)
     {
         if (_target < 0)
@@ -92,7 +92,7 @@ internal sealed partial class LinearizationSearch
         return false;
     }
 
-    // Whether the first of the texts that are missing is left.
+    // Returns true if the state equals the observed value, or is a prefix of it and an append of the first missing text may still be available.
     private bool GrowsInto(int moved, int state, int observed, int deadline)
     {
         if (!_values.CanGrowInto(state, observed))
@@ -140,7 +140,7 @@ internal sealed partial class LinearizationSearch
         return classes;
     }
 
-    // R3: whether a step can see the state, or what grows from it, before a required step has certainly replaced it.
+    // R3: Returns true if a step can observe the state, or a value that extends it, before a required step has definitely replaced it.
     private bool MayBeSeen(int state)
     {
         if (_optionalCas > 0)
@@ -157,7 +157,7 @@ internal sealed partial class LinearizationSearch
         return false;
     }
 
-    // R3 for appends; the ones invoked first come first in the list of classes, so it ends at the first that is too late.
+    // R3 for appends. The classes are ordered by their first invocation, so the loop ends at the first class that is invoked too late.
     private void TryOptionalWithAppends(int firstCompletion)
     {
         if (_optional.Length == 0)

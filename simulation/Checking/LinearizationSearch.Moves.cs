@@ -1,52 +1,56 @@
 namespace DEngine.Simulation.Checking;
 
-// Which steps are worth trying next. Each rule leaves out only moves without which, if any valid order is left, a valid order is left.
+// Chooses the steps that the search tries next. Each rule prunes only moves that are not needed: if a valid order exists, one also exists without them.
 //
-//  R1  A read that may come next and gives the present state is placed at once, alone: in any valid order it can be moved up to here,
-//      because it changes nothing and everything that had to precede it already does.
-//  R2  Of required steps that do the same, only the one that completes first is tried: in an order that takes another of them first,
-//      the two can change places. Of optional ones that do the same only the first invoked: they have no later bound at all.
-//  R3  An optional step is tried only where it is seen by the very next required step (or by an optional cas that is): take a valid
-//      order with the fewest optional steps; one whose result is replaced unseen could be left out, which would be fewer still.
-//      For a key with appends, "seen" is weaker: its result must be a beginning of a string that is observed before a required overwrite has completed.
-//  R4  The state is not left while some step still needs to see it and nothing left can bring it back.
-//  R5  A write all of whose readers may come next as well (or that has none) is placed at once, alone, when nothing left needs to see
-//      the present state: in any valid order this write and its reads can be moved up to here together, since the step that follows
-//      them there replaces the value unseen, and so does the step that follows here. Not with optional cas, which might look.
-//  R6  For a key with appends: a state from which nothing that is left to be observed can grow is as good as any other such state; they
-//      are one, "dead". And the reads that come next or may come next must stay possible: the state grows into what they give by texts
-//      that are left, or something left puts another string there that does.
+//  R1  A read that may come next and returns the current state is placed immediately, and no other move is tried. In any valid order it can be moved up to
+//      here, because it changes nothing, and everything that must precede it has been placed.
+//  R2  Among required steps with the same effect, only the one that completes first is tried, because an order that takes another of them first stays valid
+//      if the two are swapped. Among optional steps with the same effect, only the first one invoked is tried, because they have no completion time.
+//  R3  An optional step is tried only where the next required step observes it, directly or through an optional cas. In a valid order with the fewest
+//      optional steps, none is overwritten without being observed, because it could then be omitted. For a key with appends, the condition is weaker: the
+//      result must be a prefix of a string that is observed before a required overwrite has completed.
+//  R4  The search does not leave a state that some step still needs to observe, if no remaining step can restore that state.
+//  R5  If no remaining step needs to observe the current state, and all readers of a write may also come next (or it has none), that write is placed
+//      immediately, and no other move is tried. In any valid order, the write and its reads can be moved up to here together, because the step that follows
+//      them there overwrites the value without observing it, and so does the step that follows here. This does not hold with an optional cas, which might
+//      observe the value.
+//  R6  For a key with appends, all states that cannot grow into any string that remains to be observed are equivalent, and are merged into one "dead" state.
+//      Also, the reads that come or may come next must stay possible: either the remaining appends can grow the state into their results, or a remaining
+//      step writes another string that can grow into them.
 //
-// With values written once, as the simulator's workloads do, R4 and R5 leave next to no choice, so histories are judged in linear time
-// whatever the concurrency. With few values and many open operations the search is exponential at worst, and its memory is bounded.
+// If each value is written once, as in the simulator's workloads, R4 and R5 leave almost no choice, so histories are checked in linear time at any
+// concurrency. With few values and many open operations, the search is exponential at worst, and its memory is bounded.
 internal sealed partial class LinearizationSearch
 {
     private readonly List<Move> _moves = [];
     private readonly List<int> _wanted = [];
 
-    // By state, for a key without appends: how many steps left leave it, how many observe it.
+    // Indexed by state, for a key without appends: the number of unplaced steps that produce the state, and the number of unplaced required steps that observe
+    // it.
     private readonly int[] _producers;
     private readonly int[] _needs;
 
-    // By state, while moves are being found: how many reads that may come next give it, and the first completion of a step that sees it.
+    // Indexed by state, and valid only while moves are being generated: the number of reads that may be placed next and return the state, and the earliest
+    // completion of a step that observes it.
     private readonly int[] _wanting;
     private readonly int[] _wantedBy;
 
-    // By class: the move found for it in this node (verified on use), its optional steps by invoke, and how many of them are used.
+    // Indexed by class: the slot of the move found for the class in the current search node (validated on use), the class's optional steps in order of
+    // invocation, and how many of those are used.
     private readonly int[] _moveOfClass;
     private readonly int[][] _optionalClasses;
     private readonly int[] _usedOfClass;
 
-    // By result: the classes of optional steps that leave it. For a key with appends all of them under 0.
+    // Maps a state to the classes of optional steps that produce it. For a key with appends, all classes are stored under 0.
     private readonly Dictionary<int, List<int>> _classesByResult;
 
-    // By required step: the first read from there on, or -1.
+    // For each required step, the index of the first read at or after it, or -1 if there is none.
     private readonly int[] _nextRead;
     private int _optionalCas;
 
     private bool HasAppends => _problem.HasAppends;
 
-    // A needed value that nothing produces. Strings may be put together in many ways; those the search must try.
+    // Returns true if a required step observes a value that no step produces. With appends, a string can be built in many ways, which the search has to try.
     private bool HasImpossibleObservation()
     {
         if (HasAppends)
@@ -97,7 +101,7 @@ internal sealed partial class LinearizationSearch
         _wanted.Clear();
     }
 
-    // Fills _wanted, _wanting and _wantedBy from the steps that may come next, and gives the first completion among all.
+    // Fills _wanted, _wanting and _wantedBy from the steps that may be placed next, and returns the earliest completion of any unplaced required step.
     private int NoteWanted()
     {
         int entry = _next[_head];
@@ -161,7 +165,7 @@ internal sealed partial class LinearizationSearch
             deadline = Math.Min(deadline, _wantedBy[result]);
         var move = new Move(index, result, step.Class, deadline);
 
-        // R2. The slot is from this node only if it points among this node's moves and back.
+        // R2. The slot belongs to the current search node only if it is within this node's moves and that move has the same class.
         int slot = _moveOfClass[step.Class];
         if (slot < start || slot >= _moves.Count || _moves[slot].Class != step.Class)
         {
@@ -181,7 +185,7 @@ internal sealed partial class LinearizationSearch
         return result == _state || needs == 0 || _producers[_state] > 0;
     }
 
-    // R3. _wanted grows while an optional cas on the way to a wanted state wants another one first.
+    // R3. _wanted grows during the loop when an optional compare-and-set that produces a wanted state first needs another state.
     private void TryOptional(int firstCompletion)
     {
         if (_optional.Length == 0)
@@ -212,7 +216,8 @@ internal sealed partial class LinearizationSearch
         return used < members.Length && _optional[members[used]].Invoke < firstCompletion ? members[used] : null;
     }
 
-    // The most urgent first; a required step before an optional one. Insertion keeps equal ones in the order found: deterministic.
+    // Sorts the moves by deadline, most urgent first. Insertion sort is stable, so the order is deterministic, and a required step precedes an optional step
+    // with the same deadline.
     private void SortMoves(int start)
     {
         for (int i = start + 1; i < _moves.Count; i++)
@@ -225,7 +230,7 @@ internal sealed partial class LinearizationSearch
         }
     }
 
-    // by: -1 when the step is placed, 1 when it is taken back.
+    // The argument 'by' is -1 when the step is placed, and 1 when the placement is undone.
     private void CountRequired(in SearchStep step, int by)
     {
         if (HasAppends)
@@ -241,7 +246,7 @@ internal sealed partial class LinearizationSearch
             _producers[step.Result] += by;
     }
 
-    // by: 1 when the step is used, -1 when it is taken back.
+    // The argument 'by' is 1 when the step is used, and -1 when that is undone.
     private void CountOptional(in SearchStep step, int by)
     {
         _usedOfClass[step.Class] += by;
@@ -311,9 +316,9 @@ internal sealed partial class LinearizationSearch
         return next;
     }
 
-    /// <param name="Step">A required step's number, or the complement of an optional one's.</param>
-    /// <param name="Result">The state that it leaves.</param>
-    /// <param name="Class">What it does.</param>
-    /// <param name="Deadline">The first completion that it makes way for: the search tries the most urgent first.</param>
+    /// <param name="Step">The index of a required step, or the bitwise complement of the index of an optional step.</param>
+    /// <param name="Result">The state after the move.</param>
+    /// <param name="Class">The step's equivalence class.</param>
+    /// <param name="Deadline">The earliest completion that this move enables. The search tries the most urgent move first.</param>
     private readonly record struct Move(int Step, int Result, int Class, int Deadline);
 }

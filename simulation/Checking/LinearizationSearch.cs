@@ -1,13 +1,13 @@
 namespace DEngine.Simulation.Checking;
 
 /// <summary>
-/// Looks for one order of a key's steps that respects real time and the model, by the algorithm of Wing and Gong ("Testing and
-/// verifying concurrent objects", 1993) with Lowe's memory of configurations ("Testing for linearizability", 2017): the steps not yet
-/// placed are a doubly linked list of invokes and completions, and those that may come next are the invokes before the first completion.
+/// Searches for an order of a key's steps that is consistent with real time and with the model. It uses the algorithm of Wing and Gong ("Testing and verifying
+/// concurrent objects", 1993) with Lowe's memoization of configurations ("Testing for linearizability", 2017). The unplaced steps form a doubly linked list of
+/// invocations and completions, and the steps that may be placed next are the invocations before the first completion.
 /// </summary>
 /// <remarks>
-/// What makes it fast is that most nodes have one successor (see Moves), and that a configuration is remembered together with the
-/// optional steps it used: one that has used a subset is at least as good. Use an instance once.
+/// The search is fast because most search nodes have a single successor (see LinearizationSearch.Moves.cs), and because each configuration is stored with the
+/// optional steps that it used: a configuration that used a subset of them is at least as good. An instance can be used only once.
 /// </remarks>
 internal sealed partial class LinearizationSearch
 {
@@ -20,13 +20,13 @@ internal sealed partial class LinearizationSearch
     private readonly OptionalSets _sets = new();
     private readonly ConfigurationTable _memory;
 
-    // Entry 2i is step i's invoke, 2i + 1 its completion; the two after them are the list's ends.
+    // Entry 2i is the invocation of step i, and entry 2i + 1 is its completion. The last two entries are the head and the tail of the list.
     private readonly int[] _next;
     private readonly int[] _previous;
     private readonly int _head;
     private readonly int _tail;
 
-    // The present configuration. Bit i of _placed and of _placedHash: required step i stands in the order.
+    // The current configuration. Bit i of _placed is set if required step i is placed, and _placedHash is the hash of that set.
     private readonly ulong[] _placed;
     private readonly List<int> _order = [];
     private ulong _placedHash;
@@ -63,13 +63,13 @@ internal sealed partial class LinearizationSearch
             PrepareAppends();
     }
 
-    /// <summary>Every step that completed before this event could be placed at once; nothing better was reached.</summary>
+    /// <summary>The furthest event position that the search reached. All steps that completed before this event could be placed in a single order.</summary>
     public int FurthestPosition { get; private set; } = -1;
 
-    /// <summary>How many configurations were remembered.</summary>
+    /// <summary>The number of configurations that were stored.</summary>
     public long Configurations => _memory.Total;
 
-    /// <summary>The order that was found. Call after a verdict of linearizable.</summary>
+    /// <summary>Returns the order that was found. Call it only after <see cref="Run"/> has found the history linearizable.</summary>
     public List<SearchStep> Order() => [.. _order.Select(s => s >= 0 ? _required[s] : _optional[~s])];
 
     public Verdict Run()
@@ -99,7 +99,7 @@ internal sealed partial class LinearizationSearch
         return Verdict.Linearizable;
     }
 
-    // Goes on from a configuration that was just reached. False when memory is full.
+    // Continues the search from a newly reached configuration. Returns false if the configuration table is full.
     private bool Enter(int orderStart)
     {
         PlaceMatchingReads();
@@ -111,10 +111,11 @@ internal sealed partial class LinearizationSearch
         int first = _next[_head] >> 1;
         FurthestPosition = Math.Max(FurthestPosition, FirstCompletion());
 
-        // An optional step that is invoked while the first is open may be placed before it. That is a choice, which may have to be taken back.
+        // An optional step that is invoked while the first unplaced step is open may be placed before that step. That is a choice, and the search may have to
+        // backtrack over it.
         if (_isCut[first] && _highest == first - 1 && _used == 0)
         {
-            // Every order arrives here in this very configuration: what lies behind can neither help nor be to blame.
+            // Every valid order passes through exactly this configuration, so backtracking to earlier choices cannot change the result.
             _stack.Clear();
             _moves.Clear();
             _memory.Clear();
@@ -149,7 +150,7 @@ internal sealed partial class LinearizationSearch
         Restore(frame.OrderStart);
     }
 
-    // Back to the configuration of the frame on top; when there is none the search is over and no state matters.
+    // Returns to the configuration of the top frame. If the stack is empty, the search is over and the state no longer matters.
     private void Restore(int orderStart)
     {
         for (int i = _order.Count - 1; i >= orderStart; i--)
@@ -207,7 +208,7 @@ internal sealed partial class LinearizationSearch
         _previous[_next[entry]] = _previous[entry];
     }
 
-    // Undoes Unlink when called in the opposite order: the entry still knows its neighbours of that time.
+    // Undoes Unlink. Calls must be made in reverse order, because the entry still points to the neighbors that it had when it was unlinked.
     private void Relink(int entry)
     {
         _next[_previous[entry]] = entry;
@@ -216,7 +217,8 @@ internal sealed partial class LinearizationSearch
 
     private static bool IsCompletion(int entry) => (entry & 1) != 0;
 
-    // Where the steps that may come next end. There is one whenever a step is left.
+    // Returns the position of the first completion in the list, which bounds the steps that may be placed next. One exists whenever a required step is
+    // unplaced.
     private int FirstCompletion()
     {
         int entry = _next[_head];
@@ -251,8 +253,8 @@ internal sealed partial class LinearizationSearch
         return (next, previous);
     }
 
-    // Step i is a cut when all before it have completed, the last of them ran alone and says what the state is, and no optional step
-    // was invoked yet: then every order has the same configuration here.
+    // Step i is a cut if all earlier steps have completed, the last of them ran alone and determines the state, and no optional step has been invoked yet.
+    // Every valid order then has the same configuration at that step.
     private static bool[] FindCuts(SearchStep[] required, SearchStep[] optional)
     {
         bool[] cuts = new bool[required.Length];
@@ -270,12 +272,12 @@ internal sealed partial class LinearizationSearch
         return cuts;
     }
 
-    /// <param name="OrderStart">The order's length before the move that led here.</param>
-    /// <param name="MovesStart">Where this node's moves start among all.</param>
-    /// <param name="Cursor">The move to try next.</param>
-    /// <param name="MovesEnd">After the last move.</param>
+    /// <param name="OrderStart">The length of the order before the move that led to this frame.</param>
+    /// <param name="MovesStart">The index of this frame's first move in the shared list of moves.</param>
+    /// <param name="Cursor">The index of the move to try next.</param>
+    /// <param name="MovesEnd">The index after this frame's last move.</param>
     /// <param name="State">The configuration's state.</param>
-    /// <param name="Used">The configuration's optional steps.</param>
-    /// <param name="Highest">The last required step placed, by number.</param>
+    /// <param name="Used">The set of optional steps that the configuration has used.</param>
+    /// <param name="Highest">The highest index of any placed required step.</param>
     private readonly record struct Frame(int OrderStart, int MovesStart, int Cursor, int MovesEnd, int State, int Used, int Highest);
 }

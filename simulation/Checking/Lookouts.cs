@@ -1,11 +1,13 @@
 namespace DEngine.Simulation.Checking;
 
-/// <summary>How many of the steps left look for which string, so that a state's whole growth is asked for at once. A Fenwick tree.</summary>
+/// <summary>
+/// Counts how many unplaced steps observe each string. It is a Fenwick tree, so a single range query covers all strings that extend a given state.
+/// </summary>
 internal sealed class Lookouts(ValueTable values)
 {
     private readonly int[] _tree = new int[values.Count + 1];
 
-    // What is no string has no place among the strings.
+    // The counts for values that are not strings, and so have no position in the tree.
     private readonly Dictionary<int, int> _others = [];
 
     public void Add(int state, int by)
@@ -21,7 +23,7 @@ internal sealed class Lookouts(ValueTable values)
             _tree[i] += by;
     }
 
-    /// <summary>Whether some step left looks for <paramref name="state"/>, or for what can come from it by appending.</summary>
+    /// <summary>Returns true if an unplaced step observes <paramref name="state"/>, or a value that can be produced from it by appending.</summary>
     public bool AnyFor(int state)
     {
         if (state == ValueTable.Dead)

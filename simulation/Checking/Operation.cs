@@ -62,7 +62,7 @@ public sealed class Operation
     /// <summary>Gets the outcome of the operation.</summary>
     public OperationResult Outcome { get; private set; } = OperationResult.Info;
 
-    // Places in the history's total order of events: a precedes b in real time exactly when a.CompletePosition < b.InvokePosition.
+    // Positions in the history's total order of events. Operation a precedes b in real time exactly when a.CompletePosition < b.InvokePosition.
     internal int InvokePosition { get; }
 
     internal int CompletePosition { get; private set; } = int.MaxValue;

@@ -1,6 +1,6 @@
 namespace DEngine.Simulation.Checking;
 
-/// <summary>Sets of optional steps, each kept once and named by a small integer; 0 is the empty set.</summary>
+/// <summary>Interns sets of optional steps. Each set is stored once and identified by a small integer, and 0 is the empty set.</summary>
 internal sealed class OptionalSets
 {
     private const int WordBits = 64;
@@ -11,10 +11,10 @@ internal sealed class OptionalSets
     private readonly Dictionary<ulong, int> _byHash = new() { [0] = 0 };
     private readonly Dictionary<long, int> _with = [];
 
-    /// <summary>What all sets together take.</summary>
+    /// <summary>The total size of all sets, in 64-bit words.</summary>
     public long Words { get; private set; }
 
-    /// <summary><paramref name="set"/> and <paramref name="step"/>, which is not in it.</summary>
+    /// <summary>Returns the set that results from adding <paramref name="step"/> to <paramref name="set"/>, which must not already contain it.</summary>
     public int With(int set, int step)
     {
         long pair = ((long)set << 32) | (uint)step;
@@ -66,7 +66,7 @@ internal sealed class OptionalSets
     }
 }
 
-/// <summary>A fixed scrambling of 64 bits (the finalizer of SplitMix64): the same on every machine and in every run.</summary>
+/// <summary>A fixed 64-bit mixing function (the finalizer of SplitMix64), which gives the same result on every machine and in every run.</summary>
 internal static class Mixing
 {
     public static ulong Mix(ulong value)

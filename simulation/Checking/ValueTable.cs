@@ -3,19 +3,19 @@ using DEngine.Simulation.Checking.Histories;
 namespace DEngine.Simulation.Checking;
 
 /// <summary>
-/// The values of one key as small integers, so that the search compares states in one instruction. For a key that is appended to, the
-/// strings live in a trie: however a string was put together it is one node, exactly (a hash could collide, and then the verdict
-/// would be wrong), and memory is linear in the text although each state is a whole string.
+/// Interns the values of one key as small integers, so that the search compares states in one instruction. For a key with appends, the strings are stored in a
+/// trie. Each string is then exactly one node, however it was built (a hash could collide and cause a wrong verdict), and memory use is linear in the text
+/// although each state is a whole string.
 /// </summary>
 internal sealed class ValueTable
 {
     /// <summary>The state of a key that does not exist.</summary>
     public const int Absent = 0;
 
-    /// <summary>Every state that nothing left will look at, and that nothing can grow from what is looked at: one is as good as another.</summary>
+    /// <summary>Represents every state that no unplaced step observes and that cannot grow into an observed value. All such states are equivalent.</summary>
     public const int Dead = -1;
 
-    // What is looked up again and again is kept, up to here; then it is forgotten and found anew.
+    // The maximum number of entries in each lookup cache. A full cache is cleared, and its entries are computed again when needed.
     private const int RememberedMax = 1_000_000;
     private const int NotText = -2;
     private const int Root = 1;
@@ -29,17 +29,17 @@ internal sealed class ValueTable
 
     private readonly Dictionary<long, int[]> _nextTexts = [];
 
-    // By id. Parent: the string less its last character; _base: the string that an append starts from.
+    // Indexed by ID. _parent is the string without its last character, and _base is the string that an append to the value starts from.
     private readonly List<int> _parent = [NotText];
     private readonly List<int> _base = [Absent];
     private readonly List<char> _last = [default];
 
-    // Strings come as they grow: the path of the latest one is where the next one most likely begins.
+    // The trie path of the most recent string. Strings tend to arrive in the order in which they grow, so the next string probably starts with this path.
     private readonly List<int> _path = [];
     private string _pathText = string.Empty;
     private int _textLengthMax;
 
-    // By id, for the ids that exist when the search starts: Freeze.
+    // Indexed by ID. Freeze fills these arrays for the IDs that exist when the search starts.
     private bool[] _useful = [];
     private int[] _first = [];
     private int[] _size = [];
@@ -54,7 +54,7 @@ internal sealed class ValueTable
         }
     }
 
-    /// <summary>Ids are 0 to Count - 1.</summary>
+    /// <summary>The number of values. IDs range from 0 to Count - 1.</summary>
     public int Count => _parent.Count;
 
     public int Intern(HistoryValue value)
@@ -65,7 +65,7 @@ internal sealed class ValueTable
             return WalkFromRoot(value.Text);
         if (!_scalars.TryGetValue(value, out int id))
         {
-            // Appending to a number or boolean goes on from its text.
+            // An append to a number or a Boolean continues from its text.
             int start = _hasTrie ? WalkFromRoot(value.Text) : Absent;
             id = Add(NotText, start, default);
             _scalars.Add(value, id);
@@ -87,7 +87,10 @@ internal sealed class ValueTable
         return id;
     }
 
-    /// <summary>The state after appending the text <paramref name="textId"/> to <paramref name="state"/>; dead when it begins no observed string.</summary>
+    /// <summary>
+    /// Returns the state after appending the text <paramref name="textId"/> to <paramref name="state"/>, or <see cref="Dead"/> if the result is not a prefix of
+    /// any string in the table.
+    /// </summary>
     public int Append(int state, int textId)
     {
         if (state == Dead)
@@ -111,9 +114,11 @@ internal sealed class ValueTable
         return result;
     }
 
-    /// <summary>The texts that, appended to <paramref name="state"/>, begin what is missing from there to <paramref name="observed"/>.</summary>
-    /// <param name="state">Not <paramref name="observed"/>, but it can grow into it.</param>
-    /// <param name="observed">A string.</param>
+    /// <summary>
+    /// Returns the IDs of the texts that are a prefix of what must be appended to <paramref name="state"/> to produce <paramref name="observed"/>.
+    /// </summary>
+    /// <param name="state">A state that differs from <paramref name="observed"/> but can grow into it.</param>
+    /// <param name="observed">The ID of the observed string.</param>
     public int[] NextTexts(int state, int observed)
     {
         long pair = Pair(state, observed);
@@ -138,8 +143,10 @@ internal sealed class ValueTable
         return texts;
     }
 
-    /// <summary>Call once, when every value of the history is interned and before the first <see cref="Append"/>.</summary>
-    /// <param name="observed">By id: whether some read gave it or some cas expects it.</param>
+    /// <summary>
+    /// Builds the lookup tables for the search. Call it once, after every value of the history is interned and before the first <see cref="Append"/>.
+    /// </summary>
+    /// <param name="observed">For each ID, whether a read returned the value or a compare-and-set expects it.</param>
     public void Freeze(bool[] observed)
     {
         int count = Count;
@@ -148,7 +155,7 @@ internal sealed class ValueTable
         _size = new int[count];
         Array.Fill(_size, 1);
 
-        // A parent's id is below its children's.
+        // A parent's ID is less than its children's IDs.
         for (int id = count - 1; id > Root; id--)
         {
             int parent = _parent[id];
@@ -177,10 +184,10 @@ internal sealed class ValueTable
             _useful[id] |= _useful[_base[id]];
     }
 
-    /// <summary>Whether some observed value is <paramref name="state"/>, or can come from it by appending.</summary>
+    /// <summary>Returns true if some observed value equals <paramref name="state"/>, or can be produced from it by appending.</summary>
     public bool IsUseful(int state) => state != Dead && _useful[state];
 
-    /// <summary>Whether <paramref name="observed"/> is <paramref name="state"/>, or can come from it by appending.</summary>
+    /// <summary>Returns true if <paramref name="observed"/> equals <paramref name="state"/>, or can be produced from it by appending.</summary>
     public bool CanGrowInto(int state, int observed)
     {
         if (state == observed)
@@ -193,8 +200,8 @@ internal sealed class ValueTable
     }
 
     /// <summary>
-    /// Everything that can come from <paramref name="state"/> by appending: a range of places in the order of <see cref="PlaceOf"/>. The state itself may
-    /// be outside of it, when it is no string.
+    /// Returns the range of positions, in the order of <see cref="PlaceOf"/>, of all strings that can be produced from <paramref name="state"/> by appending.
+    /// If the state is not a string, it may itself be outside this range.
     /// </summary>
     public (int From, int To) Growth(int state)
     {
@@ -202,7 +209,7 @@ internal sealed class ValueTable
         return (_first[start], _first[start] + _size[start]);
     }
 
-    /// <summary>The place of a string among all; -1 for what is no string.</summary>
+    /// <summary>Returns the position of a string among all strings, or -1 if the value is not a string.</summary>
     public int PlaceOf(int id) => id == Absent || _parent[id] == NotText ? -1 : _first[id];
 
     private int WalkFromRoot(string text)

@@ -1,28 +1,28 @@
 namespace DEngine.Simulation.Checking;
 
 /// <summary>
-/// Finds the earliest event with which a key's history stops being linearizable. A history that is linearizable stays so when its end
-/// is cut off, so there is exactly one such event; it is a completion, for a mere invoke asks for nothing.
+/// Finds the earliest event at which a key's history stops being linearizable. Every prefix of a linearizable history is linearizable, so there is exactly one
+/// such event. It is a completion, because an invocation alone imposes no constraint.
 /// </summary>
 internal static class ViolationFinder
 {
-    // The verdict is known; which event is to blame is worth less than the time that a hard history may take.
+    // A limit for each search. The verdict is already known, and finding the exact event is not worth the time that a hard history could take.
     private const int ConfigurationsMax = 1_000_000;
 
-    /// <param name="operations">Of one key, not linearizable, by invoke.</param>
-    /// <param name="furthest">Whatever completed before this event can be ordered.</param>
-    /// <param name="configurationsMax">Of each search.</param>
+    /// <param name="operations">The operations of one key whose history is not linearizable, in order of invocation.</param>
+    /// <param name="furthest">An event position such that all operations that completed before it can be ordered.</param>
+    /// <param name="configurationsMax">The maximum number of configurations for each search.</param>
     public static Violation Find(IReadOnlyList<Operation> operations, int furthest, int configurationsMax)
     {
         configurationsMax = Math.Min(configurationsMax, ConfigurationsMax);
         Operation[] completed = [.. operations.Where(o => o.Outcome == OperationResult.Ok).OrderBy(o => o.CompletePosition)];
 
-        // Invariant: the history up to completion good - 1 is linearizable, up to completion bad it is not.
+        // Invariant: the history is linearizable up to completion good - 1, and not linearizable up to completion bad.
         int good = completed.Count(o => o.CompletePosition < furthest);
         int bad = completed.Length - 1;
         bool exact = true;
 
-        // The event is as a rule near the furthest point reached, so the first probes go there; then the gap is halved.
+        // The event is usually near the furthest point that the search reached, so probe there first, and then bisect.
         int reach = 1;
         while (good < bad && exact)
         {

@@ -3,18 +3,20 @@ using DEngine.Simulation.Checking.Histories;
 
 namespace DEngine.Simulation.Checking;
 
-/// <summary>Says in at most 30 lines why an operation has no place, to people who have the history but do not know the algorithm.</summary>
+/// <summary>Explains in at most 30 lines why an operation cannot be placed, for readers who have the history but do not know the algorithm.</summary>
 internal static class ViolationText
 {
     private const int PlacedMax = 8;
     private const int ConcurrentMax = 8;
     private const int WritersMax = 5;
 
-    /// <param name="operations">Of the key, by invoke.</param>
-    /// <param name="culprit">A read or a cas: any other operation can always be placed last.</param>
-    /// <param name="exact">Whether no earlier completion is to blame.</param>
-    /// <param name="placed">An order of all that completed before.</param>
-    /// <param name="concurrent">What overlaps the culprit.</param>
+    /// <param name="operations">The operations on the key, in order of invocation.</param>
+    /// <param name="culprit">
+    /// The operation that cannot be placed. It is a read or a compare-and-set, because any other operation can always be placed last.
+    /// </param>
+    /// <param name="exact">Whether it is certain that no earlier completion violates linearizability.</param>
+    /// <param name="placed">A valid order of all operations that completed before the culprit.</param>
+    /// <param name="concurrent">The operations that overlap the culprit in time.</param>
     public static string Write(
         IReadOnlyList<Operation> operations, Operation culprit, bool exact, Operation[] placed, Operation[] concurrent)
     {
@@ -52,7 +54,7 @@ internal static class ViolationText
 
     private static void AddWriters(StringBuilder text, IReadOnlyList<Operation> operations, Operation culprit)
     {
-        // The start of a string that grows does not say which operation wrote the whole.
+        // A string that is built by appends has no single operation that wrote it.
         if (operations.Any(o => o.Function == HistoryFunction.Append))
             return;
         HistoryValue value = culprit.Value;
@@ -105,7 +107,7 @@ internal static class ViolationText
 
     private static HistoryValue StateAfter(Operation[] placed)
     {
-        // Only what follows the last replacement counts: a long history of appends is put together once.
+        // Only the operations from the last overwrite onward matter, so a long series of appends is concatenated just once.
         int last = Array.FindLastIndex(placed, o => o.Function is not (HistoryFunction.Append or HistoryFunction.Read));
         HistoryValue start = last < 0 ? HistoryValue.Null : placed[last].Function switch
         {

@@ -21,10 +21,10 @@ public sealed class History
     /// <summary>Gets all operations, in the order in which they were invoked.</summary>
     public IReadOnlyList<Operation> Operations { get; }
 
-    // The events have passed HistoryRecorder.TryAdd: well formed, and time never goes back within a process.
+    // The events must have been validated by HistoryRecorder.TryAdd: they are well formed, and time never decreases within a process.
     internal static History From(IReadOnlyList<HistoryEvent> recorded)
     {
-        // OrderBy is stable, which is what keeps one instant's events, and so each process's, in recorded order.
+        // OrderBy is stable, so events with the same time, and therefore the events of each process, stay in recorded order.
         HistoryEvent[] events = IsOrdered(recorded) ? [.. recorded] : [.. recorded.OrderBy(e => e.TimeNanoseconds)];
         var operations = new List<Operation>(events.Length / 2);
         var open = new Dictionary<long, Operation>();
@@ -48,7 +48,10 @@ public sealed class History
         return new History(events, operations);
     }
 
-    /// <summary>One recorder alone is, as a rule; to sort a long history takes as much memory again, twice.</summary>
+    /// <summary>
+    /// Returns true if the events are already ordered by time, as those of a single recorder usually are. Sorting a long history needs twice its size in
+    /// additional memory.
+    /// </summary>
     private static bool IsOrdered(IReadOnlyList<HistoryEvent> recorded)
     {
         for (int i = 1; i < recorded.Count; i++)

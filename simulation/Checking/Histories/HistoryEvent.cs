@@ -55,7 +55,7 @@ public readonly record struct HistoryEvent(
     HistoryValue NewValue,
     long TimeNanoseconds);
 
-/// <summary>The words that the format uses.</summary>
+/// <summary>Converts event types and functions to and from their names in the history file format.</summary>
 internal static class HistoryWords
 {
     public static string Of(HistoryEventType type) => type switch

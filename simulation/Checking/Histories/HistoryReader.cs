@@ -26,7 +26,7 @@ public static class HistoryReader
         bool? haveKeys = null;
         for (int lineNumber = 1; input.ReadLine() is { } read; lineNumber++)
         {
-            // Files that were joined have a byte order mark at the start of each part.
+            // Concatenated files can have a byte order mark at the start of each part.
             string line = read.TrimStart('\uFEFF');
             if (string.IsNullOrWhiteSpace(line))
                 continue;
@@ -58,7 +58,9 @@ public static class HistoryReader
         return recorder.ToHistory();
     }
 
-    /// <summary>The nemesis causes faults. It is no client, and its lines may hold anything.</summary>
+    /// <summary>
+    /// Returns true if the line belongs to Jepsen's nemesis, which injects faults. The nemesis is not a client, and its lines may contain anything.
+    /// </summary>
     private static bool IsOfNemesis(string line)
     {
         if (!line.Contains("nemesis\"", StringComparison.Ordinal))
@@ -95,7 +97,9 @@ public static class HistoryReader
         return fields;
     }
 
-    /// <summary>A mistyped "key" would make all keys one register.</summary>
+    /// <summary>
+    /// Rejects unknown fields that look like misspellings of known ones. A misspelled "key" would otherwise merge all keys into one register.
+    /// </summary>
     private static void RefuseTypos(Fields fields)
     {
         foreach (string name in fields.Names.Where(name => !Known.Contains(name)))
@@ -175,7 +179,7 @@ public static class HistoryReader
         return new HistoryEvent(process, type, function, fields.Key ?? "", values?[0] ?? default, values is { Length: 2 } ? values[1] : default, time);
     }
 
-    /// <summary>One value, two, or the three of [key,[old,new]].</summary>
+    /// <summary>Reads a single value, a pair of values, or the three values of [key,[old,new]].</summary>
     private static HistoryValue[] Values(ref Utf8JsonReader json, Fields fields)
     {
         if (json.TokenType != JsonTokenType.StartArray)
@@ -225,7 +229,7 @@ public static class HistoryReader
     private static string String(ref Utf8JsonReader json, string name) =>
         json.TokenType == JsonTokenType.String ? Text(ref json) : throw new LineException($"field \"{name}\" must be a string");
 
-    // The reader only finds an escaped half of a surrogate pair when the string is taken out.
+    // The JSON reader detects an escaped unpaired surrogate only when the string is extracted.
     private static string Text(ref Utf8JsonReader json)
     {
         try

@@ -79,10 +79,13 @@ public sealed class HistoryRecorder
     /// <summary>Returns the history that has been recorded so far, to be checked or written. Recording can continue afterward.</summary>
     public History ToHistory() => History.From(_events);
 
-    /// <summary>The event with which the open operation of a process began.</summary>
+    /// <summary>Returns the invocation event of a process's open operation.</summary>
     internal HistoryEvent InvokeOf(long process) => Opened(process, HistoryEventType.Ok);
 
-    /// <summary>The open operation turns out to have been a read of a value, or a swap of it for nothing.</summary>
+    /// <summary>
+    /// Completes the open operation, and rewrites it as a read of <paramref name="found"/> or, if <paramref name="hasDeleted"/> is true, as a compare-and-set
+    /// from <paramref name="found"/> to the absent value.
+    /// </summary>
     internal void OkHavingFound(long process, TimeSpan now, HistoryValue found, bool hasDeleted)
     {
         HistoryEvent invoke = Opened(process, HistoryEventType.Ok);
@@ -91,8 +94,8 @@ public sealed class HistoryRecorder
         Ok(process, now, found);
     }
 
-    /// <summary>Adds an event if it may follow those before it.</summary>
-    /// <returns>The reason against it, or null when it was added.</returns>
+    /// <summary>Adds an event if it is consistent with the preceding events.</summary>
+    /// <returns>The reason why the event is invalid, or null if it was added.</returns>
     internal string? TryAdd(in HistoryEvent happened)
     {
         HistoryEvent whole = happened;
@@ -126,7 +129,7 @@ public sealed class HistoryRecorder
         return null;
     }
 
-    // A completion need not repeat what its invoke said; `whole` does, so that every event can be read by itself.
+    // A completion need not repeat the values of its invocation. `whole` includes them, so that every stored event is self-contained.
     private string? AgainstCompletion(in HistoryEvent completion, out HistoryEvent whole)
     {
         whole = completion;

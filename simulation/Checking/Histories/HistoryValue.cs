@@ -70,7 +70,7 @@ public readonly record struct HistoryValue
     };
 
     /// <summary>Reads a number that is already known to follow JSON's grammar.</summary>
-    /// <returns>False when its exponent is beyond what is compared exactly.</returns>
+    /// <returns>False if the exponent is too large for the number to be compared exactly.</returns>
     internal static bool TryFromJsonNumber(ReadOnlySpan<byte> utf8, out HistoryValue value)
     {
         value = default;
