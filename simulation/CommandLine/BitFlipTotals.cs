@@ -3,7 +3,7 @@ using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary>What has become of many bits, by the kind of file they were in. Filled by several threads.</summary>
+/// <summary>Counts the outcomes of bit-flip runs by the kind of file that contained the bit. Several threads may add results concurrently.</summary>
 internal sealed class BitFlipTotals
 {
     private static readonly BitFlipOutcome[] Outcomes = Enum.GetValues<BitFlipOutcome>();
@@ -16,7 +16,7 @@ internal sealed class BitFlipTotals
 
     public ulong Count => Interlocked.Read(ref _count);
 
-    /// <summary>In order of seed.</summary>
+    /// <summary>The failed runs, ordered by seed.</summary>
     public IReadOnlyList<RunResult> Failures
     {
         get
@@ -34,14 +34,14 @@ internal sealed class BitFlipTotals
             counts[(int)result.Outcome]++;
             _operations += result.Run.Operations;
 
-            // One damaged disk of three is never an excuse.
+            // One corrupted disk out of three never justifies a failure, so every verdict other than Passed counts.
             if (result.Run.Verdict != RunVerdict.Passed) _failures.Add(result.Run);
         }
 
         Interlocked.Increment(ref _count);
     }
 
-    /// <summary>A line for each kind of file, and the sum. When all runs are over.</summary>
+    /// <summary>Writes one line for each kind of file, and the totals. Call it after all runs have finished.</summary>
     public void Write(TextWriter output)
     {
         output.WriteLine($"{"file",-14}{"runs",8}{"harmless",12}{"self-repair",12}{"peer repair",14}{"no start",9}");

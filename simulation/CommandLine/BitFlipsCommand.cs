@@ -3,7 +3,7 @@ using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary><c>flip-bits</c>: one bit of one disk in each run, anywhere; and what has become of it.</summary>
+/// <summary>Implements <c>flip-bits</c>, which flips one bit anywhere on one disk in each run, and reports the outcomes.</summary>
 internal static class BitFlipsCommand
 {
     private const int FailuresShown = 20;

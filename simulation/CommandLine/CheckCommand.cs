@@ -8,14 +8,14 @@ using DEngine.Simulation.Checking.Histories;
 
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary><c>check</c>: judges a history from anywhere.</summary>
+/// <summary>Implements <c>check</c>, which checks a history from any source for linearizability.</summary>
 internal static class CheckCommand
 {
     private const string StandardInput = "-";
     private static readonly string[] Models = ["register", "cas", "kv"];
     private static readonly JsonWriterOptions JsonOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <param name="input">What <c>--history -</c> reads.</param>
+    /// <param name="input">The stream that <c>--history -</c> reads.</param>
     public static Command Create(Stream input)
     {
         var history = new Option<string>("--history")
@@ -90,7 +90,7 @@ internal static class CheckCommand
             return ExitCodes.WrongUse;
         }
 
-        // A recorder that has written nothing must not pass for a system that is right.
+        // An empty history must not pass, or a recorder that wrote nothing would look like a correct system.
         if (history.Operations.Count == 0)
         {
             error.WriteLine($"{name}: the history contains no operations, so there is nothing to check");

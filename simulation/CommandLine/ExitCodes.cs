@@ -1,14 +1,14 @@
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary>What the process ends with.</summary>
+/// <summary>The exit codes of the process.</summary>
 internal static class ExitCodes
 {
-    /// <summary>Done, and the answer is "yes".</summary>
+    /// <summary>The command succeeded, and its checks passed.</summary>
     public const int Done = 0;
 
-    /// <summary>The answer is "no": a violation, or nothing proven.</summary>
+    /// <summary>A check did not pass: it found a violation, or could not prove anything.</summary>
     public const int No = 1;
 
-    /// <summary>Wrong arguments, or a file that cannot be read or understood.</summary>
+    /// <summary>The arguments are invalid, or a file cannot be read or parsed.</summary>
     public const int WrongUse = 2;
 }

@@ -6,10 +6,12 @@ using DEngine.Simulation.Shrinking;
 
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary>Gives a failure of <c>run</c> or <c>sweep</c> its scenario at once, as short as a few seconds make it.</summary>
+/// <summary>Shrinks a failure of <c>run</c> or <c>sweep</c> for a limited time, and reports the resulting scenario.</summary>
 internal static class FailureShrinker
 {
-    /// <summary>A longer scenario would push the rest of the report off the screen.</summary>
+    /// <summary>
+    /// The maximum number of scenario lines to print. A longer scenario would push the rest of the report off the screen, so it is written to a file.
+    /// </summary>
     private const int LinesShownMax = 40;
 
     public static Option<int> Seconds() => new("--shrink")

@@ -6,7 +6,7 @@ using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary><c>report</c>: one run as one HTML page.</summary>
+/// <summary>Implements <c>report</c>, which writes one run as an HTML page.</summary>
 internal static class ReportCommand
 {
     public static Command Create()
@@ -42,7 +42,7 @@ internal static class ReportCommand
         {
             string? text = scenario is null ? null : File.ReadAllText(scenario);
 
-            // A scenario that is refused must not cost the page of an earlier run.
+            // Buffer the page, so that an invalid scenario does not overwrite the report of an earlier run.
             using var page = new StringWriter();
             int code = text is null ? OfSeed(seed!.Value, page, output) : OfScenario(scenario!, text, page, output);
             File.WriteAllText(path, page.ToString());

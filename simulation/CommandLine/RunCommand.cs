@@ -10,7 +10,7 @@ using DEngine.Simulation.Scenarios;
 
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary><c>run</c>: one seed. It prints one line, and explains a failure.</summary>
+/// <summary>Implements <c>run</c>, which runs one seed, prints a one-line result, and explains any failure.</summary>
 internal static class RunCommand
 {
     public static Command Create()

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary>What <c>--json</c> prints of a run.</summary>
+/// <summary>The result of a run, as <c>--json</c> prints it.</summary>
 internal sealed record RunLine(
     ulong Seed, string Verdict, string Reason, string Trace, double SimulatedSeconds, long Events, long Operations, long Faults);
 

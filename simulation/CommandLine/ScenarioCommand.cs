@@ -3,7 +3,7 @@ using DEngine.Simulation.Scenarios;
 
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary><c>scenario</c>: carries out scenario files.</summary>
+/// <summary>Implements <c>scenario</c>, which runs scenario files.</summary>
 internal static class ScenarioCommand
 {
     public static Command Create()

@@ -1,13 +1,13 @@
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary>Seeds side by side, each on one of several threads.</summary>
+/// <summary>Runs seeds in parallel on several threads.</summary>
 internal static class SeedLoop
 {
-    /// <param name="range">Which ones.</param>
-    /// <param name="jobs">Threads.</param>
-    /// <param name="isEnough">Asked before each seed whether to stop. Any of the threads.</param>
-    /// <param name="run">Runs a seed. Any of the threads, several at once.</param>
-    /// <param name="onProgress">Called several times a second, and once at the end. The calling thread.</param>
+    /// <param name="range">The seeds to run.</param>
+    /// <param name="jobs">The number of threads.</param>
+    /// <param name="isEnough">Returns true to stop early. It is called before each seed, on any worker thread.</param>
+    /// <param name="run">Runs one seed. It is called concurrently on the worker threads.</param>
+    /// <param name="onProgress">Called on the calling thread several times a second, and once at the end.</param>
     public static void Run(SeedRange range, int jobs, Func<bool> isEnough, Action<ulong> run, Action onProgress)
     {
         long next = 0;

@@ -3,10 +3,10 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary>Options of commands that run many seeds.</summary>
+/// <summary>The options shared by the commands that run many seeds.</summary>
 internal static class SeedOptions
 {
-    /// <summary><c>--seeds A-B</c>, required.</summary>
+    /// <summary>Creates the required option <c>--seeds A-B</c>.</summary>
     public static Option<string> Seeds()
     {
         var seeds = new Option<string>("--seeds") { Description = "The seeds from A to B, inclusive, or a single seed.", HelpName = "A-B", Required = true };
@@ -17,7 +17,7 @@ internal static class SeedOptions
         return seeds;
     }
 
-    /// <summary>The seeds to run. A single number is easily meant as a count, so the user is told what it is.</summary>
+    /// <summary>Returns the seeds to run. A single number is easily mistaken for a count, so this prints a note that it selects only one seed.</summary>
     public static SeedRange RangeOf(ParseResult parsed, Option<string> seeds)
     {
         string text = parsed.GetRequiredValue(seeds);
@@ -31,7 +31,7 @@ internal static class SeedOptions
         return range;
     }
 
-    /// <summary><c>--jobs J</c>; default: one for each core.</summary>
+    /// <summary>Creates the option <c>--jobs J</c>, which defaults to the number of cores.</summary>
     public static Option<int> Jobs() => new("--jobs")
     {
         Description = "The number of seeds to run concurrently. Each uses one core.",

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary>Seeds from A to B, both included; written A-B or just A.</summary>
+/// <summary>An inclusive range of seeds, written as A-B, or as A for a single seed.</summary>
 internal readonly record struct SeedRange(ulong First, ulong Last)
 {
     public ulong Count => Last - First + 1;

@@ -5,7 +5,7 @@ using DEngine.Simulation.Shrinking;
 
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary><c>shrink</c>: from a failing seed to a scenario file.</summary>
+/// <summary>Implements <c>shrink</c>, which turns a failing seed into a scenario file.</summary>
 internal static class ShrinkCommand
 {
     public static Command Create()

@@ -4,13 +4,13 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary>The whole command line. Each subcommand is a file of its own and is listed here.</summary>
+/// <summary>The root of the command line. Each subcommand is in its own file, and is registered here.</summary>
 internal static class SimulatorCommand
 {
     private const string Description =
         "DEngine's deterministic simulator. Runs a cluster under faults that are generated from a seed, and checks the engine's guarantees.";
 
-    /// <summary>Parses and carries out; gives the exit code.</summary>
+    /// <summary>Parses the arguments, runs the command, and returns the exit code.</summary>
     public static int Run(string[] args, Stream input, TextWriter output, TextWriter error)
     {
         var root = new RootCommand(Description)
@@ -32,7 +32,7 @@ internal static class SimulatorCommand
             return ExitCodes.WrongUse;
         }
 
-        // The library's own code for wrong use is 1, which here means that the answer is "no".
+        // The parser library returns 1 for a usage error, but here 1 means that a check did not pass.
         bool wrong = parsed.Action is ParseErrorAction;
         int code = parsed.Invoke(new InvocationConfiguration { Output = output, Error = error });
         return wrong ? ExitCodes.WrongUse : code;

@@ -6,7 +6,7 @@ using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary><c>speed</c>: how much faster than real time one core simulates, without faults.</summary>
+/// <summary>Implements <c>speed</c>, which measures how much faster than real time one core simulates a cluster without faults.</summary>
 internal static class SpeedCommand
 {
     public static Command Create()
@@ -24,7 +24,7 @@ internal static class SpeedCommand
 
     private static void Measure(TextWriter output, string name, Func<TimeSpan, RunPlan> plan, TimeSpan duration)
     {
-        // Until all of it has been compiled as well as it ever is.
+        // Warm up until the JIT compiler has fully optimized the code.
         for (int i = 0; i < 3; i++) Simulator.Run(plan(duration / 3));
         long bytes = GC.GetAllocatedBytesForCurrentThread();
         TimeSpan pauses = GC.GetTotalPauseDuration();

@@ -9,12 +9,12 @@ using Spectre.Console;
 
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary><c>sweep</c>: many seeds, side by side; stops for nothing, prints what failed.</summary>
+/// <summary>Implements <c>sweep</c>, which runs many seeds in parallel and prints the failures. By default, it continues after a failure.</summary>
 internal static class SweepCommand
 {
     private const int FailuresShown = 20;
 
-    /// <summary>Explaining a failure runs its seed again.</summary>
+    /// <summary>The number of failures to explain in detail. Explaining a failure runs its seed again.</summary>
     private const int FailuresExplained = 3;
 
     public static Command Create()
@@ -124,7 +124,7 @@ internal static class SweepCommand
     private static void Sweep(SeedRange range, int jobs, bool stopAtFirst, SweepTotals totals, Action onProgress) =>
         SeedLoop.Run(range, jobs, () => stopAtFirst && totals.Failures.Count > 0, totals.Run, onProgress);
 
-    /// <summary>For logs: a line every twentieth part.</summary>
+    /// <summary>Prints a progress line for every twentieth of the range, for output that goes to a log instead of a terminal.</summary>
     private static void PrintProgress(TextWriter output, SweepTotals totals, SeedRange range, long started)
     {
         long step = (long)Math.Max(1, range.Count / 20);

@@ -7,7 +7,7 @@ using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary>What a sweep has done so far. Filled by several threads.</summary>
+/// <summary>Accumulates the results of a sweep. Several threads may add results concurrently.</summary>
 internal sealed class SweepTotals
 {
     private readonly Lock _lock = new();
@@ -23,7 +23,7 @@ internal sealed class SweepTotals
     private ulong _traces;
     private (TimeSpan Time, ulong Seed) _slowest;
 
-    /// <summary>Seeds without <see cref="RunPlan.HasAddresses"/> are skipped.</summary>
+    /// <summary>Whether seeds without <see cref="RunPlan.HasAddresses"/> are skipped.</summary>
     public bool OnlyJoining { get; init; }
 
     public bool OnlyWitnesses { get; init; }
@@ -38,10 +38,10 @@ internal sealed class SweepTotals
 
     public bool OnlyLostVolumes { get; init; }
 
-    /// <summary>Seeds that were run or skipped.</summary>
+    /// <summary>The number of seeds that were run or skipped.</summary>
     public long Visited => Runs + Volatile.Read(ref _skipped);
 
-    /// <summary>Null: it is not gathered.</summary>
+    /// <summary>The coverage statistics, or null if they are not collected.</summary>
     public SweepContents? Contents { get; init; }
 
     public string Excuses => "runs with a tolerated failure: " + string.Join(", ", _excuses
@@ -54,7 +54,7 @@ internal sealed class SweepTotals
 
     public long PartsPrinted { get; set; }
 
-    /// <summary>In order of seed.</summary>
+    /// <summary>The failed runs, ordered by seed.</summary>
     public IReadOnlyList<RunResult> Failures
     {
         get
@@ -63,7 +63,7 @@ internal sealed class SweepTotals
         }
     }
 
-    /// <summary>Runs a seed and counts it.</summary>
+    /// <summary>Runs a seed and adds its result to the totals, unless a filter excludes the seed.</summary>
     public void Run(ulong seed)
     {
         if ((OnlyJoining && !RunPlan.Draw(seed).HasAddresses) || (OnlyWitnesses && RunPlan.Draw(seed).Witnesses == 0)
@@ -95,8 +95,8 @@ internal sealed class SweepTotals
         }
     }
 
-    /// <param name="elapsed">Wall clock.</param>
-    /// <param name="jobs">Cores that were kept busy.</param>
+    /// <param name="elapsed">The elapsed wall-clock time.</param>
+    /// <param name="jobs">The number of cores that were kept busy.</param>
     public string Summary(TimeSpan elapsed, int jobs)
     {
         double cores = elapsed.TotalSeconds * jobs;

@@ -5,11 +5,12 @@ using DEngine.Simulation.Checking.Histories;
 namespace DEngine.Simulation.CommandLine;
 
 /// <summary>
-/// Reads the lines of a history as UTF-8, or as its byte order mark says, and names the first line that is neither. A guess could make two values one.
+/// Reads the lines of a history as UTF-8, or in the encoding that its byte order mark specifies, and reports the first invalid line. Guessing the encoding
+/// could make two different values equal.
 /// </summary>
 internal sealed class Utf8Lines(Stream stream) : TextReader
 {
-    /// <summary>Latin-1 keeps every byte, so each line can be checked by itself.</summary>
+    /// <summary>Reads as Latin-1 unless there is a byte order mark. Latin-1 preserves every byte, so each line can be validated separately.</summary>
     private readonly StreamReader _reader = new(stream, Encoding.Latin1, detectEncodingFromByteOrderMarks: true);
     private int _number;
 
