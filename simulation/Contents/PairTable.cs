@@ -1,8 +1,8 @@
 namespace DEngine.Simulation.Contents;
 
-/// <summary>In how many runs each two of some things have met.</summary>
-/// <param name="title">Heads the table.</param>
-/// <param name="rows">A run has had a thing if it has counted at least so much of its quantity.</param>
+/// <summary>Counts, for each pair of conditions, the number of runs in which both occurred.</summary>
+/// <param name="title">The heading of the table.</param>
+/// <param name="rows">The conditions. A condition occurred in a run if the run's count for its quantity is at least the given minimum.</param>
 internal sealed class PairTable(string title, (string Name, Quantity Quantity, int Least)[] rows)
 {
     private readonly int[,] _runs = new int[rows.Length, rows.Length];

@@ -1,250 +1,250 @@
 namespace DEngine.Simulation.Contents;
 
-/// <summary>What is counted of a run, as it happens and not as it was planned.</summary>
+/// <summary>The quantities that are counted for a run. They record what actually happened, not what was planned.</summary>
 internal enum Quantity : byte
 {
     Nodes,
     Entries,
 
-    /// <summary>The most at any time.</summary>
+    /// <summary>The highest number of keys at any time.</summary>
     Keys,
 
-    /// <summary>Of the longest.</summary>
+    /// <summary>The size of the largest entry payload, in bytes.</summary>
     EntryBytes,
     Elections,
     Starts,
     PowerLosses,
 
-    /// <summary>The highest number of one.</summary>
+    /// <summary>The highest sequence number of any log segment.</summary>
     Segments,
 
-    /// <summary>Of the largest.</summary>
+    /// <summary>The size of the largest snapshot, in bytes.</summary>
     SnapshotBytes,
     Snapshots,
 
-    /// <summary>States of a leader that have taken the place of a node's own.</summary>
+    /// <summary>State transfers in which a leader's state replaced a node's own.</summary>
     Transfers,
 
-    /// <summary>Those that became pages and a checkpoint, because the disk could not hold them twice.</summary>
+    /// <summary>Transferred states that were stored as pages and a checkpoint, because the disk could not hold them twice.</summary>
     StatesKeptAsPages,
     MemberChanges,
 
-    /// <summary>Passes in which a witness has learned that entries are committed.</summary>
+    /// <summary>Passes in which a witness learned that entries are committed.</summary>
     WitnessPasses,
 
-    /// <summary>Writes that were acknowledged before their sync.</summary>
+    /// <summary>Writes that were acknowledged before they were synced to disk.</summary>
     UnsyncedWrites,
     Damages,
 
-    /// <summary>Nodes whose state has been wrong.</summary>
+    /// <summary>Nodes whose state was incorrect at some time.</summary>
     WrongStates,
     Wipes,
 
-    /// <summary>Times that a leader has begun to replace an empty member by itself.</summary>
+    /// <summary>Automatic replacements of an empty member that a leader started.</summary>
     ReplacedEmpties,
 
     /// <summary>Attempts to move leadership to a preferred node.</summary>
     PreferredTransfers,
 
-    /// <summary>Passes over a whole log.</summary>
+    /// <summary>Scrubs of a whole log.</summary>
     Scrubs,
     FullDisks,
     CleanStops,
     AcceptedLosses,
 
-    /// <summary>Jobs that had to wait for a disk that hangs.</summary>
+    /// <summary>Jobs that had to wait for a hanging disk.</summary>
     DiskWaits,
 
-    /// <summary>Times that a node has found itself with entries that were given up.</summary>
+    /// <summary>Times that a node found that it holds entries which were discarded in an accepted data loss.</summary>
     Abandonments,
 
-    /// <summary>The most of the store's tree at any time.</summary>
+    /// <summary>The greatest height of the store's tree at any time.</summary>
     TreeLevels,
 
-    /// <summary>Times that the tree has lost a level.</summary>
+    /// <summary>Times that the store's tree lost a level.</summary>
     TreeShrinks,
 
-    /// <summary>The most that a session has had under way.</summary>
+    /// <summary>The highest number of commands that one session had in progress.</summary>
     SessionCommands,
 
     /// <summary>Commands that were beyond the window of their session.</summary>
     WindowsExceeded,
     SessionsClosed,
 
-    /// <summary>The most in one snapshot.</summary>
+    /// <summary>The highest number of session chunks in one snapshot.</summary>
     SessionPieces,
 
-    /// <summary>Comparisons that a leader has concluded by one of the spaced digests.</summary>
+    /// <summary>Digest comparisons that a leader concluded by using one of the older, periodically spaced digests.</summary>
     OldDigests,
 
-    /// <summary>Rounds that were confirmed when their start was forgotten.</summary>
+    /// <summary>Confirmation rounds that were confirmed after the leader had forgotten their start time.</summary>
     OldRounds,
 
-    /// <summary>The most on one disk.</summary>
+    /// <summary>The highest number of snapshots on one disk.</summary>
     KeptSnapshots,
 
-    /// <summary>The most on one disk that wait to be used again, when a snapshot is saved.</summary>
+    /// <summary>The highest number of segments that were waiting for reuse on one disk when a snapshot was saved.</summary>
     SpareSegments,
 
-    /// <summary>The most operations of its disk that one start has taken.</summary>
+    /// <summary>The highest number of disk operations in one startup.</summary>
     StartOperations,
 
     OnlineBackups,
     DirectoryBackups,
 
-    /// <summary>Times that a restored node has run beside one of the old history.</summary>
+    /// <summary>Times that a restored node ran together with a node of the old history.</summary>
     MixedHistories,
 
-    /// <summary>Applied by a <c>JsonStateMachine</c>.</summary>
+    /// <summary>Commands applied by a <c>JsonStateMachine</c>.</summary>
     JsonCommands,
 
-    /// <summary>Clean stops after which the log has noted its end.</summary>
+    /// <summary>Clean shutdowns after which the log had recorded its end.</summary>
     StopNotes,
 
-    /// <summary>Clean stops of a leader that has seen another node take over.</summary>
+    /// <summary>Clean shutdowns of a leader that saw another node take over.</summary>
     StopHandOvers,
 
-    /// <summary>Operations that a client has given up without knowing their outcome.</summary>
+    /// <summary>Operations that a client abandoned without knowing their outcome.</summary>
     GiveUps,
     ClientRestarts,
 
-    /// <summary>Operations that were under way when their client restarted.</summary>
+    /// <summary>Operations that were in progress when their client restarted.</summary>
     LostOperations,
 
-    /// <summary>Times that a leader has proposed a higher feature level.</summary>
+    /// <summary>Times that a leader proposed a higher feature level.</summary>
     Upgrades,
 
-    /// <summary>Starts that have refused their data as too new.</summary>
+    /// <summary>Startups that rejected their data as too new.</summary>
     OutdatedStarts,
 
-    /// <summary>Messages that were refused because the program of the sender or the receiver is too old.</summary>
+    /// <summary>Messages that were rejected because the sender or the receiver runs a release that is too old.</summary>
     OutdatedMessages,
 
-    /// <summary>Times that a node's own state machine has halted.</summary>
+    /// <summary>Times that an application state machine halted on a node.</summary>
     HaltedMachines,
 
-    /// <summary>Times that one has run again in the same process.</summary>
+    /// <summary>Times that a halted state machine resumed in the same process.</summary>
     ResumedMachines,
 
-    /// <summary>Orders to leave out a command that fails everywhere.</summary>
+    /// <summary>Admin requests to skip a command that fails on every node.</summary>
     SkippedCommands,
 
-    /// <summary>Orders to go on with one node's state.</summary>
+    /// <summary>Admin requests to adopt one node's state.</summary>
     AdoptedStates,
 
-    /// <summary>Runs in which commands were written under a second version of the own state machine.</summary>
+    /// <summary>Is 1 if commands were written under a second version of the application state machine.</summary>
     RaisedVersions,
 
-    /// <summary>Those that were carried out and answered.</summary>
+    /// <summary>Transactions that were executed and received a response.</summary>
     Transactions,
 
-    /// <summary>Commands of feature level 0.2 that the quota has refused.</summary>
+    /// <summary>Commands of feature level 0.2 that were rejected because of the quota.</summary>
     QuotaRefusals,
 
-    /// <summary>Commands that a leader has refused for the memory budget.</summary>
+    /// <summary>Commands that a leader rejected because of the memory budget.</summary>
     MemoryRefusals,
 
-    /// <summary>Commands that a leader has refused for the quota of a prefix or a user.</summary>
+    /// <summary>Commands that a leader rejected because of the quota of a prefix or a user.</summary>
     TenantRefusals,
 
-    /// <summary>Those of them that were grants of leases.</summary>
+    /// <summary>The <see cref="TenantRefusals"/> that were lease grants.</summary>
     RefusedGrants,
 
     Checkpoints,
 
-    /// <summary>Steps of saves that have moved live values to a new page.</summary>
+    /// <summary>Save steps that moved live values to a new page.</summary>
     Cleanings,
 
-    /// <summary>The most bytes of slabs that a node has cleaned before a checkpoint.</summary>
+    /// <summary>The highest number of slab bytes that a node cleaned before a checkpoint.</summary>
     CleanedSlabBytes,
 
-    /// <summary>Entries that have waited for values from pages.</summary>
+    /// <summary>Entries that waited for values to be read from pages.</summary>
     ValueFetches,
 
-    /// <summary>Blocks that a leader has read back for a follower that was away.</summary>
+    /// <summary>Backlog blocks that a leader read from disk for a follower that had been unreachable.</summary>
     BacklogReads,
 
-    /// <summary>Paged states that a leader has made ready for a transfer.</summary>
+    /// <summary>Paged states that a leader prepared for a transfer.</summary>
     OfferedStates,
 
-    /// <summary>States with damaged pages that a peer's has replaced.</summary>
+    /// <summary>States with corrupted pages that were replaced by a peer's state.</summary>
     MendedStates,
 
-    /// <summary>Stores that a node has released in order to build the leader's.</summary>
+    /// <summary>Stores that a node released in order to build the leader's store.</summary>
     ReleasedStores,
 
-    /// <summary>Released stores that a node has read back from its own snapshot.</summary>
+    /// <summary>Released stores that a node reloaded from its own snapshot.</summary>
     ReloadedStores,
 
-    /// <summary>Values that a node has read for a peer that had lost them.</summary>
+    /// <summary>Values that a node read for a peer that had lost them.</summary>
     DonatedValues,
 
-    /// <summary>Entries that have raised the oldest revision that can be read.</summary>
+    /// <summary>Entries that raised the oldest readable revision.</summary>
     Compactions,
 
-    /// <summary>Reads of a watch that have brought events.</summary>
+    /// <summary>Watch reads that returned events.</summary>
     WatchDeliveries,
 
     ExpiredLeases,
 
-    /// <summary>Times that a client has got the lock.</summary>
+    /// <summary>Times that a client acquired the lock.</summary>
     HeldLocks,
 
-    /// <summary>Times that a holder with a lease keeper has got its lock.</summary>
+    /// <summary>Times that a process which renews its lease automatically acquired its lock.</summary>
     KeptLocks,
 
-    /// <summary>Times that a holder has found by a read, and not by its watch, that its key was deleted.</summary>
+    /// <summary>Times that a lock holder learned from a read, and not from its watch, that its key was deleted.</summary>
     PolledDeletions,
 
-    /// <summary>Times that a holder has kept its lock while its follower was frozen.</summary>
+    /// <summary>Times that a lock holder kept its lock while its follower was frozen.</summary>
     FrozenFollowers,
 
-    /// <summary>Committed commands whose caller lacked the login or the right when their turn came.</summary>
+    /// <summary>Committed commands whose caller lacked valid credentials or the permission when they were applied.</summary>
     AccessRefusals,
 
-    /// <summary>Orders that a node has taken from an administrator whose right had ended.</summary>
+    /// <summary>Admin requests that a node accepted from a user who was no longer an administrator.</summary>
     FormerAdministrators,
 
-    /// <summary>Passes in which a leader has proposed to fire timers.</summary>
+    /// <summary>Passes in which a leader proposed to fire timers.</summary>
     ProposedTimers,
 
     /// <summary>Committed entries for timers.</summary>
     FiredTimers,
 
-    /// <summary>Outcomes of calls that a node has proposed.</summary>
+    /// <summary>Outcomes of external calls that a node proposed.</summary>
     ProposedResults,
 
-    /// <summary>Outcomes that a leader has proposed again, because the log had not taken them.</summary>
+    /// <summary>Outcomes of external calls that a leader proposed again, because they had not reached the log.</summary>
     OfferedOutcomes,
 
-    /// <summary>Passes in which a leader with the hold has had a timer that was due.</summary>
+    /// <summary>Passes in which a leader had a timer that was due while timers were on hold.</summary>
     HeldTimers,
 
-    /// <summary>Orders to retry or drop a timer or a result that has thrown.</summary>
+    /// <summary>Admin requests to retry or drop a timer or a call result that threw an exception.</summary>
     ResolvedFailures,
 
-    /// <summary>Times that a service's handler has handled an event.</summary>
+    /// <summary>Events that a service's event handler handled.</summary>
     HandledEvents,
 
-    /// <summary>Events that a handler has passed on to another service.</summary>
+    /// <summary>Events that an event handler forwarded to another service.</summary>
     RelayedEvents,
 
-    /// <summary>Reads of a service's events that have brought some.</summary>
+    /// <summary>Reads of a service's events that returned at least one event.</summary>
     EventPages,
 
-    /// <summary>Calls of a service that a user without the role root has made by a permission.</summary>
+    /// <summary>Service calls that a user without the root role was allowed to make by a permission.</summary>
     GrantedCalls,
 
-    /// <summary>Calls of a service whose caller lacked the login or the right when their turn came.</summary>
+    /// <summary>Service calls whose caller lacked valid credentials or the permission when they were applied.</summary>
     RefusedCalls,
 
-    /// <summary>Pieces that a slow reader has got of a revision which its node had compacted by then.</summary>
+    /// <summary>Parts that a slow reader received from a revision that its node had already compacted.</summary>
     ReadsAcrossCompactions,
 
-    /// <summary>Pieces that a slow reader has got from history after its view was revoked.</summary>
+    /// <summary>Parts that a slow reader received from the store's history after its read view was revoked.</summary>
     ReadsAfterRevocations,
 
-    /// <summary>Slow readers that have lost their view, and then found their revision compacted.</summary>
+    /// <summary>Slow readers that lost their read view, and then found their revision compacted.</summary>
     CompactedReaders,
 
     ArchiveRuns,
@@ -253,34 +253,34 @@ internal enum Quantity : byte
 
     ArchiveListings,
 
-    /// <summary>Jobs on the archive that their leader has seen fail.</summary>
+    /// <summary>Archive jobs that their leader saw fail.</summary>
     ArchiveFailures,
 
-    /// <summary>States that a replay of the archive has built, and the model has confirmed.</summary>
+    /// <summary>States that a replay of the archive built, and that matched the model.</summary>
     RestoredPoints,
 
-    /// <summary>Folders of the archive for which a leader has taken a backup.</summary>
+    /// <summary>Archive folders for which a leader took a backup.</summary>
     ArchiveHistories,
 
-    /// <summary>Stretches of entries that the archive has never got.</summary>
+    /// <summary>Ranges of entries that never reached the archive.</summary>
     ArchiveGaps,
 
-    /// <summary>Full backups that were deleted from the archive for their age.</summary>
+    /// <summary>Full backups that were deleted from the archive because of their age.</summary>
     ExpiredBackups,
 
-    /// <summary>Merged files for which runs were deleted.</summary>
+    /// <summary>Merged files that replaced archived log files.</summary>
     ArchiveMerges,
 
     /// <summary>Full backups that were kept without their log.</summary>
     MonthlyBackups,
 
-    /// <summary>Merged files that the archive has stored damaged, and reads of a merge that it has answered with damaged bytes.</summary>
+    /// <summary>Merges in which the archive stored corrupted bytes, or could return corrupted bytes from reads.</summary>
     GarbledMerges,
 
-    /// <summary>Restores from an archive with a damaged or missing file that were refused.</summary>
+    /// <summary>Restores that were rejected because an archive file was corrupted or missing.</summary>
     RefusedRestores,
 
-    /// <summary>Ordinary faults during a hardship.</summary>
+    /// <summary>Ordinary faults during a lasting fault.</summary>
     HardshipFaults,
 
     /// <summary>Members that stayed down while the others had to recover.</summary>
@@ -331,6 +331,6 @@ internal enum Quantity : byte
     /// <summary>The most commands that a leader had not applied, in a run whose commands suddenly become slow.</summary>
     CommandBacklog,
 
-    /// <summary>The most at any time; see <see cref="Invariants.FloodChecker"/>.</summary>
+    /// <summary>The highest number of unexplained entries at any time. See <see cref="Invariants.FloodChecker"/>.</summary>
     UnexplainedEntries,
 }

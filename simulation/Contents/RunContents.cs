@@ -10,7 +10,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Contents;
 
-/// <summary>How much of everything one run has had.</summary>
+/// <summary>Holds the count of each <see cref="Quantity"/> for one run.</summary>
 internal sealed class RunContents
 {
     private readonly long[] _counts = new long[Enum.GetValues<Quantity>().Length];
@@ -18,7 +18,10 @@ internal sealed class RunContents
 
     public long this[Quantity quantity] => _counts[(int)quantity];
 
-    /// <summary>What the judges do at the end of every run meets no fault, and is not counted. A loss is often accepted only then.</summary>
+    /// <summary>
+    /// Stops most counting, because what the checkers do at the end of every run happens without faults. Accepted data losses are among the exceptions, because
+    /// a loss is often accepted only at that stage.
+    /// </summary>
     public void OnSettled(SimulatedWorld world)
     {
         _isSettled = true;
@@ -65,11 +68,11 @@ internal sealed class RunContents
         if (job is StateOffer { Id.IsNone: false }) Add(Quantity.OfferedStates);
     }
 
-    /// <summary>A node has taken a frame in.</summary>
-    /// <param name="node">Which.</param>
-    /// <param name="options">Its options.</param>
-    /// <param name="compared">Its confirmed digest index before.</param>
-    /// <param name="confirmed">Its confirmed round before.</param>
+    /// <summary>Updates the counts after a node has processed a frame.</summary>
+    /// <param name="node">The node that processed the frame.</param>
+    /// <param name="options">The node's options.</param>
+    /// <param name="compared">The node's confirmed digest index before the frame.</param>
+    /// <param name="confirmed">The node's confirmed round before the frame.</param>
     public void OnTaken(Node node, NodeOptions options, long compared, long confirmed)
     {
         if (!node.Raft.IsLeader) return;
@@ -78,7 +81,7 @@ internal sealed class RunContents
         if (round > confirmed && node.Raft.Round - round >= options.Raft.RoundsRemembered) Add(Quantity.OldRounds);
     }
 
-    /// <summary>Adds what can be read from the world when the run is over.</summary>
+    /// <summary>Adds the quantities that can be read from the world after the run has ended.</summary>
     public RunContents Finish(SimulatedWorld world)
     {
         Reach(Quantity.Nodes, world.Nodes.Length);

@@ -3,14 +3,14 @@ using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.Contents;
 
-/// <summary>What the runs of a sweep have had, and had together, so that emptiness shows. One thread at a time.</summary>
+/// <summary>Collects which quantities occurred in the runs of a sweep, alone and in pairs, to reveal gaps in coverage. Not thread-safe.</summary>
 internal sealed class SweepContents
 {
     private static readonly int[] Percentiles = [10, 25, 50, 75, 90, 99, 100];
 
     private readonly List<RunContents> _runs = [];
 
-    /// <summary>The lowest seed that has had each quantity.</summary>
+    /// <summary>The lowest seed in which each quantity occurred.</summary>
     private readonly SortedDictionary<Quantity, ulong> _firstSeeds = [];
 
     private readonly PairTable _troubles = new(
@@ -32,7 +32,7 @@ internal sealed class SweepContents
 
     private readonly PairTable _features = new("feature pairs", [.. Enum.GetValues<Feature>().Select(feature => ($"{feature}", EvidenceOf(feature), 1))]);
 
-    /// <summary>Those that have met in no run that was judged to its end.</summary>
+    /// <summary>The pairs that did not occur together in any run that passed.</summary>
     public IEnumerable<string> MissingPairs => _troubles.Missing.Concat(_features.Missing);
 
     public void Add(RunResult run)
@@ -59,7 +59,9 @@ internal sealed class SweepContents
         output.WriteLine($"pairs that never occurred together: {string.Join(", ", MissingPairs.DefaultIfEmpty("none"))}");
     }
 
-    /// <summary>A few seeds that together have had all that the sweep has had. Each is followed by the quantities that it adds.</summary>
+    /// <summary>
+    /// Writes a small set of seeds that together cover every quantity that occurred in the sweep. Each seed is followed by the quantities that it adds.
+    /// </summary>
     public void WriteFirstSeeds(TextWriter output)
     {
         foreach (IGrouping<ulong, Quantity> seed in _firstSeeds.GroupBy(first => first.Value, first => first.Key).OrderBy(seed => seed.Key))
@@ -69,7 +71,7 @@ internal sealed class SweepContents
         }
     }
 
-    /// <summary>What shows that a feature has been at work under faults. That a plan has it shows nothing.</summary>
+    /// <summary>Returns the quantity that proves that a feature was exercised under faults. It is not enough that the plan enables the feature.</summary>
     private static Quantity EvidenceOf(Feature feature) => feature switch
     {
         Feature.Pages => Quantity.Checkpoints,
