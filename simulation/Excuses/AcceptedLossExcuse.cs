@@ -8,26 +8,30 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Excuses;
 
 /// <summary>
-/// <see cref="Excuse.CommittedEntriesLost"/>. A leader may lack committed entries from when a loss is accepted until a leader elected since has committed, and
-/// only those behind the last that the disk of a member has kept. The logs that an operator's order gives up keep nothing.
+/// Defines the bounds of <see cref="Excuse.CommittedEntriesLost"/>. A leader may lack committed entries from the time that a data loss is accepted until a
+/// leader elected since then has committed an entry. It may lack only the entries after the last one that a member's disk still holds. Logs that an operator's
+/// admin request discards do not count as holding anything.
 /// </summary>
 internal sealed class AcceptedLossExcuse(SimulatedWorld world)
 {
     private readonly HashSet<long> _termsSince = [];
 
-    /// <summary>Elected after one node accepted, and before another did.</summary>
+    /// <summary>The terms of the leaders that were elected after one node accepted the loss, and before another node did.</summary>
     private readonly HashSet<long> _termsBefore = [];
     private bool _isOpen;
     private bool _isOrdered;
     private long _highestTerm;
 
-    /// <summary>The last term that began before a loss was over.</summary>
+    /// <summary>The last term that began before the recovery from a loss was complete.</summary>
     private long _lastTermOfLoss;
 
-    /// <summary>The least that was kept when a node accepted; null: everything, each time. What a disk is given later does not help the others.</summary>
+    /// <summary>
+    /// The lowest last surviving position at any time that a node accepted the loss, or null if every committed entry survived each time. Entries that a disk
+    /// receives later do not help the other nodes.
+    /// </summary>
     private LogPosition? _kept;
 
-    /// <summary>A node whose log ends there has accepted a loss, by itself or by an order.</summary>
+    /// <summary>Records that the node with this log has accepted a data loss, either automatically or on an admin request.</summary>
     public void OnAccepted(RaftLog log, bool isOrdered)
     {
         (_isOpen, _isOrdered) = (true, _isOrdered || isOrdered);
@@ -54,25 +58,32 @@ internal sealed class AcceptedLossExcuse(SimulatedWorld world)
         _termsSince.Clear();
     }
 
-    /// <summary>Whether a node may lead that lacks committed entries.</summary>
-    /// <param name="log">Its log.</param>
-    /// <param name="last">Where that ended when it was elected.</param>
+    /// <summary>Returns true if a node that lacks committed entries may be the leader.</summary>
+    /// <param name="log">The node's log.</param>
+    /// <param name="last">The last position of that log when the node was elected.</param>
     public bool ExcusesLeader(RaftLog log, LogPosition last) =>
         world.Excuses.Take(Excuse.CommittedEntriesLost, _isOpen && (last >= _kept || last >= Kept(log)));
 
     /// <summary>
-    /// Whether the leader of a term may commit in place of committed entries. Its election was judged; one that was given up may have committed more since.
+    /// Returns true if the leader of <paramref name="term"/> may commit entries in place of previously committed ones. Its election was already checked, but a
+    /// node whose log was discarded may have committed more entries since then.
     /// </summary>
     public bool ExcusesFork(long term) => world.Excuses.Take(
         Excuse.CommittedEntriesLost,
         (_termsSince.Contains(term) || _termsBefore.Contains(term))
         && (world.Excuses.Taken.Contains(Excuse.CommittedEntriesLost) || world.Nodes.ToArray().Any(node => node.IsGivenUp)));
 
-    /// <summary>Whether a leader may commit beside the cluster's log: it was given up, and counts acknowledgements from before the loss.</summary>
+    /// <summary>
+    /// Returns true if a leader may commit entries that diverge from the cluster's log, because its log was discarded and it is counting acknowledgments from
+    /// before the loss.
+    /// </summary>
     public bool ExcusesCommit(NodeId leader, long term) =>
         world.Excuses.Take(Excuse.CommittedEntriesLost, term <= _lastTermOfLoss && world.Nodes[(int)leader.Value - 1].IsGivenUp);
 
-    /// <summary>The last committed entry that the disk of a member has, of the members as they are; after an order, also as a log names them.</summary>
+    /// <summary>
+    /// Returns the last committed entry that the disk of a current member holds. After an admin request, the node must also be a member according to
+    /// <paramref name="log"/>.
+    /// </summary>
     private LogPosition Kept(RaftLog log)
     {
         Membership?[] memberships = [world.Checker.CommittedMembership, _isOrdered ? world.Checker.MembershipIn(log)?.Membership : null];
@@ -81,7 +92,9 @@ internal sealed class AcceptedLossExcuse(SimulatedWorld world)
         return states.Positions.FindLast(entry => keepers.Any(node => node.Durable.Holds(entry) && !node.Durable.HasRegained(entry)));
     }
 
-    /// <summary>The disk of a node that is down may have lost more than is known before its start.</summary>
+    /// <summary>
+    /// Returns true if the node's disk counts as holding entries. The disk of a node that is down may have lost more than is known before the node starts.
+    /// </summary>
     private bool Keeps(SimulatedNode node, Membership members) =>
         members.IsMember(node.Id) && world.IsIntact(node.Id, members) && (node.Node is null ? !node.IsHurt : !node.Node.Raft.IsAbandoned)
         && !(_isOrdered && (node.IsGivenUp || !members.IsVoter(node.Id) || members.IsWitness(node.Id)));

@@ -8,18 +8,22 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Excuses;
 
-/// <summary>Why a cluster cannot go on, by design. Asked once, when a run has ended as LIVE.</summary>
+/// <summary>Finds the reasons why a cluster cannot make progress by design. It is consulted once, when a run has ended with a LIVE failure.</summary>
 internal sealed class DeadEndExcuses(SimulatedWorld world, RunPlan plan)
 {
     /// <summary>
-    /// The nodes that can start are no quorum; the oracle has agreed with each refusal. A cluster that has not been formed is formed by all, on sound disks.
+    /// Whether the nodes that can start are too few for a quorum. The oracle has confirmed each failed startup. Forming a new cluster requires all nodes, with
+    /// intact disks.
     /// </summary>
     public bool LacksQuorumOfDisks => world.Checker.CommittedMembership is null
         ? Nodes.Any(node => node.HasOwnDirectory && node.Finding != DiskFinding.Whole)
         : Nodes.Any(node => node.HasOwnDirectory && node.Finding == DiskFinding.Unusable)
             && !world.IsQuorumOfAll(node => node.Finding != DiskFinding.Unusable && node.Node is not { Raft.IsAbandoned: true });
 
-    /// <summary>A witness is ahead of every server that is left, none of these can be elected without it, and one has said so lately.</summary>
+    /// <summary>
+    /// Whether a witness is ahead of every remaining voter that stores data, none of those voters can be elected without it, and one of them has recently
+    /// reported this.
+    /// </summary>
     public bool IsOnlyWitnessLeft
     {
         get
@@ -35,17 +39,24 @@ internal sealed class DeadEndExcuses(SimulatedWorld world, RunPlan plan)
     }
 
     /// <summary>
-    /// A scenario may wipe any voters; the nemesis gets here where a leader makes a voter of a node whose disk is wiped in that instant. No node can be
-    /// elected: none knows a quorum that has its directories and no longer a log.
+    /// Whether voters were wiped and no node can be elected, because none knows a quorum whose members still have their directories and whose logs are not
+    /// ahead of its own. A scenario may wipe any voters. The nemesis causes this when a leader promotes a node to voter at the instant that the node's disk is
+    /// wiped.
     /// </summary>
     private bool AreTooManyVotersWiped =>
         world.Checker.PossibleMemberships.Any(members => members.Voters.ToArray().Any(voter => !world.IsIntact(voter, members))) && !Nodes.Any(CanBeElected);
 
-    /// <summary>Damage has taken the whole log of every node that is left. They would form the cluster anew, which needs the voter that is away (Z4).</summary>
+    /// <summary>
+    /// Whether corruption has destroyed the whole log of every remaining node. They would have to form the cluster again, which requires the voter that is down
+    /// (Z4).
+    /// </summary>
     private bool HaveAllLostTheirLogs => Nodes.Any(node => !world.TakesPart(node)) && Nodes.Where(world.TakesPart)
         .All(node => node.Node is { Raft: { IsRecovering: true, Membership.IsInitial: true, Log.LastIndex: 0 } } && node.Durable.Losses > 0);
 
-    /// <summary>A node that has lost its whole log has no state, even if an operator has accepted that loss.</summary>
+    /// <summary>
+    /// Whether every voter that could become leader has lost a value that no peer has. A node that has lost its whole log has no state and does not count, even
+    /// if an operator has accepted that loss.
+    /// </summary>
     private bool HasNoSoundState =>
         Nodes.Where(node => node is { Node.Raft.Log.LastIndex: > 0, LacksData: false } && !AwaitsRecovery(node) && world.TakesPart(node) && world.Members.IsVoter(node.Id)
             && !IsTooFarBehind(node)).ToArray() is [_, ..] whole
@@ -53,9 +64,9 @@ internal sealed class DeadEndExcuses(SimulatedWorld world, RunPlan plan)
 
     private SimulatedNode[] Nodes => world.Nodes.ToArray();
 
-    /// <summary>Takes the first that applies.</summary>
+    /// <summary>Records the first exemption that applies.</summary>
     /// <param name="failure">The message of the liveness failure.</param>
-    /// <returns>Its words; null: none does.</returns>
+    /// <returns>A description of the exemption, or null if none applies.</returns>
     public string? Take(string failure) =>
         world.Excuses.Take(Excuse.NoQuorumOfDisks, LacksQuorumOfDisks) ? "too few nodes can start to form a quorum"
         : world.Excuses.WrongStates.ExcusesUndecided() ? "a diverged state has spread, and the other nodes are not a quorum"
@@ -69,13 +80,13 @@ internal sealed class DeadEndExcuses(SimulatedWorld world, RunPlan plan)
         : null;
 
     /// <summary>
-    /// Only a whole state would mend this follower, and it stores no entries while it gets one. The quorum needs it as long as another voter is away, so the leader
-    /// puts that off. The follower stores every entry meanwhile, and applies none.
+    /// Returns true if the leader is postponing this follower's repair. Only a full state transfer would repair the follower, which stores no entries during a
+    /// transfer, and the quorum needs it while another voter is down. Meanwhile the follower stores every entry, but applies none.
     /// </summary>
     public bool IsRepairPutOff(SimulatedNode node) => node is { IsLeader: false, HasLostValue: true } && LacksWhatNoPeerHas(node)
         && world.Members.IsQuorum(voter => voter != node.Id) && !world.Members.IsQuorum(voter => voter != node.Id && world.TakesPart(Nodes[(int)voter.Value - 1]));
 
-    /// <summary>A value that the node knows it has lost is in the state of no other member that runs, or lost there too.</summary>
+    /// <summary>Returns true if the node knows that it has lost a value that every other running member either does not have or has lost too.</summary>
     private bool LacksWhatNoPeerHas(SimulatedNode node) => node.Pages!.Store.Lost.Any(
         lost => !Nodes.Any(peer => peer != node && world.TakesPart(peer) && node.Node!.Raft.Membership.IsMember(peer.Id) && HasSoundCopy(peer, lost)));
 
@@ -88,11 +99,16 @@ internal sealed class DeadEndExcuses(SimulatedWorld world, RunPlan plan)
         && !(members.IsInitial && (node.WasWiped || !node.HasOwnDirectory)) && !node.LacksData && members.IsVoter(node.Id)
         && members.IsQuorum(voter => world.IsIntact(voter, members) && MayVoteFor(world.Nodes[(int)voter.Value - 1], LastOf(node)));
 
-    /// <summary>No quorum would vote for its log, for one that recovers has no vote. Only a state from the others could bring it on.</summary>
+    /// <summary>
+    /// Returns true if no quorum would vote for the node's log, given that a recovering node does not vote. Only a state transfer from the other nodes could
+    /// bring it up to date.
+    /// </summary>
     private bool IsTooFarBehind(SimulatedNode node) => !node.Node!.Raft.Membership.IsQuorum(
         voter => world.Nodes[(int)voter.Value - 1] is var other && !AwaitsRecovery(other) && MayVoteFor(other, LastOf(node)));
 
-    /// <summary>A node whose loss has been accepted votes and campaigns, although it is still recovering.</summary>
+    /// <summary>
+    /// Returns true if the node is recovering and does not count yet. A node whose loss has been accepted votes and campaigns, although it is still recovering.
+    /// </summary>
     private static bool AwaitsRecovery(SimulatedNode node) => node.Node is { Raft: { IsRecovering: true, Counts: false } };
 
     private static bool MayVoteFor(SimulatedNode voter, LogPosition last) => voter.Node is null || LastOf(voter) <= last;

@@ -6,10 +6,12 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Excuses;
 
-/// <summary>The two dead ends that a cluster accepts by keeping a state machine in its own files, which no checkpoint contains.</summary>
+/// <summary>
+/// Recognizes the two unrecoverable situations that a cluster risks by keeping a state machine in its own files, which no checkpoint contains.
+/// </summary>
 internal static class DurableStateExcuse
 {
-    /// <param name="world">The cluster at the end of its run. It may be run a little longer.</param>
+    /// <param name="world">The cluster at the end of its run. This method may run it a little longer.</param>
     /// <param name="plan">The plan of the run.</param>
     /// <param name="failure">The message of the liveness failure.</param>
     public static bool Applies(SimulatedWorld world, RunPlan plan, string failure) =>
@@ -24,8 +26,8 @@ internal static class DurableStateExcuse
         SimulatedNode[] replicas = [.. current.Where(node => !node.LacksData && world.Members.IsMember(node.Id))];
         if (replicas.Length == 0 || !Array.TrueForAll(replicas, node => DependsOnFiles(ReplicaOn(node)))) return false;
 
-        // No node can send a snapshot, so an operator's order cannot be committed if the nodes that need one are part of every quorum. A node that
-        // is recovering lost entries does not count until the others have committed one.
+        // No node can send a snapshot, so an admin request cannot be committed if the nodes that need a snapshot are part of every quorum. A node that is
+        // recovering lost entries does not count until the others have committed an entry.
         if (!world.Members.IsQuorum(voter => Array.Exists(current, node => node.Id == voter && node.Node!.Raft.Counts)))
         {
             return Is("no progress")
@@ -35,7 +37,7 @@ internal static class DurableStateExcuse
         // With a quorum, lost files explain only the outage of their state machine, and that a node waits for a snapshot. The store must keep running.
         bool isExplained = Is("not at rest") || (current.Length < left.Length && (Is("an order, a join or a promotion") || Is("an empty member")));
 
-        // The operator keeps ordering adoptions, so at any one instant an entry may be unapplied, or a replica may be trying its files again.
+        // The operator keeps requesting adoptions, so at any one instant an entry may be unapplied, or a replica may be trying its files again.
         return isExplained && world.RunUntil(
             world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 60), () => Array.TrueForAll(replicas, HasLostFiles) && AreLogsApplied(world, current));
 
@@ -58,7 +60,7 @@ internal static class DurableStateExcuse
     /// <summary>Whether a replica has halted, and has nothing left to try without a peer or an operator.</summary>
     private static bool NeedsHelp(Replica replica) => replica is { Fault: not null, IsRecovering: false, MayRetry: false };
 
-    /// <summary>Whether there is a leader, and the nodes that hear it have applied its whole log and answered every request.</summary>
+    /// <summary>Returns true if there is a leader, and the nodes that it can reach have applied its whole log and have no pending requests.</summary>
     private static bool AreLogsApplied(SimulatedWorld world, SimulatedNode[] nodes) => world.LeaderOr(-1) is >= 0 and var leader && Array.TrueForAll(
         nodes,
         node => !world.TakesPart(node) || world.Network.IsCut(leader, node.Position)

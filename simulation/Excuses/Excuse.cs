@@ -1,44 +1,49 @@
 namespace DEngine.Simulation.Excuses;
 
-/// <summary>Why a check that has failed does not fail the run. simulation/README.md has the bound of each. Never renumber.</summary>
+/// <summary>The exemptions under which a failed check does not fail the run. simulation/README.md gives the bound of each one. Never renumber them.</summary>
 internal enum Excuse : byte
 {
-    /// <summary>By power or damage committed entries are in no voter's log any more, and the loss has been accepted.</summary>
+    /// <summary>A power loss or corruption has removed committed entries from every voter's log, and the loss has been accepted.</summary>
     CommittedEntriesLost = 1,
 
-    /// <summary>The nodes that can start are no quorum, and the oracle agrees with each refusal.</summary>
+    /// <summary>The nodes that can start are not a quorum, and the oracle confirms that each failed startup is justified.</summary>
     NoQuorumOfDisks = 2,
 
-    /// <summary>The nodes whose state was never wrong are no quorum.</summary>
+    /// <summary>The nodes whose state was never incorrect are not a quorum.</summary>
     WrongStateSpread = 3,
 
-    /// <summary>The servers that have what a witness has seen are gone.</summary>
+    /// <summary>The voters that stored the entries which a witness has seen are gone.</summary>
     OnlyWitnessLeft = 4,
 
-    /// <summary>Voters have lost their directories, and the others can elect no leader.</summary>
+    /// <summary>Voters have lost their data directories, and the others cannot elect a leader.</summary>
     VotersWiped = 5,
 
-    /// <summary>An election at peace, where a healthy disk may take as long as one that hangs.</summary>
+    /// <summary>An election occurs without a fault, in a run where a healthy disk may be as slow as a hanging one.</summary>
     SlowDisk = 6,
 
-    /// <summary>An election at peace, where a healthy link may take as long as an election timeout.</summary>
+    /// <summary>An election occurs without a fault, in a run where a healthy link may take as long as an election timeout.</summary>
     SlowLink = 7,
 
-    /// <summary>A leader counts a node that has lost the entry, and has not been told yet.</summary>
+    /// <summary>A leader counts a node that has lost the entry, and the leader has not been notified yet.</summary>
     LossNotHeardOf = 8,
 
-    /// <summary>A torn write is one bit away from a whole record, and is taken for damage.</summary>
+    /// <summary>A torn write differs from a complete record by one bit, and is treated as corruption.</summary>
     TornLikeDamage = 9,
 
-    /// <summary>A node of no cluster yet calls itself replaced or removed, by the word of a node on another directory.</summary>
+    /// <summary>
+    /// A node that belongs to no cluster yet reports that it was replaced or removed, based on a message from a node that runs on another cluster's directory.
+    /// </summary>
     BlamedByOtherCluster = 11,
 
-    /// <summary>A node keeps older snapshots that an earlier process was to remove.</summary>
+    /// <summary>A node keeps older snapshots that an earlier process should have removed.</summary>
     SnapshotsLeftOver = 12,
 
-    /// <summary>Every voter with data that could lead has lost a value that no other member has, so none can give its state to a node that needs one.</summary>
+    /// <summary>Every voter with data that could lead has lost a value that no other member has, so none can send its state to a node that needs it.</summary>
     NoSoundState = 13,
 
-    /// <summary>A durable state machine runs on no node that is up to date, and either their files are lost or they are no quorum without a snapshot.</summary>
+    /// <summary>
+    /// A durable state machine is not running on any up-to-date node, and either those nodes' files are lost or the nodes are not a quorum without one that
+    /// needs a snapshot.
+    /// </summary>
     DurableStateLost = 14,
 }

@@ -7,10 +7,10 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Excuses;
 
-/// <summary>The bounds of all excuses, and those that one run has needed. One is asked for only after its check has failed.</summary>
+/// <summary>Defines the bounds of all exemptions, and records the ones that a run has used. Ask for an exemption only after its check has failed.</summary>
 internal sealed class ExcuseBook(SimulatedWorld world, RunPlan plan)
 {
-    /// <summary>In the ten election timeouts of peace. Votes may split by chance, again and again.</summary>
+    /// <summary>The maximum number of terms that may begin in the ten fault-free election timeouts. Votes may split repeatedly by chance.</summary>
     private const int TermsAtPeaceMax = 12;
 
     private const int SurplusSnapshotsMax = 2;
@@ -25,52 +25,57 @@ internal sealed class ExcuseBook(SimulatedWorld world, RunPlan plan)
 
     public DeadEndExcuses DeadEnds { get; } = new(world, plan);
 
-    /// <summary>Notes the excuse if it applies.</summary>
+    /// <summary>Records the exemption if it applies, and returns whether it does.</summary>
     public bool Take(Excuse excuse, bool applies)
     {
         if (applies) _taken.Add(excuse);
         return applies;
     }
 
-    /// <summary>Whether so many terms may begin while nothing goes wrong.</summary>
+    /// <summary>Returns true if this many terms may begin while no fault is injected.</summary>
     public bool ExcusesElections(long terms) =>
         terms <= TermsAtPeaceMax && (Take(Excuse.SlowDisk, DisksMayHang(plan)) || Take(Excuse.SlowLink, LinksMaySeemCut(plan)));
 
-    /// <summary>Whether a leader may count voters for an entry that they have lost: each until the leader has been told.</summary>
-    /// <param name="leader">Which has committed it.</param>
-    /// <param name="entry">The entry.</param>
-    /// <param name="isQuorum">Whether such voters are enough.</param>
+    /// <summary>
+    /// Returns true if a leader may count voters toward an entry that they have lost. It may count each such voter until it has been notified of that voter's
+    /// loss.
+    /// </summary>
+    /// <param name="leader">The leader that committed the entry.</param>
+    /// <param name="entry">The committed entry.</param>
+    /// <param name="isQuorum">Returns whether the voters that satisfy a predicate form a quorum.</param>
     public bool ExcusesQuorum(NodeId leader, LogPosition entry, Func<Func<Member, bool>, bool> isQuorum) => Take(Excuse.LossNotHeardOf, isQuorum(voter =>
         world.Checker.DiskOf((int)voter.Id.Value - 1) is var disk
         && (disk.Holds(entry) || (disk.HasLost(entry) && !world.Directories.HasBeenTold(leader, voter.Id)))));
 
-    /// <summary>Whether a start may take the end of its log for damaged. It marks the record, so the next start finds none.</summary>
+    /// <summary>
+    /// Returns true if a startup may treat the end of its log as corrupted. That startup marks the record, so the next one does not find it again.
+    /// </summary>
     public bool ExcusesClaim(PastHarm harm) => Take(Excuse.TornLikeDamage, harm.HasFlag(PastHarm.Doubt));
 
     /// <summary>
-    /// Whether a node may call its own sound directory replaced or removed. Until its log names members it believes what any node says of them, also one that
-    /// runs on a directory of another cluster.
+    /// Returns true if a node may report its own intact directory as replaced or removed. Until its log lists members, it trusts any node's claims about the
+    /// membership, even those of a node that runs on another cluster's directory.
     /// </summary>
     public bool ExcusesBlame(MembershipEvent told) => Take(
         Excuse.BlamedByOtherCluster,
         told is { Stage: MembershipStage.Replaced or MembershipStage.Removed, Membership.IsInitial: true } && world.HasUsedForeignDirectory);
 
     /// <summary>
-    /// Whether a node may keep so many snapshots more than it is told to. A process may end before it has removed one, and a loss of power may give back
-    /// another. A start removes none; the next snapshot does.
+    /// Returns true if a node may keep <paramref name="surplus"/> more snapshots than configured. A process may end before it has removed one snapshot, and a
+    /// power loss may bring back another. They are removed by the next snapshot, not at startup.
     /// </summary>
     public bool ExcusesSnapshots(SimulatedNode node, int surplus) =>
         Take(Excuse.SnapshotsLeftOver, node.Life > 1 && node.LifeOfLastSave != node.Life && surplus <= SurplusSnapshotsMax);
 
     /// <summary>
-    /// Disks of this plan may take so long, all by themselves, that a leader takes its own for one that hangs and hands over. A job may have to wait for the
-    /// one before it.
+    /// Returns true if the disks of this plan can be so slow, without any fault, that a leader considers its disk hung and transfers leadership. A job may have
+    /// to wait for the preceding one.
     /// </summary>
     public static bool DisksMayHang(RunPlan plan) => plan.Disk.LatencyMax * (plan.Disk.Stall > 0 ? 20 : 2) >= plan.Node.Raft.ElectionTimeoutMax;
 
     /// <summary>
-    /// Messages of this plan may take so long that a leader, by nothing but bad luck, does not hear from a quorum for an election timeout: one answer was
-    /// quick, and the next heartbeat and its answer are slow.
+    /// Returns true if messages of this plan can be so slow that a leader, purely by chance, receives nothing from a quorum for an election timeout. This
+    /// happens when one response is fast, and the next heartbeat and its response are slow.
     /// </summary>
     public static bool LinksMaySeemCut(RunPlan plan) =>
         (plan.Node.Raft.HeartbeatInterval * (1 + plan.Clocks.Drift)) + (plan.Network.DelayMax * 2)

@@ -7,16 +7,18 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Excuses;
 
 /// <summary>
-/// <see cref="Excuse.WrongStateSpread"/>. A leader gives its state away in snapshots before any node knows that it is wrong, and the comparison goes by
-/// majority. Only the members that are in effect when a check fails count.
+/// Defines the bounds of <see cref="Excuse.WrongStateSpread"/>. A leader distributes its state in snapshots before any node knows that the state is incorrect,
+/// and digest comparison is decided by majority. Only the membership in effect when a check fails counts.
 /// </summary>
 internal sealed class WrongStateExcuse(SimulatedWorld world)
 {
-    /// <summary>It stays undecided which state is right: for want of the voters that are wrong or have stopped, the right ones are no majority.</summary>
+    /// <summary>
+    /// Whether it remains undecided which state is correct, because the correct voters are not a majority without those that diverged or stopped.
+    /// </summary>
     public bool LacksRightMajority => world.Checker.PossibleMemberships.Any(members =>
         !Majorities.Agree(members, voter => IsRight(voter, members)) && members.Members.ToArray().Any(IsWrongVoter));
 
-    /// <summary>Whether a node may stop although its state is right: those that have been wrong are a majority of its members.</summary>
+    /// <summary>Returns true if a node may stop although its state is correct, because a majority of its voters have had an incorrect state.</summary>
     public bool ExcusesStop(SimulatedNode node) =>
         world.Excuses.Take(Excuse.WrongStateSpread, Majorities.Agree(node.Node!.Raft.Membership, voter => world.Divergence.WasWrong(NodeOf(voter))));
 
