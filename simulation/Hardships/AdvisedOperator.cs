@@ -7,7 +7,7 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Hardships;
 
-/// <summary>An operator who knows nothing of the world but each node's <see cref="Advice"/>, and takes no other step.</summary>
+/// <summary>A simulated operator who sees only each node's <see cref="Advice"/>, and takes only the recommended steps.</summary>
 internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, KeptValues values)
 {
     private const string Deleted = "asked to delete keys and compact";
@@ -17,16 +17,16 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, KeptVa
     private readonly List<string> _steps = [];
     private TimeSpan _busyUntil;
 
-    /// <summary>The files that were moved away can be put back. No loss is excused then, whatever a node warns of.</summary>
+    /// <summary>Whether the files that were moved away can be put back. If they can, no data loss is tolerated, even if a node warns about it.</summary>
     public bool HasFiles { get; set; } = true;
 
-    /// <summary>The files are gone, and a node has warned that no key would be left.</summary>
+    /// <summary>Whether the operator declined to accept a loss, because the files are permanently gone and a node warned that no key would remain.</summary>
     public bool HasDeclinedEmptyStore { get; private set; }
 
-    /// <summary>What the operator has done, for the reason of a failure.</summary>
+    /// <summary>A list of the steps that the operator has taken, for failure messages.</summary>
     public string Steps => _steps.Count == 0 ? "nothing" : string.Join(", ", _steps.Distinct());
 
-    /// <summary>Asks every node, and takes the next step. False: no node has advice.</summary>
+    /// <summary>Asks every node for advice, and takes the next step. Returns false if no node has any advice.</summary>
     public bool FollowAdvice()
     {
         _replacing.RemoveWhere(node => world.Operator.OutcomeOf(node).Stage != ReplacementStage.Waits);
@@ -39,7 +39,7 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, KeptVa
         return advising.Length > 0;
     }
 
-    /// <summary>The error of a put that is refused for lack of room gives the same advice as a node whose disk is full.</summary>
+    /// <summary>Returns a node's advice. The error for a put that is rejected for lack of space gives the same advice as a node whose disk is full.</summary>
     private Advice AdviceOf(SimulatedNode node) => (node.Health with { IsDiskFull = node.Health.IsDiskFull || (node.IsLeader && values.IsRefusedRoom) }).Advice;
 
     private void Follow(SimulatedNode node, Advice advice)
@@ -59,7 +59,7 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, KeptVa
                 RestoreMajority();
                 break;
             case Advice.MakeRoom when node.Disk.CapacityBytes < plan.Disk.CapacityBytes && !node.Health.LacksRoomForState:
-                // Deletions would reach this follower only behind the puts that do not fit, so it is told to make room on its volume.
+                // Deletions would reach this follower only after the puts that do not fit, so the advice is to add space to its volume.
                 node.Disk.CapacityBytes = plan.Disk.CapacityBytes;
                 Note($"enlarged the volume of {node.Id}");
                 break;
@@ -68,12 +68,15 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, KeptVa
                 Note(Deleted);
                 break;
             default:
-                // Processes that end are started again by their supervisor, and the rest is waiting.
+                // A supervisor restarts processes that exit, and for any other advice the operator only has to wait.
                 break;
         }
     }
 
-    /// <summary>Its old data fills its disk, so it can take no state however small that gets. Its advice is then to replace it.</summary>
+    /// <summary>
+    /// Returns true if the node's old data fills its disk, so that it cannot receive the state however small that becomes. The advice is then to replace the
+    /// node.
+    /// </summary>
     private bool HasMissedDeletions(SimulatedNode node) =>
         node is { Health.LacksRoomForState: true, Node.AppliedIndex: > 0 } && _steps.Count(step => step == Deleted) >= DeletionsBeforeReplacing;
 
@@ -100,7 +103,7 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, KeptVa
         Note("asked to accept the loss");
     }
 
-    /// <summary>A step gets time to take effect before the next one is taken.</summary>
+    /// <summary>Records a step, and gives it time to take effect before the next one is taken.</summary>
     private void Note(string step)
     {
         _steps.Add(step);

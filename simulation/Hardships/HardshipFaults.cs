@@ -9,7 +9,9 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Hardships;
 
-/// <summary>The ordinary faults that strike while a hardship lasts. Like the hardship they follow from the plan alone, so a scenario does not list them.</summary>
+/// <summary>
+/// Injects ordinary faults while a lasting fault is in effect. Like the lasting fault, they are derived from the plan alone, so a scenario does not list them.
+/// </summary>
 internal sealed class HardshipFaults(SimulatedWorld world, RunPlan plan)
 {
     private DeterministicRandom _random = new Draws(plan.Seed).Of(Concern.Hardship, 3);
@@ -20,7 +22,10 @@ internal sealed class HardshipFaults(SimulatedWorld world, RunPlan plan)
 
     private TimeSpan Timeout => plan.Node.Raft.ElectionTimeoutMax;
 
-    /// <summary>Some stages of a hardship take milliseconds and others many timeouts, so the pauses are of every order of magnitude.</summary>
+    /// <summary>
+    /// Schedules the next fault. Some stages of a lasting fault take milliseconds and others take many election timeouts, so the pauses span several orders of
+    /// magnitude.
+    /// </summary>
     public void ScheduleNext()
     {
         if (_left == 0) return;

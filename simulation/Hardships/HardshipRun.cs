@@ -11,15 +11,19 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Hardships;
 
 /// <summary>
-/// The end of a run with one or two lasting faults (<see cref="Hardship"/>). The store is filled, the faults are injected, and disks and links stay as small
-/// and slow as they are. With only the steps that the nodes advise, the cluster must serve again, at a fair price and with every acknowledged value.
+/// The final phase of a run with one or two lasting faults (<see cref="Hardship"/>). The store is filled, the faults are injected, and disks and links stay as
+/// small and slow as they are. With only the steps that the nodes recommend, the cluster must serve requests again, at a reasonable cost and with every
+/// acknowledged value.
 /// </summary>
 internal sealed class HardshipRun
 {
-    /// <summary>Puts that fail in a row before filling ends. A disk that is short of room only until the next checkpoint refuses fewer.</summary>
+    /// <summary>
+    /// The number of consecutive failed puts that ends the filling of the store. A disk that is short of space only until the next checkpoint rejects fewer
+    /// puts.
+    /// </summary>
     private const int FailuresInARowMax = 8;
 
-    /// <summary>What a snapshot may take for a key beside the key and its value.</summary>
+    /// <summary>The maximum overhead of one key in a snapshot, in addition to the key and its value.</summary>
     private const int OverheadBytes = 64;
 
     private const double SentPerByteMax = 1.2;
@@ -43,7 +47,7 @@ internal sealed class HardshipRun
 
     private TimeSpan Timeout => _plan.Node.Raft.ElectionTimeoutMax;
 
-    /// <summary>Time for the operator's steps, and to read and send the state several times.</summary>
+    /// <summary>The time allowed for the operator's steps, and for reading and sending the state several times.</summary>
     private TimeSpan Patience => (Timeout * 100) + TransferTime;
 
     private TimeSpan TransferTime => (_plan.Disk.ReadLatency * (10 * _values.Count))
@@ -68,7 +72,7 @@ internal sealed class HardshipRun
         var progress = new QuorumProgressChecker(_world, _plan, _members, (Timeout * 10) + (_plan.HardshipFaults > 0 ? TransferTime : TimeSpan.Zero));
         if (BitOperations.PopCount((uint)_plan.Hardship) > 1 && progress.IsQuorumHealthy) WriteWithoutOperator(progress);
 
-        // The room of deleted keys has to come back, so one put is not enough there.
+        // The space of deleted keys must be reclaimed, so a single put is not enough after the disks were full.
         bool serves = ServesAgain(progress, putsOwed: Has(Hardship.FullDisks) ? Math.Max(1, filled / 8) : 1);
         if (_operator.HasDeclinedEmptyStore) return new Ending(RunVerdict.Unrecoverable, "files are gone for good, and the operator was warned that accepting the loss would empty the store");
         if (!serves) return NoWayOut("the cluster does not serve again with all its nodes");
@@ -95,7 +99,7 @@ internal sealed class HardshipRun
 
     private void Fill()
     {
-        // Only its followers can tell a leader with a larger disk that the cluster is full.
+        // A leader with a larger disk can learn only from its followers that the cluster is full.
         if (Has(Hardship.FullDisks) && _plan is { NodeCount: > 1, Disk.CapacityBytes: < long.MaxValue } && _random.Chance(0.3))
             _world.Nodes[_world.LeaderOr(0)].Disk.CapacityBytes *= 2;
         for (int failures = 0; _values.Count < _plan.Workload.KeyCount && failures < FailuresInARowMax;)
@@ -117,7 +121,7 @@ internal sealed class HardshipRun
         Wait(Timeout);
     }
 
-    /// <summary>The operator does nothing for longer than the quorum may stall, so that no repair can hide a stall.</summary>
+    /// <summary>Keeps writing while the operator does nothing. This lasts longer than the quorum may stall, so that no repair can hide a stall.</summary>
     private void WriteWithoutOperator(QuorumProgressChecker progress)
     {
         _world.Contents.Reach(Quantity.UnattendedFaultPairs, 1);
@@ -128,7 +132,10 @@ internal sealed class HardshipRun
         }
     }
 
-    /// <summary>The others save first, so that the follower needs the state and not the log.</summary>
+    /// <summary>
+    /// Replaces the follower's disk with an empty one that is too small for the state. The nodes save snapshots first, so that the follower needs the state and
+    /// not the log.
+    /// </summary>
     private void ShrinkDisk(SimulatedNode follower)
     {
         foreach (SimulatedNode node in _world.Nodes)
@@ -163,12 +170,14 @@ internal sealed class HardshipRun
         foreach (SimulatedNode node in _world.Nodes) node.Faults.EndFailingReads();
     }
 
-    /// <summary>The application keeps writing while the operator works.</summary>
+    /// <summary>
+    /// Keeps writing while the operator follows advice. Returns true if the cluster recovers in time and then acknowledges <paramref name="putsOwed"/> puts.
+    /// </summary>
     private bool ServesAgain(QuorumProgressChecker progress, int putsOwed)
     {
         for (TimeSpan end = _world.Queue.Now + Patience; _world.Queue.Now < end && !_operator.HasDeclinedEmptyStore; Wait(Timeout))
         {
-            // Each fault may make a transfer begin again, so the time counts from the last one.
+            // Each fault may restart a transfer, so the deadline is measured from the last fault.
             bool isCalm = DisarmIfCalm();
             if (!isCalm) end = _world.Queue.Now + Patience;
             bool isWell = !_operator.FollowAdvice() && _world.RunUntil(_world.Queue.Now + Timeout, IsWhole) && isCalm;
@@ -210,7 +219,10 @@ internal sealed class HardshipRun
         return true;
     }
 
-    /// <summary>Only a scrub is certain to find a corrupted value, so without one the value need not have been repaired.</summary>
+    /// <summary>
+    /// Returns true if the cluster has a leader, is at rest, and has recovered all of its voters except one that is kept down. Only a scrub is certain to find
+    /// a corrupted value, so without scrubbing the value need not have been repaired.
+    /// </summary>
     private bool IsWhole() => _world.LeaderOr(-1) >= 0 && Phases.AtRest(_world) && _world.Nodes.ToArray().All(node =>
         node == _members.Down || (_world.TakesPart(node) && _world.Members.IsVoter(node.Id) && !(_plan.Disk.Scrub is not null && node.HasLostValue)));
 

@@ -9,10 +9,13 @@ using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Hardships;
 
-/// <summary>An application that writes each key once, remembers what was acknowledged, and asks for it again. Each call runs the world until it has its answer.</summary>
+/// <summary>
+/// An application that writes each key once, remembers the acknowledged values, and reads them back. Each call runs the simulation until its operation has
+/// finished.
+/// </summary>
 internal sealed class KeptValues(SimulatedWorld world, RunPlan plan)
 {
-    /// <summary>Above the numbers of all operations that clients draw themselves.</summary>
+    /// <summary>The starting operation number, which is above the numbers of all operations that clients generate themselves.</summary>
     private const long FirstNumber = 3_000_000;
 
     private const int ReadAttempts = 5;
@@ -20,17 +23,17 @@ internal sealed class KeptValues(SimulatedWorld world, RunPlan plan)
     private readonly List<(string Key, string Value, long RevisionMax)> _acknowledged = [];
     private long _number = FirstNumber;
 
-    /// <summary>Of the values that were acknowledged, and that no client has tried to delete.</summary>
+    /// <summary>The number of acknowledged values that no client has tried to delete.</summary>
     public int Count => _acknowledged.Count;
 
     public long Bytes => _acknowledged.Sum(kept => (long)kept.Key.Length + kept.Value.Length);
 
-    /// <summary>The last put was refused for lack of room.</summary>
+    /// <summary>Whether the last put was rejected for lack of space.</summary>
     public bool IsRefusedRoom { get; private set; }
 
     private TimeSpan Patience => plan.Node.Raft.ElectionTimeoutMax * 2;
 
-    /// <summary>Writes a new key. False: that was not acknowledged.</summary>
+    /// <summary>Writes a new key. Returns false if the write was not acknowledged.</summary>
     public bool Put()
     {
         long number = ++_number;
@@ -42,7 +45,9 @@ internal sealed class KeptValues(SimulatedWorld world, RunPlan plan)
         return IsOk(done);
     }
 
-    /// <summary>Deletes every second key and compacts, as far as the cluster accepts that. Like a command line, it begins without a session.</summary>
+    /// <summary>
+    /// Deletes every second key and compacts, as far as the cluster accepts these commands. Like a command-line client, it starts without a session.
+    /// </summary>
     public void DeleteHalfAndCompact()
     {
         SimulatedClient client = world.Clients[^1];
@@ -57,18 +62,18 @@ internal sealed class KeptValues(SimulatedWorld world, RunPlan plan)
         Carry(OperationStep.OfStore(client.Index, ++_number, StoreAction.CompactAll));
     }
 
-    /// <summary>The operator was warned that the writes after a revision will be lost.</summary>
+    /// <summary>Stops expecting the values written after <paramref name="revision"/>, because the operator was warned that they will be lost.</summary>
     public void GiveUpAfter(long revision) => _acknowledged.RemoveAll(kept => kept.RevisionMax > revision);
 
-    /// <summary>Reads one of the values at a node, whatever comes of it.</summary>
+    /// <summary>Reads one of the values through a node, and ignores the result.</summary>
     public void Touch(int node, long which)
     {
         if (Count > 0) Read(_acknowledged[(int)(which % Count)].Key, node);
     }
 
-    /// <summary>Reads every value, from the nodes that are up in turn.</summary>
-    /// <returns>A key that gets no answer; null: there is none.</returns>
-    /// <exception cref="ViolationException">A value is gone.</exception>
+    /// <summary>Reads every value, rotating through the nodes that are up.</summary>
+    /// <returns>A key that could not be read, or null if all keys could be read.</returns>
+    /// <exception cref="ViolationException">An acknowledged value was lost.</exception>
     public string? FindUnreadable()
     {
         int lost = 0;

@@ -46,7 +46,7 @@ internal sealed class MemberFaults(SimulatedWorld world, RunPlan plan)
         Down = null;
     }
 
-    /// <summary>Corrupts more than a checksum can correct, so the member needs its peers.</summary>
+    /// <summary>Corrupts one member's stored state beyond what a checksum can correct, so that the member needs its peers.</summary>
     public void CorruptOne()
     {
         if (Select() is not { } node) return;

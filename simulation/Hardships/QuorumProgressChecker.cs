@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Hardships;
 /// </summary>
 /// <param name="world">The cluster.</param>
 /// <param name="plan">The plan of the run.</param>
-/// <param name="faults">Knows the affected members.</param>
+/// <param name="faults">The source of the lasting faults, which knows the affected members.</param>
 /// <param name="limit">The longest time without progress.</param>
 internal sealed class QuorumProgressChecker(SimulatedWorld world, RunPlan plan, MemberFaults faults, TimeSpan limit)
 {
@@ -23,7 +23,7 @@ internal sealed class QuorumProgressChecker(SimulatedWorld world, RunPlan plan, 
     public bool IsQuorumHealthy => (plan.Hardship & (Hardship.FullDisks | Hardship.MissingPages)) == 0
         && world.Members.IsQuorum(voter => IsHealthy(world.Nodes[(int)voter.Value - 1]));
 
-    /// <summary>Call after each write.</summary>
+    /// <summary>Checks progress. Call it after each write.</summary>
     /// <exception cref="ViolationException">The limit has passed without progress.</exception>
     public void OnWrite(bool isAcknowledged)
     {

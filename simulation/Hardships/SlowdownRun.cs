@@ -32,7 +32,7 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5), Step = TimeSpan.FromMilliseconds(10);
     private static readonly byte[] Prefix = NamePrefix.Of(OwnMachine.Name);
 
-    /// <summary>Only a new cluster has the feature level for batches.</summary>
+    /// <summary>The load to send. Only a new cluster has the feature level for batches.</summary>
     private readonly SlowdownTraffic _traffic = plan.IsForming ? SlowdownTraffic.Of(plan.Seed) : SlowdownTraffic.Of(plan.Seed) with { BatchSize = 1 };
     private readonly int[] _inFlight = new int[plan.NodeCount];
     private readonly int[] _applied = new int[plan.NodeCount];
@@ -41,7 +41,7 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
     private long _largestBacklog;
     private long _countedThrough;
 
-    /// <summary>The callers of each sending node. They have more commands than its largest window.</summary>
+    /// <summary>The number of callers at each sending node. Together they have more commands than the node's largest window.</summary>
     private int Callers => _traffic.BatchSize == 1 ? 1200 : 5000 / _traffic.BatchSize;
 
     public Ending Run()
@@ -109,7 +109,10 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
             throw new ViolationException($"SLOW the cluster applied {earlierRate:F0} operations per second before the slowdown, and only {rate:F0} after it");
     }
 
-    /// <summary>The cost of earlier commands says nothing certain about a batch, so it is no reason to reject one.</summary>
+    /// <summary>
+    /// Checks that a large batch is accepted after slow commands. The cost of earlier commands does not predict the cost of a batch, so it is no reason to
+    /// reject one.
+    /// </summary>
     private void SendBatchAfterSlowCommands(SimulatedNode node)
     {
         world.CommandTime = TimeSpan.FromMilliseconds(5);

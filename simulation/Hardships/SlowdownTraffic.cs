@@ -31,6 +31,6 @@ internal readonly record struct SlowdownTraffic(Senders Senders, int BatchSize)
         _ => (3016, TimeSpan.FromMilliseconds(1)),
     };
 
-    /// <summary>The kinds of load take turns, so that a short sweep has them all.</summary>
+    /// <summary>Returns the load for a seed. The kinds of load rotate, so that a short sweep covers them all.</summary>
     public static SlowdownTraffic Of(ulong seed) => Kinds[seed / Plans.Drawing.HardshipDraw.SlowSpacing % (ulong)Kinds.Length];
 }
