@@ -6,12 +6,12 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Compares what a node holds to be true with what is: of its own disk, and, while it leads, of the logs of the others. A mistake shows here at once, long
-/// before any node acts on it.
+/// Compares what a node believes with the truth: about its own disk and, while it is the leader, about the other nodes' logs. An error is detected here
+/// immediately, long before any node acts on it.
 /// </summary>
 internal sealed class AccountChecker(SafetyChecker checker)
 {
-    /// <summary>After an event, with everything before it known to the <see cref="SafetyChecker"/>.</summary>
+    /// <summary>Checks a node after an event. The <see cref="SafetyChecker"/> must already know everything that happened before the event.</summary>
     public void Check(int position, Node node)
     {
         RaftNode raft = node.Raft;
@@ -24,14 +24,18 @@ internal sealed class AccountChecker(SafetyChecker checker)
         CheckCommit(raft);
     }
 
-    /// <summary>A frame has raised a node's commit index: a follower knows its log to be the leader's that far (C3).</summary>
+    /// <summary>
+    /// Checks, after a frame has raised a node's commit index, that a follower has verified its log against the leader's up to that index (C3).
+    /// </summary>
     public static void OnCommitted(RaftNode raft)
     {
         if (!raft.IsLeader && raft.CommitIndex > raft.AgreedIndex)
             throw new ViolationException($"ACC {raft.Id} commits up to {raft.CommitIndex}, and has compared its log with the leader's up to {raft.AgreedIndex}");
     }
 
-    /// <summary>What a leader knows a quorum to hold, it has committed: no further message may come.</summary>
+    /// <summary>
+    /// Checks that a leader has committed every entry that it knows a quorum holds, because no further message may arrive to trigger the commit.
+    /// </summary>
     private static void CheckCommit(RaftNode raft)
     {
         if (!raft.HasCommittedInTerm || raft.CommitIndex == raft.Log.LastIndex || raft.MembershipIndex > raft.CommitIndex || raft.IsRecovering) return;
@@ -41,7 +45,10 @@ internal sealed class AccountChecker(SafetyChecker checker)
             throw new ViolationException($"ACC {raft.Id} knows that {holders} voters hold entry {raft.CommitIndex + 1}, and has not committed it");
     }
 
-    /// <summary>What a peer has promised in this leader's term, it holds; a later leader may have cut it.</summary>
+    /// <summary>
+    /// Checks the leader's progress record for a peer. The peer must hold what it has acknowledged in this leader's term, unless a later leader may have
+    /// truncated it.
+    /// </summary>
     private void CheckPeer(Node node, PeerProgress peer)
     {
         RaftNode raft = node.Raft;
@@ -56,7 +63,7 @@ internal sealed class AccountChecker(SafetyChecker checker)
         if (peer.ConfirmedRound > raft.Round)
             throw new ViolationException($"ACC {node.Id} takes {peer.Id} to have confirmed round {peer.ConfirmedRound}; it has started {raft.Round}");
 
-        // Only what is pipelined is counted as under way, and each message of it brings an entry at least.
+        // Only pipelined messages are counted as in flight, and each of them carries at least one entry.
         long underWayMax = peer.State == ReplicationState.Probe ? 0 : peer.Next - 1 - peer.Match;
         if (peer.Inflight.Count > underWayMax)
         {
@@ -70,7 +77,7 @@ internal sealed class AccountChecker(SafetyChecker checker)
             throw new ViolationException($"ACC {node.Id} leads term {raft.Term} and takes {peer.Id} to have {peer.Match} entries of its log; it has not");
     }
 
-    /// <summary>By a disk that has lost it since.</summary>
+    /// <summary>Returns true if the disk once held the entry at <paramref name="index"/>, but has since lost it.</summary>
     private static bool WasHeld(DurableShadow disk, RaftNode raft, long index) =>
         raft.Log.TryTermAt(index, out long term) && disk.HasLost(new LogPosition(term, index));
 

@@ -12,9 +12,10 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Judges which nodes are listened to (Z4, Z6): a node on an older image of its directory, on another directory than the members know, or on that of another
-/// cluster raises no term, has no vote that counts and gets none, and serves nothing but eventual reads. Not before the one that is asked can know: it has
-/// heard a later life of that directory since it started, or its log names one. What is true of a directory the simulator knows; no node is asked.
+/// Checks which nodes' messages are accepted (Z4, Z6). Consider a node that runs on a stale copy of its directory, on a different directory than the members
+/// know, or on another cluster's directory. It must not raise any node's term, cast a vote that counts, receive a vote, or serve anything but eventual reads.
+/// This applies only once the receiver can know: it has heard from a later incarnation of that directory since it started, or its log names one. The simulator
+/// knows the truth about each directory, and does not ask the nodes.
 /// </summary>
 internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
 {
@@ -22,16 +23,18 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     private readonly List<DirectoryPast>[,] _heard = new List<DirectoryPast>[nodeCount, nodeCount];
     private readonly int[,] _told = new int[nodeCount, nodeCount];
 
-    /// <summary>How many configurations there were when a node was last told that it is none of the members; 0: it has not been.</summary>
+    /// <summary>
+    /// For each node, the number of configurations that existed when it was last notified that it is not a member, or 0 if it has not been notified.
+    /// </summary>
     private readonly int[] _toldOff = new int[nodeCount];
     private readonly HashSet<(int Listener, NodeId Speaker, long Term, MessageKind Kind)> _taken = [];
     private readonly MessageDecoder _decoder = new();
 
-    /// <summary>A node begins a life; it remembers nothing of what others have said.</summary>
-    /// <param name="position">Of the node.</param>
-    /// <param name="truth">What is true of its directory.</param>
-    /// <param name="incarnation">What the node calls the life.</param>
-    /// <param name="losses">How often its disk has lost something.</param>
+    /// <summary>Records that a node starts a new incarnation, in which it remembers nothing that other nodes have told it.</summary>
+    /// <param name="position">The node's position.</param>
+    /// <param name="truth">The simulator's knowledge of the node's directory.</param>
+    /// <param name="incarnation">The node's own identifier for the incarnation.</param>
+    /// <param name="losses">The number of times that the node's disk has lost data.</param>
     public DirectoryPast OnStarted(int position, DirectoryTruth truth, Incarnation incarnation, int losses)
     {
         for (int speaker = 0; speaker < nodeCount; speaker++)
@@ -51,11 +54,11 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         return life;
     }
 
-    /// <summary>A frame is about to reach a node.</summary>
-    /// <param name="node">Which.</param>
+    /// <summary>Records that a frame is about to reach a node.</summary>
+    /// <param name="node">The receiving node.</param>
     /// <param name="speaker">The sender's position.</param>
-    /// <param name="frame">What it has sent, and said of its directory.</param>
-    /// <returns>Why the node can know that the sender's word does not count; null: it cannot, or it does.</returns>
+    /// <param name="frame">The frame, including what the sender claims about its directory.</param>
+    /// <returns>The reason why the receiver can know that the sender's messages do not count, or null if they count or the receiver cannot know.</returns>
     public string? OnArriving(SimulatedNode node, int speaker, SimulatedFrame frame)
     {
         int listener = node.Position;
@@ -66,19 +69,19 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         string? reason = FindReason(node, heard, new NodeId((uint)speaker + 1), frame.Sender.Stamp, life, kind);
         if (reason is not null || TellsLoss(kind, frame.Bytes)) _told[listener, speaker] = Math.Max(_told[listener, speaker], life.Losses);
 
-        // What a node says that does not count is not listened to, be it true.
+        // A notice from a node whose messages do not count is ignored, even if it is true.
         if (reason is null && kind == MessageKind.IdentityNotice && IsToldOff(node, (IdentityNotice)Read(frame.Bytes)))
             _toldOff[listener] = checker.MembershipCount;
         return reason;
     }
 
-    /// <summary>The node has taken the frame in.</summary>
-    /// <param name="listener">Its position.</param>
-    /// <param name="node">The node.</param>
-    /// <param name="termBefore">Its term before.</param>
+    /// <summary>Checks a node after it has processed a frame.</summary>
+    /// <param name="listener">The receiver's position.</param>
+    /// <param name="node">The receiver.</param>
+    /// <param name="termBefore">The receiver's term before the frame.</param>
     /// <param name="speaker">The sender's position.</param>
-    /// <param name="kind">Of the frame.</param>
-    /// <param name="reason">What <see cref="OnArriving"/> has said.</param>
+    /// <param name="kind">The kind of message in the frame.</param>
+    /// <param name="reason">The value that <see cref="OnArriving"/> returned.</param>
     public void OnTaken(int listener, Node node, long termBefore, int speaker, MessageKind kind, string? reason)
     {
         var sender = new NodeId((uint)speaker + 1);
@@ -92,18 +95,18 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
             throw new ViolationException($"IDN {node.Id} goes from term {termBefore} to {node.Raft.Term} by a {kind} of {sender}, which {reason}");
     }
 
-    /// <summary>Whether a vote has come to a candidate from a node of which it did not know better.</summary>
+    /// <summary>Returns true if the candidate received a vote response from the voter, and had no way of knowing that it should not count.</summary>
     public bool HasTakenVote(NodeId candidate, NodeId voter, long term) =>
         _taken.Contains(((int)candidate.Value - 1, voter, term, MessageKind.VoteResponse));
 
-    /// <summary>A node votes for a candidate.</summary>
+    /// <summary>Checks a node's vote for a candidate.</summary>
     public void OnVote(NodeId voter, NodeId candidate, long term)
     {
         if (voter != candidate && !_taken.Contains(((int)voter.Value - 1, candidate, term, MessageKind.VoteRequest)))
             throw new ViolationException($"IDN {voter} votes for {candidate} in term {term}, and can know that its directory is not the member's");
     }
 
-    /// <summary>A node answers a linearizable or a lease read.</summary>
+    /// <summary>Checks that a node may serve the linearizable or lease read to which it is responding.</summary>
     public void OnServed(SimulatedNode node)
     {
         if (node.IsEstranged) throw new ViolationException($"IDN {node.Id} serves more than an eventual read from the history of another cluster");
@@ -111,11 +114,14 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
             throw new ViolationException($"IDN {node.Id} serves more than an eventual read, and has been told that its directory is not the member's");
     }
 
-    /// <summary>Whether a node has been told that another one has lost what it once held.</summary>
+    /// <summary>Returns true if <paramref name="listener"/> has been notified that <paramref name="loser"/> has lost data that it once held.</summary>
     public bool HasBeenTold(NodeId listener, NodeId loser) =>
         _told[(int)listener.Value - 1, (int)loser.Value - 1] >= checker.DiskOf((int)loser.Value - 1).Losses;
 
-    /// <summary>Whether what a configuration says of a member shows that a directory in this life, or in any after it, is an older image.</summary>
+    /// <summary>
+    /// Returns true if a configuration's record of a member shows that a directory is a stale copy, in the incarnation <paramref name="life"/> or in any later
+    /// one.
+    /// </summary>
     public bool Knows(Member? named, DirectoryPast life) =>
         named is { } member && member.Identity == life.Directory && _lives.TryGetValue((member.Identity, member.Incarnation), out DirectoryPast? known)
         && !life.Continues(known);
@@ -124,11 +130,11 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     {
         Membership members = node.Node!.Raft.Membership;
 
-        // A new directory says of none that it belongs to it, wherever it comes from.
+        // A new directory does not claim to belong to any history, wherever it comes from.
         if (life.IsEstranged != node.IsEstranged) return members.History.IsFormed && !said.History.IsNone ? "belongs to another history" : null;
         if (life.IsOlderImage && (Knows(members.Find(speaker), life) || HasHeardLater(heard, life))) return "runs on an older image of its directory";
 
-        // The node that asks may be a member that this node does not know of yet.
+        // The sender of a request may be a member that this node does not know about yet.
         bool isOther = IsAnswer(kind) && members.IdentityOf(speaker) is { IsNone: false } known && known != life.Directory
             && !IsKnown(speaker, life.Directory);
         return isOther ? "runs on another directory than the members know" : null;
@@ -142,8 +148,8 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
             or MessageKind.HeartbeatResponse;
 
     /// <summary>
-    /// What a node is told is true, and is against its directory: a later life of it is known, or the members know the node by another one. A late notice may
-    /// speak of what has been.
+    /// Returns true if a notice is accurate and invalidates the node's directory: a later incarnation of it is known, or the members know the node by another
+    /// directory. A delayed notice may be out of date.
     /// </summary>
     private bool IsToldOff(SimulatedNode node, in IdentityNotice notice)
     {
@@ -152,7 +158,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         return _lives.TryGetValue((known, notice.Life), out DirectoryPast? life) && !node.Truth.Past!.Continues(life);
     }
 
-    /// <summary>In a configuration that is in effect somewhere, or may yet be.</summary>
+    /// <summary>Returns true if the node may use this directory according to a configuration that is in effect somewhere, or may still take effect.</summary>
     private bool IsKnown(NodeId node, NodeIdentity directory)
     {
         foreach (Membership possible in checker.PossibleMemberships)

@@ -3,27 +3,30 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// A life of a directory, with those before it: what a node that runs in it may remember. Two copies of a directory have a part of their past in common.
+/// One incarnation of a data directory, linked to the earlier ones. It represents what a node that runs on the directory may remember. Two copies of a
+/// directory share part of their past.
 /// </summary>
-/// <param name="directory">Which directory.</param>
-/// <param name="incarnation">What the node calls this life.</param>
-/// <param name="before">The life before; null: there was none.</param>
+/// <param name="directory">The identity of the directory.</param>
+/// <param name="incarnation">The node's own identifier for this incarnation.</param>
+/// <param name="before">The previous incarnation, or null if there was none.</param>
 internal sealed class DirectoryPast(NodeIdentity directory, Incarnation incarnation, DirectoryPast? before)
 {
     public NodeIdentity Directory { get; } = directory;
 
     public Incarnation Incarnation { get; } = incarnation;
 
-    /// <summary>It is lived on an older image: another copy has promised since what this one does not know.</summary>
+    /// <summary>
+    /// Whether this incarnation runs on a stale copy of the directory. Another copy has since made promises that this one does not know about.
+    /// </summary>
     public bool IsOlderImage { get; init; }
 
-    /// <summary>It is lived on the directory of another cluster.</summary>
+    /// <summary>Whether this incarnation runs on another cluster's directory.</summary>
     public bool IsEstranged { get; init; }
 
-    /// <summary>How often the node's disk had lost something when the life began.</summary>
+    /// <summary>The number of times that the node's disk had lost data when this incarnation began.</summary>
     public int Losses { get; init; }
 
-    /// <summary>Whether this life has another one behind it, or is it.</summary>
+    /// <summary>Returns true if this incarnation is <paramref name="other"/> or descends from it.</summary>
     public bool Continues(DirectoryPast other)
     {
         for (DirectoryPast? life = this; life is not null; life = life.Before)

@@ -4,8 +4,8 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Judges the comparison of states (S2): a node that has applied something wrong stops, and no other node ever does, nor doubts itself. Knows which node is
-/// wrong, as no node can.
+/// Checks divergence detection (S2). A node that has applied something incorrectly must stop, and no other node may stop or report a digest mismatch without
+/// cause. Unlike the nodes, this checker knows which node is wrong.
 /// </summary>
 internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
 {
@@ -16,10 +16,10 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
 
     public bool WasWrong(SimulatedNode node) => _wasWrong[node.Position];
 
-    /// <summary>A command is to have another effect somewhere.</summary>
+    /// <summary>Records that a command is going to have a different effect on some node.</summary>
     public void OnGoingWrong() => _isToGoWrong = true;
 
-    /// <summary>A node has taken in an event.</summary>
+    /// <summary>Checks a node after it has processed an event.</summary>
     public void Look(SimulatedNode node)
     {
         if (_isToGoWrong && node.HasGoneWrong) _wasWrong[node.Position] = true;
@@ -27,23 +27,26 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
             throw new ViolationException($"DIG {node.Id} shows its state to callers' threads although it differs from another node at entry {running.DoubtIndex}");
     }
 
-    /// <summary>A node has found that it differs from another, and serves nothing until it knows more.</summary>
+    /// <summary>Called when a node finds that its digest differs from another node's. The node serves nothing until the mismatch is resolved.</summary>
     public void OnDoubt(SimulatedNode node)
     {
         if (!_isToGoWrong) throw new ViolationException($"DIG {node.Id} doubts its state although nothing has gone wrong anywhere");
     }
 
-    /// <summary>A node gives a client something of its state.</summary>
+    /// <summary>Checks that a node that returns part of its state to a client has no unresolved digest mismatch.</summary>
     public static void OnServed(SimulatedNode node, Core.Nodes.Node running)
     {
         if (running.DoubtIndex > 0) throw new ViolationException($"DIG {node.Id} serves although it differs from another node at entry {running.DoubtIndex}, and no majority has decided");
     }
 
-    /// <summary>Beside one voter a wrong learner has no other node to ask, and no process ends on one peer's word (M2): it serves nothing, and stays.</summary>
+    /// <summary>
+    /// Returns true if the node is a diverged learner in a cluster with a single voter. It has no other node to ask, and no process exits on the claim of a
+    /// single peer (M2), so it keeps running and serves nothing.
+    /// </summary>
     public static bool StaysInDoubt(SimulatedNode node) =>
         node is { HasGoneWrong: true, Node: { DoubtIndex: > 0, Raft.Membership.Voters: [var only] } } && only != node.Id;
 
-    /// <summary>A node stops because its state is wrong.</summary>
+    /// <summary>Checks a node that stops because it considers its state incorrect.</summary>
     public void OnStopped(SimulatedNode node, string reason)
     {
         _wasWrong[node.Position] |= node.HasGoneWrong;
@@ -52,7 +55,8 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     }
 
     /// <summary>
-    /// All nodes have long applied everything, and the comparison has been due several times. A removed node is not compared any more.
+    /// Checks that no divergence remains at the end of a run. By then, all nodes have long since applied everything, and digests have been due for comparison
+    /// several times. A removed node is no longer compared.
     /// </summary>
     public void JudgeEnd(SimulatedWorld world)
     {

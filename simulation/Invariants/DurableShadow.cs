@@ -7,10 +7,12 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// What a node's disk must hold, by the node's own account: every batch whose completion was reported, and every snapshot. Compared with what is recovered
-/// after each crash: less is a broken promise.
+/// Tracks what a node's disk must hold according to the node itself: every batch whose completion was reported, and every snapshot. It is compared with what
+/// the node recovers after each crash, and recovering less violates durability.
 /// </summary>
-/// <param name="committedWith">The committed entries from index 1 on, of the branch that has an entry: what a snapshot holds that ends there.</param>
+/// <param name="committedWith">
+/// Returns the committed entries, from index 1, of the branch that contains a given entry. They are the contents of a snapshot that ends at that entry.
+/// </param>
 internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committedWith)
 {
     private readonly List<LogPosition> _log = [];
@@ -21,32 +23,32 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     private long _first = 1;
     private LogPosition _snapshot;
 
-    /// <summary>Up to here the node's word rests on a snapshot.</summary>
+    /// <summary>The index up to which the node's acknowledgments rely on a snapshot.</summary>
     private long _vouchedIndex;
     private LogPosition _contradicted;
     private bool _hasStarted;
 
     public HardState HardState { get; private set; }
 
-    /// <summary>It does not hold everything that was promised of it, and its node knows.</summary>
+    /// <summary>Whether the disk lacks something that the node has acknowledged, and the node knows this.</summary>
     public bool IsIncomplete { get; private set; }
 
-    /// <summary>The disk still says that the node is recovering.</summary>
+    /// <summary>Whether the disk still records that the node is recovering.</summary>
     public bool SaysRecovering { get; private set; }
 
-    /// <summary>The node goes on in this life although something may be lost.</summary>
+    /// <summary>Whether the node continues in this incarnation although data may be lost.</summary>
     public bool IsLossAccepted { get; set; }
 
-    /// <summary>How often it has lost something, whether its node knew or not.</summary>
+    /// <summary>The number of times that the disk has lost data, whether or not its node knew.</summary>
     public int Losses { get; private set; }
 
-    /// <summary>A write is under way, or was when the process ended: it may be torn.</summary>
+    /// <summary>Whether a write is in progress, or was in progress when the process ended. Such a write may be torn.</summary>
     public bool IsWriting => _underWay.Count > 0;
 
-    /// <summary>Everything that it holds, from index 1 on: what is in the snapshot, and in the log behind it.</summary>
+    /// <summary>All entries that the disk holds, from index 1: those in the snapshot, and those in the log after it.</summary>
     public IReadOnlyList<LogPosition> Log => _log.Count == 0 ? Committed[..(int)_snapshot.Index] : [.. Committed[..(int)(_first - 1)], .. _log];
 
-    /// <summary>Entries of its log that nothing under way is about to replace.</summary>
+    /// <summary>The log entries that no write in progress is about to replace.</summary>
     public IReadOnlyList<LogPosition> Settled
     {
         get
@@ -56,14 +58,14 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         }
     }
 
-    /// <summary>The last entry on which the node's word rests, in its log or in a snapshot; the origin: none.</summary>
+    /// <summary>The last entry on which the node's acknowledgments rely, in its log or in a snapshot, or the origin if there is none.</summary>
     public LogPosition Vouched =>
         Settled is [.., var last] && last.Index > _vouchedIndex ? last : _vouchedIndex > 0 ? Committed[(int)_vouchedIndex - 1] : default;
 
-    /// <summary>A fault has removed a snapshot since the last start.</summary>
+    /// <summary>Whether a fault has removed a snapshot since the last startup.</summary>
     public bool IsSnapshotTaken { get; set; }
 
-    /// <summary>Up to here its word rests on a snapshot.</summary>
+    /// <summary>The index up to which the node's acknowledgments rely on a snapshot.</summary>
     public long RestsOn => _vouchedIndex;
 
     public long LastIndex => Math.Max(_snapshot.Index, LogEnd);
@@ -75,16 +77,20 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     public bool Holds(LogPosition position) =>
         HoldsInLog(position) || (position.Index >= 1 && position.Index <= _snapshot.Index && Committed[(int)position.Index - 1] == position);
 
-    /// <summary>It held the entry once, and it may have been counted for it before any node knew that it does not any more.</summary>
+    /// <summary>
+    /// Returns true if the disk held the entry at the time of a data loss. It may have been counted for the entry before any node knew of the loss.
+    /// </summary>
     public bool HasLost(LogPosition position) => _lost.Contains(position);
 
-    /// <summary>At one of its losses it held an entry that is newer than <paramref name="last"/>, in its log or in a snapshot.</summary>
+    /// <summary>
+    /// Returns true if, at one of its data losses, the disk held an entry that is newer than <paramref name="last"/>, in its log or in a snapshot.
+    /// </summary>
     public bool HasLostBeyond(LogPosition last) => _lost.Any(position => position > last);
 
-    /// <summary>It has been given the entry since its node started, incomplete as it is and before it took part again.</summary>
+    /// <summary>Returns true if the disk is incomplete, and received the entry after its node started but before the node participated again.</summary>
     public bool HasRegained(LogPosition position) => IsIncomplete && _regained.Contains(position);
 
-    /// <summary>What must be there at this instant, for a copy of the directory.</summary>
+    /// <summary>Returns a copy of the current expectations, for a copy of the directory.</summary>
     public DurableShadow Copy()
     {
         var copy = new DurableShadow(committedWith);
@@ -92,7 +98,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         return copy;
     }
 
-    /// <summary>Another directory is there instead, or an older image of it: what was there is lost.</summary>
+    /// <summary>Records that the directory was replaced by another one or by a stale copy, so its previous contents are lost.</summary>
     public void OnReplacedBy(DurableShadow other)
     {
         OnWiped();
@@ -117,7 +123,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         IsLossAccepted = other.IsLossAccepted;
     }
 
-    /// <summary>The disk has been replaced by an empty one.</summary>
+    /// <summary>Records that the disk was replaced by an empty one.</summary>
     public void OnWiped()
     {
         Losses++;
@@ -139,7 +145,10 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         _owed.Clear();
     }
 
-    /// <summary>The node takes its log to be what it was before it was damaged: an entry that it had then and does not have now, if there is one.</summary>
+    /// <summary>
+    /// Returns an entry that the node had before its log was corrupted and does not have now, or null if there is none. Use it when the node considers its log
+    /// fully restored.
+    /// </summary>
     public LogPosition? FindMissing(RaftLog log)
     {
         foreach (LogPosition owed in _owed)
@@ -151,7 +160,8 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     }
 
     /// <summary>
-    /// The log begins anew behind a snapshot although it agrees with it and goes on: an entry that is dropped, and may have been counted; none if all is well.
+    /// Detects a batch that restarts the log after a snapshot, although the log matches the snapshot and extends beyond it. Returns a dropped entry, which may
+    /// have been counted toward a quorum, or null if the batch drops none in this way.
     /// </summary>
     public LogPosition? FindDropped(PersistBatch batch, RaftLog log)
     {
@@ -165,7 +175,10 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         _underWay.Enqueue(new Submitted(batch.Ticket, batch.HardState, batch.TruncateFrom, entries, batch.Recovery == RecoveryReason.None));
     }
 
-    /// <summary>Of a batch that closes a gap: from its first fill to the end of the log, on disk already or not.</summary>
+    /// <summary>
+    /// Returns the positions that a batch which repairs a gap makes durable: from its first repaired entry to the end of the log, whether or not they are
+    /// already on disk.
+    /// </summary>
     private static LogPosition[] Filled(PersistBatch batch, RaftLog log)
     {
         var positions = new List<LogPosition>();
@@ -173,7 +186,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         return [.. positions];
     }
 
-    /// <summary>The storage has said that everything up to <paramref name="ticket"/> is durable.</summary>
+    /// <summary>Records that the storage has reported everything up to <paramref name="ticket"/> as durable.</summary>
     public void OnDurable(long ticket)
     {
         while (_underWay.TryPeek(out Submitted? next) && next.Ticket <= ticket)
@@ -196,12 +209,13 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     }
 
     /// <summary>
-    /// A snapshot is durable, written or received. Where the log says something else than it does, it counts when that has been cut: nothing was acknowledged
-    /// before.
+    /// Records that a written or received snapshot is durable. If the log conflicts with the snapshot, the snapshot counts only after the log has been
+    /// truncated, because nothing is acknowledged before then.
     /// </summary>
-    /// <param name="last">Where it ends.</param>
+    /// <param name="last">The last position in the snapshot.</param>
     /// <param name="isOwn">
-    /// The node has written it, perhaps of more than its log has on disk: others have that, and it has not acknowledged it.
+    /// Whether the node wrote the snapshot itself. Such a snapshot may extend beyond the log on the node's disk. Other nodes have those entries, and this node
+    /// has not acknowledged them.
     /// </param>
     public void OnSnapshot(LogPosition last, bool isOwn)
     {
@@ -217,15 +231,16 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     }
 
     /// <summary>
-    /// Judges what was recovered. More than the shadow is fine (it was under way); less, or something else, is not, unless a batch under way
-    /// was about to replace it, or a snapshot has.
+    /// Checks what a node recovered at startup. It may recover more than the shadow has, because a write was in progress. It must not recover less or something
+    /// different, unless a batch in progress was about to replace the data, or a snapshot has replaced it.
     /// </summary>
     public void OnRecovered(NodeId node, NodeRecovery recovery)
     {
         JudgeHardState(node, recovery.HardState);
         long reached = Math.Max(recovery.Snapshot.Last.Index, recovery.Log.LastIndex);
 
-        // The process may have ended while it put damage aside: what it has lost is written down before. Or power has taken the log's word of the snapshot.
+        // The process may have ended while it was setting corrupted data aside, and the loss is recorded before that. Alternatively, a power loss may have
+        // removed the log's record of the snapshot.
         bool cannotKnow = IsSnapshotTaken && recovery.Storage.Recovery == RecoveryReason.UnsyncedLost;
         if (reached < _vouchedIndex && !cannotKnow && recovery.Storage is { Damage.Length: 0, Recovery: not RecoveryReason.Damaged })
             throw new ViolationException($"DUR {node} lost its snapshot up to {_vouchedIndex}; recovered {recovery.Snapshot}");
@@ -249,7 +264,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
             SaysRecovering = true;
         }
 
-        // What a disk holds at the first start of its node has been given to it.
+        // Whatever a disk holds at its node's first startup was supplied to it, so the write order is checked only from the second startup.
         _hasStarted = true;
         _underWay.Clear();
         _log.Clear();
@@ -268,7 +283,9 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         throw new ViolationException($"DUR {node} forgot its hard state: was {HardState}, recovered {recovered}");
     }
 
-    /// <summary>A start ends a recovery by itself when a lost file is back. The node must then have every entry that it had before.</summary>
+    /// <summary>
+    /// Checks that the node has every entry that it had before. This is required when a startup ends a recovery by itself because a lost file is back.
+    /// </summary>
     private void JudgeReturn(NodeId node, NodeRecovery recovery)
     {
         if (FindMissing(recovery.Log) is { } missing) throw new ViolationException($"DUR {node} ends its recovery at a start, and lacks entry {missing}");
@@ -276,7 +293,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
 
     private void JudgeLog(NodeId node, NodeRecovery recovery)
     {
-        // A log that ends before the snapshot, or differs from it, has been overtaken by it.
+        // A log that ends before the snapshot, or conflicts with it, has been superseded by the snapshot.
         LogPosition snapshot = recovery.Snapshot.Last;
         bool joins = snapshot.Index == _first - 1 || HoldsInLog(snapshot) || snapshot.Index < _first;
         if (!joins) return;
@@ -290,7 +307,8 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     }
 
     /// <summary>
-    /// A batch that was under way has put another entry there: a peer has returned a damaged entry, and the log had an obsolete one in its place (Y5).
+    /// Returns true if a batch that was in progress has put another entry at <paramref name="index"/>. This happens when a peer has supplied a copy of a
+    /// corrupted entry, and the log had an obsolete entry in its place (Y5).
     /// </summary>
     private bool IsReplaced(long index, RaftLog found)
     {
@@ -303,13 +321,14 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     }
 
     /// <summary>
-    /// What is recovered is what came of the batches up to one of them, or up to an entry of one: nothing of a newer batch without the older ones (D9).
+    /// Checks that the recovered log is the result of a prefix of the submitted batches, which may end within a batch. No part of a newer batch may survive
+    /// without the older batches (D9).
     /// </summary>
     private void JudgeOrder(NodeId node, NodeRecovery recovery)
     {
         RaftLog found = recovery.Log;
 
-        // A log that begins anew behind its snapshot has been given up: what it had was not committed, or is in the snapshot.
+        // A log that restarts after its snapshot has been discarded. Its entries either were not committed or are in the snapshot.
         if (found.LastIndex == found.Base.Index) return;
         var log = new List<LogPosition>(_log);
         long first = _first;
@@ -348,7 +367,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         if (kept < log.Count) log.RemoveRange(kept, log.Count - kept);
     }
 
-    /// <summary>From which index on something was about to be replaced when the process ended.</summary>
+    /// <summary>Returns the lowest index from which a batch in progress truncates the log, or long.MaxValue if there is none.</summary>
     private long ReplacedFrom()
     {
         long from = long.MaxValue;

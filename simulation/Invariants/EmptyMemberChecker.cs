@@ -8,8 +8,8 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Judges a leader that replaces a member without an order (Z15), by the node's own disk: the setting is on, the node has long been on a directory that holds
-/// nothing, and no other member is being replaced.
+/// Checks a leader that replaces a member without an admin request (Z15), against that member's actual disk. The setting must be on, the member must have been
+/// on an empty directory for long enough, and no other member may be in the process of being replaced.
 /// </summary>
 internal static class EmptyMemberChecker
 {
@@ -30,7 +30,7 @@ internal static class EmptyMemberChecker
         if (!node.HasChangedDirectory) return "which has always run on the directory that the members know";
         if (before.Members.ToArray().Any(member => member.IsReplacing && member.Id != node.Id)) return "while another member is being replaced";
 
-        // The directory may have changed again since its last answer.
+        // The directory may have changed again since the member's last response.
         if (node.Identity != directory) return null;
         if (node.Durable.LastIndex > 0) return $"whose directory holds {node.Durable.LastIndex} entries";
         if (world.IsSooner(wait, node.EmptySince)) return $"{(world.Queue.Now - node.EmptySince).TotalSeconds:F3} s after its disk was wiped";

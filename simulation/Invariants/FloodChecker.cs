@@ -5,14 +5,19 @@ using DEngine.Simulation.World;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// The log grows only by what clients, timers and the passing of time explain. A busy loop breaks no other promise, and would only make a run slow.
+/// Checks that the log grows only as much as clients, timers and elapsed time explain. A busy loop violates no other guarantee, and would only make a run slow.
 /// </summary>
 internal sealed class FloodChecker(SimulatedWorld world, RunPlan plan)
 {
-    /// <summary>An operation or a timer may bring about a session, repeats, events with their handlers' progress, and a call with its result.</summary>
+    /// <summary>
+    /// The number of entries that one operation or timer may cause: a session, retries, events and their handlers' progress, and an external call with its
+    /// result.
+    /// </summary>
     private const int EntriesPerCause = 10;
 
-    /// <summary>Entries may be committed before their operations end, and a backlog is worked off at once.</summary>
+    /// <summary>
+    /// The tolerated number of unexplained entries. Entries may be committed before their operations finish, and a backlog is processed in a burst.
+    /// </summary>
     private const int UnexplainedMax = 500;
 
     private double _unexplained;
@@ -21,13 +26,16 @@ internal sealed class FloodChecker(SimulatedWorld world, RunPlan plan)
 
     private long Causes => world.Operations + (world.Machine?.Fires ?? 0) + _otherCauses;
 
-    /// <summary>A cause that is no client's operation: a request of a lock holder, or an event that a handler has passed on, perhaps long after it was emitted.</summary>
+    /// <summary>
+    /// Records a cause of entries that is not a client operation: a lock holder's request, or an event that a handler has forwarded, possibly long after it was
+    /// emitted.
+    /// </summary>
     public void OnOtherCause() => _otherCauses++;
 
-    /// <summary>A scenario or a backup puts entries into the log.</summary>
+    /// <summary>Allows for <paramref name="count"/> additional entries, such as those that a scenario or a backup puts into the log.</summary>
     public void Expect(int count) => _unexplained -= count;
 
-    /// <summary>After each event. A calm stretch of a run saves up nothing for a later flood.</summary>
+    /// <summary>Checks the growth of the log after each event. A quiet period earns no credit for a later flood.</summary>
     public void Look()
     {
         if (world.States.LastIndex == _seen.Entries) return;

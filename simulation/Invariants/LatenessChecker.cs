@@ -12,10 +12,10 @@ using DEngine.Simulation.Machines.Services;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Checks that a healthy leader is not late, while faults are still being injected: it fires a timer (U10), gives a call up (U12) and expires a lease (V3)
-/// within an election timeout of when that is due by its own clock. Other checkers verify that none of these happens early.
+/// Checks that a healthy leader is not late, even while faults are still being injected. It must fire a timer (U10), time out an external call (U12) and expire
+/// a lease (V3) within an election timeout of when that is due by its own clock. Other checkers verify that none of these happens early.
 /// </summary>
-/// <remarks>Only passes in which the leader has applied its whole log count, because an entry in flight may be the one that is owed.</remarks>
+/// <remarks>Only passes in which the leader has applied its whole log count, because an entry in flight may be the expected one.</remarks>
 internal sealed class LatenessChecker(Node node, RaftOptions options)
 {
     private readonly RaftNode _raft = node.Raft;
@@ -30,7 +30,7 @@ internal sealed class LatenessChecker(Node node, RaftOptions options)
     private bool IsIdle => node.AppliedIndex == _raft.Log.LastIndex;
 
     /// <param name="service">The service whose timers and calls are checked, or null if there is none or the simulator holds it.</param>
-    /// <param name="hasOutcome">Whether this process has had a response to a call, which it then never gives up.</param>
+    /// <param name="hasOutcome">Returns whether this process has received a response to a call, in which case it never times the call out.</param>
     /// <param name="now">The time of the pass.</param>
     public void OnPass(Replica? service, Func<CallId, bool> hasOutcome, TimeSpan now)
     {
@@ -58,7 +58,10 @@ internal sealed class LatenessChecker(Node node, RaftOptions options)
             throw new ViolationException($"LATE {node.Id} keeps lease {id} of {lease.TimeToLiveMs} ms for {(now - since).TotalMilliseconds:0} ms (V3)");
     }
 
-    /// <summary>Timers and timeouts may wait for a halt, a full disk or heap, an event handler that is far behind, and <c>handlers.hold</c>.</summary>
+    /// <summary>
+    /// Returns true if nothing justifies delaying timers and timeouts. They may wait for a halt, a full disk or heap, an event handler that is far behind, and
+    /// <c>handlers.hold</c>.
+    /// </summary>
     private bool MayAddEntries(Replica service, TimeSpan now)
     {
         if (service is not { IsRunning: true, Code.Service.IsHeld: false } || _raft.Membership.Level < FeatureLevel.Fourth) return false;

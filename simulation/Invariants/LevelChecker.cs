@@ -13,8 +13,9 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Feature levels, judged by the programs that the simulator has started and not by what nodes say. The level never falls along a log, and rises only to what
-/// all members have run. Entries and snapshots are of the level in effect. No node holds or passes an entry that its program cannot read.
+/// Checks feature levels against the releases that the simulator actually started, not against what nodes report. The level never decreases along a log, and
+/// rises only to a level that all members have supported. Entries and snapshots use the level in effect. No node holds or skips past an entry that its release
+/// cannot read.
 /// </summary>
 internal sealed class LevelChecker(SafetyChecker checker)
 {
@@ -22,10 +23,12 @@ internal sealed class LevelChecker(SafetyChecker checker)
     private readonly Dictionary<(NodeId Node, Incarnation Life), FeatureLevel> _programs = [];
     private readonly HashSet<NodeId> _reported = [];
 
-    /// <summary>Of any entry, committed or not.</summary>
+    /// <summary>The highest level of any entry, committed or not.</summary>
     public FeatureLevel Highest { get; private set; } = FeatureLevel.First;
 
-    /// <summary>A backup says the level of its last entry, so that an older program refuses it. Every program reads the first.</summary>
+    /// <summary>
+    /// Checks that a backup declares at least the level of its last entry, so that an older release rejects it. Every release can read the first level.
+    /// </summary>
     public static void JudgeBackup(ReadOnlySpan<byte> file, in Entry last)
     {
         FeatureLevel said = SnapshotFormat.LevelIn(file);
@@ -64,12 +67,15 @@ internal sealed class LevelChecker(SafetyChecker checker)
     {
         foreach (ref readonly Entry entry in batch.Entries)
         {
-            // Presets and hand-made frames have no level.
+            // Preset entries and hand-made frames have no level.
             if (entry.Stamp.Level != FeatureLevel.None && _levels.TryAdd(entry.Position, entry.Stamp.Level)) JudgeNew(node, entry);
         }
     }
 
-    /// <summary>Levels do not fall along a log, so its last entry stands for all that a node holds, applies or has skipped by a snapshot.</summary>
+    /// <summary>
+    /// Checks that a node supports the level of its last entry. Levels never decrease along a log, so that entry covers everything that the node holds, applies
+    /// or has skipped through a snapshot.
+    /// </summary>
     public void JudgeEnd(NodeId node, LogPosition last, FeatureLevel known)
     {
         if (known < Highest && _levels.GetValueOrDefault(last) > known)
@@ -82,7 +88,7 @@ internal sealed class LevelChecker(SafetyChecker checker)
             throw new ViolationException($"LVL {node} writes a snapshot of level {capture.Level} up to {capture.Last}, where the cluster is at {level}");
     }
 
-    /// <summary>Without its caller; empty: the entry has none.</summary>
+    /// <summary>Returns the entry's command without its caller mark, or an empty span if the entry has no command.</summary>
     private static ReadOnlySpan<byte> CommandIn(Entry entry)
     {
         if (entry.Kind != EntryKind.Command || !SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)) return [];
@@ -113,7 +119,7 @@ internal sealed class LevelChecker(SafetyChecker checker)
         if (level < FeatureLevel.Fifth && QuotaCommand.IsIn(CommandIn(entry))) throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which has no quotas");
         if (members is null || level == before) return;
 
-        // The voters alone form a cluster, at the newest level that all of them know.
+        // Only the voters form a cluster, at the newest level that all of them support.
         bool isForming = checker.Formed is null && before == FeatureLevel.None;
         FeatureLevel common = members.Members.ToArray().Where(member => member.IsVoter || !isForming)
             .Min(member => _programs.GetValueOrDefault((member.Id, member.Incarnation), FeatureLevel.First));

@@ -12,15 +12,15 @@ using DEngine.Storage.Wal;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// No node holds or sends more than its options allow: requests that wait, entries of one message, snapshots' bytes on their way and in a second. What goes
-/// beyond does no harm in a small world, and takes a large one down.
+/// Checks that no node holds or sends more than its options allow: pending requests, entries per message, and snapshot bytes in flight and per second.
+/// Exceeding these limits is harmless in a small simulation, but would bring down a large cluster.
 /// </summary>
 internal sealed class LimitsChecker(RunPlan plan)
 {
-    /// <summary>Messages for one peer that wait behind one write: a few of each kind, however often the peer asks.</summary>
+    /// <summary>The maximum number of messages for one peer that may wait for one write: a few of each kind, however often the peer asks.</summary>
     private const int PromisesMax = 8;
 
-    /// <summary>The headers of a segment and of a record, or an entry with the members that another cluster has written.</summary>
+    /// <summary>A margin for the headers of a segment and a record, or for a membership entry that another cluster wrote.</summary>
     private const int RecordMarginBytes = 1024;
 
     private readonly Pace[] _paces = new Pace[plan.NodeCount];
@@ -28,7 +28,7 @@ internal sealed class LimitsChecker(RunPlan plan)
     private readonly long[] _roundsMax = [.. Enumerable.Range(0, plan.NodeCount).Select(position => RoundsMax(plan.OptionsOf(position).Raft))];
     private long _longestEntry;
 
-    /// <summary>A node has taken in an event.</summary>
+    /// <summary>Checks a node after it has processed an event.</summary>
     public void Look(Node node)
     {
         Hold(node, "requests to write wait", node.PendingWrites, RenewalReserve.With(plan.Node.PendingWritesMax));
@@ -44,14 +44,14 @@ internal sealed class LimitsChecker(RunPlan plan)
         }
     }
 
-    /// <summary>A pass is over: what waits for the disk does so behind a write that is not done.</summary>
+    /// <summary>Checks after a pass that the messages which wait for the disk are bounded by the number of unfinished writes.</summary>
     public void OnPass(Node node)
     {
         long writes = node.Raft.LastTicket - node.Raft.DurableTicket;
         Hold(node, "promises wait for the disk", node.HeldPromises, PromisesMax * (plan.NodeCount - 1) * writes);
     }
 
-    /// <summary>A log has taken one write.</summary>
+    /// <summary>Checks the size of one write to the log, and of the buffers that the log retains afterwards.</summary>
     public void OnWritten(NodeId node, PersistBatch write, WriteAheadLog log)
     {
         long bytes = 0;
@@ -60,16 +60,19 @@ internal sealed class LimitsChecker(RunPlan plan)
         foreach (ref readonly Entry entry in write.Entries) _longestEntry = Math.Max(_longestEntry, entry.Size);
         if (write.Fills.Count + write.EntryCount > 1) Hold(node, "bytes of entries are in one write", bytes, plan.Disk.WriteBytesMax);
 
-        // A write asks for more than it uses, for notes that it may need.
+        // A write reserves more space than it uses, for note records that it may need.
         (int used, int kept) = log.BufferBytes;
         if (used > 0 && used <= plan.Disk.KeptBytesMax / 2) Hold(node, "bytes are kept after a short write", kept, plan.Disk.KeptBytesMax);
     }
 
-    /// <summary>The scrub reads a piece, and the rest of the record in which that ends. The log's thread writes nothing meanwhile.</summary>
+    /// <summary>
+    /// Checks that one scrub step reads at most one piece, plus the rest of the record in which the piece ends. The log's thread writes nothing in the
+    /// meantime.
+    /// </summary>
     public void OnLogScrubbed(NodeId node, long bytes) =>
         Hold(node, "bytes of the log are scrubbed at once", bytes, plan.Disk.Scrub!.PieceBytes + _longestEntry + RecordMarginBytes);
 
-    /// <summary>A leader sends entries.</summary>
+    /// <summary>Checks an append request that a leader sends.</summary>
     public void OnAppend(Node node, NodeId target, in AppendRequest request, ReadOnlySpan<Entry> entries)
     {
         Hold(node, "entries are in one message", request.EntryCount, plan.Node.Raft.AppendEntriesMax);
@@ -77,7 +80,7 @@ internal sealed class LimitsChecker(RunPlan plan)
         if (!entries.IsEmpty && node.Raft.ProgressOf(target) is { State: ReplicationState.Replicate, IsWitness: false } piped) HoldWindow(node, piped, entries);
     }
 
-    /// <summary>A node sends entries, as a leader or for a peer's gap.</summary>
+    /// <summary>Checks the size of the entries that a node sends, either as the leader or to repair a gap in a peer's log.</summary>
     public void OnEntries(Node node, ReadOnlySpan<Entry> entries)
     {
         long bytes = 0;
@@ -85,10 +88,13 @@ internal sealed class LimitsChecker(RunPlan plan)
         if (entries.Length > 1) Hold(node, "bytes of entries are in one message", bytes, plan.Node.Raft.AppendBytesMax);
     }
 
-    /// <summary>A leader sends part of a snapshot.</summary>
+    /// <summary>Checks the size of a snapshot chunk that a leader sends.</summary>
     public void OnChunk(Node node, int bytes) => Hold(node, "bytes of a snapshot are in one message", bytes, plan.Node.Snapshots.ChunkBytes);
 
-    /// <summary>A leader asks its disk for part of a snapshot. The pace is judged here, because a disk that has hung gives many parts at once.</summary>
+    /// <summary>
+    /// Checks the transfer rate when a leader requests a snapshot chunk from its disk. The rate is checked here, because a disk that was hanging returns many
+    /// chunks at once.
+    /// </summary>
     public void OnChunkAsked(Node node, int position, int bytes, TimeSpan now)
     {
         long rate = plan.Node.Snapshots.BytesPerSecondMax;
@@ -102,10 +108,13 @@ internal sealed class LimitsChecker(RunPlan plan)
             throw new ViolationException($"LIM {node.Id} is {pace.Ahead:F0} bytes of snapshots ahead of the {rate} a second that are allowed, and {burst} may be");
     }
 
-    /// <summary>Rounds are limited by time and not by the number of reads: here forty in each heartbeat interval for which a leader waits for a quorum.</summary>
+    /// <summary>
+    /// Returns the maximum number of unconfirmed rounds. Rounds are limited by time, not by the number of reads: this allows forty for each heartbeat interval
+    /// that a leader waits for a quorum.
+    /// </summary>
     private static long RoundsMax(RaftOptions options) => 40 * (2 + (long)(options.ElectionTimeoutMax / options.HeartbeatInterval));
 
-    /// <summary>The last message of a pass counts among those on their way, and there was room before it.</summary>
+    /// <summary>Checks that the last message of a pass is counted as in flight, and that the window had space before it was sent.</summary>
     private void HoldWindow(Node node, PeerProgress peer, ReadOnlySpan<Entry> entries)
     {
         if (entries[^1].Index != peer.Next - 1 || entries[^1].Index <= peer.Match) return;
@@ -115,7 +124,7 @@ internal sealed class LimitsChecker(RunPlan plan)
         Hold(node, "bytes are on their way to a peer before a message", peer.Inflight.Bytes - bytes, plan.Node.Raft.InflightBytesMax - 1);
     }
 
-    /// <summary>Rounds that wait to be confirmed.</summary>
+    /// <summary>Checks the number of rounds that wait for confirmation.</summary>
     private void HoldRounds(Node node, ref Reign reign)
     {
         RaftNode raft = node.Raft;
@@ -127,7 +136,7 @@ internal sealed class LimitsChecker(RunPlan plan)
         Hold(node, "rounds wait for a quorum", raft.Round - reign.Confirmed, max);
     }
 
-    /// <summary>Bytes of a snapshot that may be on their way to one peer: a chunk is sent as long as there is any room.</summary>
+    /// <summary>The maximum number of snapshot bytes in flight to one peer. A chunk is sent as long as the window has any space left.</summary>
     private long Window => plan.Node.Snapshots.WindowBytes + plan.Node.Snapshots.ChunkBytes - 1;
 
     private static void Hold(Node node, string what, long count, long max) => Hold(node.Id, what, count, max);
@@ -137,11 +146,11 @@ internal sealed class LimitsChecker(RunPlan plan)
         if (count > max) throw new ViolationException($"LIM at {node} {count} {what}; {max} are allowed");
     }
 
-    /// <summary>In which rounds are counted: a new leader's and a new member's begin anew.</summary>
+    /// <summary>The period over which rounds are counted. Counting restarts with a new leader, term or membership.</summary>
     /// <param name="Node">The leader.</param>
-    /// <param name="Term">Its term.</param>
-    /// <param name="Membership">Index of the members' entry.</param>
-    /// <param name="Confirmed">This round at least is confirmed, or was the first.</param>
+    /// <param name="Term">The leader's term.</param>
+    /// <param name="Membership">The index of the membership entry.</param>
+    /// <param name="Confirmed">A round that is known to be confirmed, or the round at which counting began.</param>
     private readonly record struct Reign(Node? Node, long Term, long Membership, long Confirmed);
 
     private struct Pace

@@ -3,13 +3,14 @@ using DEngine.Core.Members;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// What a quorum is, counted without the engine: a majority of the voters; of a joint configuration a majority of the new ones and a majority of the old.
+/// Computes quorums independently of the engine. A quorum is a majority of the voters or, in a joint configuration, a majority of the new voters and a majority
+/// of the old ones.
 /// </summary>
 internal static class Majorities
 {
     public static bool Agree(Membership membership, Func<Member, bool> agrees) => Agree(membership, agrees, static (agrees, member) => agrees(member));
 
-    /// <summary>The same without a closure, for what is asked in every pass.</summary>
+    /// <summary>Returns true if the members that agree are a quorum. This overload needs no closure, and is for checks that run in every pass.</summary>
     public static bool Agree<TState>(Membership membership, TState state, Func<TState, Member, bool> agrees)
     {
         (int Voters, int Agreeing) now = default;

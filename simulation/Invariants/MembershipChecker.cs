@@ -10,19 +10,19 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Judges which nodes are taken for members, and by what right that changes: a leader changes the members when it was asked to, one change after the other, and
-/// not before it has committed in its term (Z1); what a log says of the members is in effect as long as the log says it (Z2); two configurations that follow
-/// one another differ by one voter, or the first is joint (Z3); a learner gets its vote when it has caught up; and a node that has none does not lead. Counted
-/// and worked out here, not by the engine's own rules.
+/// Checks which nodes are treated as members, and whether each change is justified. A leader changes the membership only on request, one change at a time, and
+/// only after it has committed an entry in its term (Z1). A configuration is in effect for as long as the log contains it (Z2). Two consecutive configurations
+/// differ by one voter, or the first is joint (Z3). A learner becomes a voter when it has caught up, and a node without a vote does not lead. All of this is
+/// computed independently of the engine's own rules.
 /// </summary>
 internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, long learnerLagMax)
 {
     private readonly List<MembershipChange[]>[] _asked = [.. Enumerable.Range(0, nodeCount).Select(_ => new List<MembershipChange[]>())];
 
-    /// <summary>An operator asks a node for a change.</summary>
+    /// <summary>Records that an operator has requested a membership change from a node.</summary>
     public void OnAsked(int position, MembershipChange[] changes) => _asked[position].Add(changes);
 
-    /// <summary>A node hands entries to its disk; those of its own term it has made itself, if it leads.</summary>
+    /// <summary>Checks the membership entries that a leader created in its own term, when it submits them to its disk.</summary>
     public void OnAppended(int position, Node node, PersistBatch batch)
     {
         foreach (ref readonly Entry entry in batch.Entries)
@@ -32,11 +32,15 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         }
     }
 
-    /// <summary>A node has been elected: by a majority of each half, as its log names the members; a cluster is formed by all.</summary>
-    /// <param name="node">Which.</param>
+    /// <summary>
+    /// Checks that a new leader was elected by a majority of each half of the configuration in its log. Forming a cluster requires the votes of all members.
+    /// </summary>
+    /// <param name="node">The elected node.</param>
     /// <param name="term">The term it leads.</param>
-    /// <param name="hasVote">Whether a member, as the directory it is known as, has voted for it in that term.</param>
-    /// <param name="possible">Every configuration that may yet be in effect: a node with a vote in one may be the only one that can be elected.</param>
+    /// <param name="hasVote">Returns whether a member, on the directory by which it is known, voted for the node in that term.</param>
+    /// <param name="possible">
+    /// Every configuration that may still take effect. A node that is a voter in one of them may be the only node that can be elected.
+    /// </param>
     public static void OnElected(Node node, long term, Func<Member, bool> hasVote, IEnumerable<Membership> possible)
     {
         RaftNode raft = node.Raft;
@@ -52,7 +56,10 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         if (!isVoter) throw new ViolationException($"MEM {node.Id} leads term {term} and has no vote; the members are {members}");
     }
 
-    /// <summary>Before a pass: a sound follower has waited in vain, and has a vote among members that may still be in effect (thesis §4.2.2).</summary>
+    /// <summary>
+    /// Returns true if a node must campaign in its next pass: it is a healthy follower whose election timeout has expired, and it is a voter in a configuration
+    /// that may still be in effect (thesis §4.2.2).
+    /// </summary>
     public static bool MustCampaign(RaftNode raft, TimeSpan now)
     {
         if (raft.Role != Role.Follower || now < raft.NextDeadline || !raft.IsMember || raft.IsRecovering || raft.DurableTicket != raft.LastTicket) return false;
@@ -65,7 +72,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         return false;
     }
 
-    /// <summary>A node tells another one to take over.</summary>
+    /// <summary>Checks a node that tells another node to take over leadership.</summary>
     public static void OnHandOver(Node node, NodeId target)
     {
         Membership members = node.Raft.Membership;
@@ -76,7 +83,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
             throw new ViolationException($"MEM {node.Id} leaves its leadership to {target}, and has not committed the members {members}");
     }
 
-    /// <summary>A node has ended a pass.</summary>
+    /// <summary>Checks a node at the end of a pass.</summary>
     public void OnPass(int position, Node node)
     {
         _asked[position].Clear();
@@ -89,7 +96,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         throw new ViolationException($"MEM {node.Id} takes the members to be {raft.Membership}; its log says, at {known.Position}, {known.Membership}");
     }
 
-    /// <summary>A leader counts no member for the directory that it had before (Z4).</summary>
+    /// <summary>Checks that a leader tracks each member only on the directory that the membership records, and not on an earlier one (Z4).</summary>
     private static void JudgeDirectories(RaftNode leader)
     {
         foreach (PeerProgress peer in leader.Peers)
@@ -101,8 +108,8 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
     }
 
     /// <summary>
-    /// The first entry of a leader that says that the history branches off after an accepted loss (Z6): the members are the same, so that it is no change of
-    /// them.
+    /// Returns true if this is a leader's first entry, and it records that the history branches after an accepted data loss (Z6). The members stay the same, so
+    /// it is not a membership change.
     /// </summary>
     private static bool BranchesOff(RaftNode leader, in Entry entry, Membership before, Membership next) =>
         leader.Log.TryTermAt(entry.Index - 1, out long term) && term < entry.Term && before.History.IsFormed && before.History.Branch != next.History.Branch
@@ -120,7 +127,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
                 throw new ViolationException($"MEM {leader.Id} changes the members to {next} at {entry.Position}; the change at {index} is not committed yet");
         }
 
-        // The first entry of all names the nodes that form the cluster; it is what the first leader has to commit.
+        // The very first entry lists the nodes that form the cluster, and is itself what the first leader has to commit.
         bool hasCommitted = leader.Log.TryTermAt(leader.CommitIndex, out long committed) && committed == leader.Term;
         if (!before.IsInitial && !hasCommitted)
             throw new ViolationException($"MEM {leader.Id} changes the members to {next} at {entry.Position}, and has committed nothing in term {leader.Term}");
@@ -134,7 +141,9 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         }
     }
 
-    /// <summary>What a change has not carried over, although it was not about that; null: nothing.</summary>
+    /// <summary>
+    /// Returns a description of something that a change failed to preserve although it was not meant to affect it, or null if there is nothing.
+    /// </summary>
     private string? FindLost(int position, Membership before, Membership next)
     {
         bool IsNamed(NodeId node) => _asked[position].Exists(changes => changes.Any(change => change.Node == node));
@@ -160,7 +169,10 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         return null;
     }
 
-    /// <summary>A node that gets a vote has what the leader had then, but for as much as a learner may lag, in entries or in time (thesis §4.2.1).</summary>
+    /// <summary>
+    /// Checks that a promoted node has the leader's log as of the promotion, except for the lag that a learner is allowed, in entries or in time (thesis
+    /// §4.2.1).
+    /// </summary>
     private void JudgePromotion(RaftNode leader, in Member promoted, LogPosition at)
     {
         long owed = at.Index - 1 - learnerLagMax;
@@ -173,8 +185,8 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
     }
 
     /// <summary>
-    /// A joint configuration is completed, directories become known, or an operator has just asked for it; of several voters at once by way of a joint one that
-    /// has all earlier voters in its old half.
+    /// Returns true if a change is justified: it completes a joint configuration, it leaves all roles as they are (as when directories become known), or an
+    /// operator has just requested it. A change of several voters must use a joint configuration whose old half contains all previous voters.
     /// </summary>
     private bool IsDue(int position, Membership before, Membership next)
     {
@@ -190,7 +202,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
     private static int CountNewVoters(Membership before, Membership next) =>
         next.Members.ToArray().Count(member => HasVote(member) && !HasVote(before.Named(member.Id)));
 
-    /// <summary>The members when a configuration is joint no more, and whether each has a vote.</summary>
+    /// <summary>Returns the members that remain once a configuration is no longer joint, and whether each one is a voter.</summary>
     private static SortedDictionary<NodeId, bool> EndOf(Membership membership)
     {
         var end = new SortedDictionary<NodeId, bool>();

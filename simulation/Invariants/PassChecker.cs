@@ -4,32 +4,35 @@ using DEngine.Simulation.Plans;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Passes are for something (S4): none follows another with nothing to take in, nothing to do and a deadline that is over; and at rest they are few, as are
-/// frames.
+/// Checks that passes have a purpose (S4). A node must not run consecutive passes with no input, no work and an expired deadline. An idle cluster must run few
+/// passes and send few frames.
 /// </summary>
 internal sealed class PassChecker(RunPlan plan)
 {
-    /// <summary>What a node does at rest besides beats: comparisons, elections of nodes that cannot win, questions to peers that do not answer.</summary>
+    /// <summary>
+    /// The allowance for what an idle node does in addition to heartbeats: digest comparisons, elections of nodes that cannot win, and requests to peers that
+    /// do not respond.
+    /// </summary>
     private const int Besides = 40;
 
     private readonly State[] _states = new State[plan.NodeCount];
 
-    /// <summary>Something has come in.</summary>
+    /// <summary>Records that a node has received an input.</summary>
     public void OnInput(int position) => _states[position].HasInput = true;
 
-    /// <summary>Something goes out.</summary>
+    /// <summary>Records that a node has produced an output.</summary>
     public void OnEffect(int position) => _states[position].HasEffect = true;
 
     public void OnFrame(int position) => _states[position].Frames++;
 
-    /// <summary>A process has started: what its last life did in its last pass is no pass of this one.</summary>
+    /// <summary>Resets the count of idle passes when a process starts, because the last pass of the previous incarnation does not count for this one.</summary>
     public void OnStarted(int position) => _states[position].IdleInARow = 0;
 
-    /// <summary>A pass is over.</summary>
-    /// <param name="position">Of the node.</param>
-    /// <param name="node">As the pass has left it.</param>
-    /// <param name="appliedBefore">What it had applied before.</param>
-    /// <param name="now">Of the pass, by the node's clock.</param>
+    /// <summary>Checks a node at the end of a pass.</summary>
+    /// <param name="position">The node's position.</param>
+    /// <param name="node">The node, in its state after the pass.</param>
+    /// <param name="appliedBefore">The node's applied index before the pass.</param>
+    /// <param name="now">The time of the pass, by the node's clock.</param>
     public void OnPass(int position, Node node, long appliedBefore, TimeSpan now)
     {
         ref State state = ref _states[position];
@@ -41,14 +44,14 @@ internal sealed class PassChecker(RunPlan plan)
             throw new ViolationException($"SPIN {node.Id} passes again and again with nothing to do: its deadline {node.NextDeadline} is over at {now}");
     }
 
-    /// <summary>The cluster is at peace from now on.</summary>
+    /// <summary>Resets the counts at the start of a period in which the cluster is idle and has no faults.</summary>
     public void OnPeace()
     {
         foreach (ref State state in _states.AsSpan()) state.Passes = state.Frames = 0;
     }
 
-    /// <summary>The cluster has been at peace for so long.</summary>
-    /// <returns>The node that has done too much meanwhile; empty: none has.</returns>
+    /// <summary>Looks for a node that was too busy during the idle period, which has lasted for <paramref name="time"/>.</summary>
+    /// <returns>A description of a node that sent too many frames or ran too many passes, or an empty string if there is none.</returns>
     public string FindBusy(TimeSpan time)
     {
         double beats = 1 + (time / plan.Node.Raft.HeartbeatInterval) + (time / plan.Node.DigestInterval);

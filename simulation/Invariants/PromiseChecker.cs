@@ -11,8 +11,9 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Looks at what leaves a node: a vote, a request for votes and an acknowledgement are promises, and may leave only when the disk holds what they promise
-/// (D1, E3, E4). Remembers every vote, so that no restart can hide a second one. A node that tells its leader that its state is another must doubt it (S2).
+/// Checks the messages that a node sends. A vote, a vote request and an acknowledgment are promises, and may be sent only when the disk holds what they promise
+/// (D1, E3, E4). The checker remembers every vote, so that a restart cannot hide a second one. A node that reports a different digest to its leader must treat
+/// it as an unresolved mismatch (S2).
 /// </summary>
 internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker directories, RottenSnapshots rotten, LimitsChecker limits)
 {
@@ -23,19 +24,22 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
     private readonly LimitsChecker _limits = limits;
     private readonly Dictionary<(NodeIdentity Voter, long Term), (NodeId Node, NodeIdentity Directory)> _votes = [];
 
-    /// <summary>Candidates that belong to a cluster, by directory and term.</summary>
+    /// <summary>The candidates that belong to a formed cluster, by directory and term.</summary>
     private readonly HashSet<(NodeIdentity Candidate, long Term)> _formed = [];
 
-    /// <summary>Which node has voted for which directory, as which directory, and as any.</summary>
+    /// <summary>
+    /// The granted votes: which node voted for which candidate's directory. Each vote is stored twice, once with the voter's directory and once with none,
+    /// which stands for any directory.
+    /// </summary>
     private readonly HashSet<(NodeId Voter, NodeIdentity Directory, long Term, NodeIdentity Candidate)> _granted = [];
 
     private readonly Dictionary<(long Term, long Index), ulong> _digests = [];
 
-    /// <summary>A node sends a frame.</summary>
-    /// <param name="node">Which.</param>
-    /// <param name="position">Its position.</param>
+    /// <summary>Checks a frame that a node sends.</summary>
+    /// <param name="node">The sender.</param>
+    /// <param name="position">The sender's position.</param>
     /// <param name="target">The receiver.</param>
-    /// <param name="frame">The bytes.</param>
+    /// <param name="frame">The encoded frame.</param>
     public void OnSend(Node node, int position, NodeId target, ReadOnlySpan<byte> frame)
     {
         var kind = (MessageKind)frame[FrameFormat.HeaderBytes];
@@ -50,7 +54,10 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
         or MessageKind.HeartbeatResponse or MessageKind.TimeoutNow or MessageKind.FillAnswer or MessageKind.DigestNotice or MessageKind.DigestReport
         or MessageKind.AppendRequest or MessageKind.SnapshotChunk;
 
-    /// <summary>A node has just given its vote. A vote for a shorter log does harm only if a majority gives one, which chance seldom arranges.</summary>
+    /// <summary>
+    /// Checks a vote that a node has just granted. Each vote is checked, because a vote for a shorter log causes harm only if a majority grants one, which
+    /// rarely happens by chance.
+    /// </summary>
     public void OnVoted(RaftNode voter, NodeIdentity candidate)
     {
         if (_candidateLogs.TryGetValue((candidate, voter.Term), out LogPosition last) && last < voter.Log.Last)
@@ -59,13 +66,13 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
             throw new ViolationException($"LEASE {voter.Id} votes in term {voter.Term} while a lease may rest on its word");
     }
 
-    /// <summary>A node has been elected, as it takes it.</summary>
+    /// <summary>Checks the votes of a node that considers itself elected.</summary>
     public void OnElected(Node node, long term) =>
         MembershipChecker.OnElected(
             node, term, voter => _granted.Contains((voter.Id, voter.Identity, term, node.Raft.Identity)) && directories.HasTakenVote(node.Id, voter.Id, term),
             checker.PossibleMemberships);
 
-    /// <summary>A directory has become what it was: it does not know any more which node it has voted for.</summary>
+    /// <summary>Forgets a directory's votes after it has reverted to an earlier state, in which it no longer knows whom it voted for.</summary>
     public void OnForgotten(NodeIdentity directory)
     {
         foreach ((NodeIdentity Voter, long Term) vote in _votes.Keys.Where(vote => vote.Voter == directory).ToArray()) _votes.Remove(vote);
@@ -73,7 +80,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
 
     private void OnVote(Node voter, long term, NodeId candidate, NodeIdentity directory)
     {
-        // A node with a member's number that is not that member has no vote (Z4); while a cluster is being formed there are no members yet.
+        // A node that has a member's ID but is not that member has no vote (Z4). While a cluster is being formed, there are no members yet.
         bool isStranger = checker.CommittedMembership is not null && !checker.Knows(voter.Raft.Identity);
         if (isStranger && _formed.Contains((directory, term)))
             throw new ViolationException($"IDN {voter.Id} votes for {candidate} in term {term}, on a directory that no member is known by");
@@ -86,7 +93,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
 
     private void JudgeChunk(Node node, in SnapshotChunk chunk, ReadOnlySpan<byte> bytes) => rotten.JudgeChunk(node.Id, chunk, bytes);
 
-    /// <summary>What is given for a gap is what precedes the entry behind it, and nothing else (Y5).</summary>
+    /// <summary>Checks that what a node supplies to repair a gap is exactly what precedes the entry after the gap (Y5).</summary>
     private void JudgeFill(Node node, in FillAnswer answer, ReadOnlySpan<Entry> entries)
     {
         _limits.OnEntries(node, entries);
@@ -123,13 +130,13 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
             Count("asks for votes", message.Term);
             Owe(_disk.HardState.Term > message.Term || _disk.HardState == new HardState(message.Term, node.Id), "asks for votes", message.Term);
 
-            // One that has been cut meanwhile is that of a node which follows by now, and counts no votes.
+            // If that entry has been truncated in the meantime, the node is a follower by now, and counts no votes.
             if (message.LastLog != LogPosition.Origin && node.Raft.Log.Contains(message.LastLog))
                 Owe(_disk.Holds(message.LastLog), $"asks for votes with a log up to {message.LastLog}", message.Term);
             if (!node.Raft.Membership.IsInitial) owner._formed.Add((message.Candidate, message.Term));
             owner.OnVote(node, message.Term, node.Id, message.Candidate);
 
-            // An older image of the directory may ask in the same term.
+            // A stale copy of the directory may request votes in the same term.
             (NodeIdentity, long) campaign = (message.Candidate, message.Term);
             if (message.LeadershipTransfer) owner._invited.Add(campaign);
             if (message.LastLog >= owner._candidateLogs.GetValueOrDefault(campaign)) owner._candidateLogs[campaign] = message.LastLog;
@@ -174,7 +181,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
 
         private void OnDigestNotice(in DigestNotice message)
         {
-            // A follower tells its own when it asks whether it is right.
+            // Record only a leader's digest. A follower sends its own digest when it asks whether its state is correct.
             if (node.Raft.IsLeader) owner._digests[(message.Term, message.Index)] = message.Digest;
         }
 
@@ -182,13 +189,13 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
         {
             bool differs = owner._digests.TryGetValue((message.Term, message.Index), out ulong digest) && digest != message.Digest;
 
-            // A node that a majority has confirmed there is right, and learners decide nothing.
+            // A node whose digest a majority has confirmed at that index is correct, and learners decide nothing.
             bool mayBeRight = message.Index <= node.ConfirmedDigestIndex || !node.Raft.Membership.IsVoter(target);
             if (differs && !mayBeRight && target == node.Raft.Leader && node.DoubtIndex == 0)
                 throw new ViolationException($"DIG {node.Id} differs from its leader at entry {message.Index}, tells it so, and does not doubt itself");
         }
 
-        /// <summary>A node that has lost what it promised makes no promise that counts (Y1).</summary>
+        /// <summary>Checks that a node that has lost what it acknowledged makes no promise that counts (Y1).</summary>
         private void Count(string promise, long term)
         {
             if (_disk.IsIncomplete && !_disk.IsLossAccepted) throw new ViolationException($"REC {node.Id} {promise} in term {term}, and has lost what it acknowledged");

@@ -11,8 +11,8 @@ using DEngine.Simulation.Oracle;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Judges what nodes say of their recoveries against what they have really lost: a node that has lost what it acknowledged says so, no other node does, and a
-/// loss is accepted only when a majority is hit (Y1, Y3).
+/// Checks what nodes report about their recoveries against what they have actually lost. A node that has lost what it acknowledged must report this, no other
+/// node may, and a loss is accepted only when a majority is affected (Y1, Y3).
 /// </summary>
 internal sealed class RecoveryChecker(SafetyChecker checker, ExcuseBook excuses, int nodeCount)
 {
@@ -21,13 +21,13 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExcuseBook excuses,
     private readonly bool[] _hasChanged = new bool[nodeCount];
     private long _accepted;
 
-    /// <summary>A node has started.</summary>
-    /// <param name="position">Which.</param>
-    /// <param name="node">Its id.</param>
-    /// <param name="recovery">What it has found.</param>
-    /// <param name="hasLostPower">Its machine has lost power since it was last whole, and not only while it was stopped in order.</param>
-    /// <param name="isHurt">Damage has taken something that cannot be repaired.</param>
-    /// <param name="harm">What the oracle has found in its directory.</param>
+    /// <summary>Checks a node that has just started.</summary>
+    /// <param name="position">The node's position.</param>
+    /// <param name="node">The node's ID.</param>
+    /// <param name="recovery">What the node recovered from its disk.</param>
+    /// <param name="hasLostPower">Whether the node's machine has lost power since the node was last intact, other than after a clean shutdown.</param>
+    /// <param name="isHurt">Whether corruption has destroyed something that cannot be repaired.</param>
+    /// <param name="harm">What the oracle found in the node's directory.</param>
     public void OnStarted(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isHurt, PastHarm harm)
     {
         _acceptedBefore[position] = _accepted;
@@ -36,20 +36,21 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExcuseBook excuses,
         JudgeClaim(position, node, recovery, hasLostPower, isHurt, harm);
     }
 
-    /// <summary>What a start says that it has lost, it may have lost.</summary>
+    /// <summary>Checks that any loss which a node reports at startup could really have happened.</summary>
     public void JudgeClaim(int position, NodeId node, NodeRecovery recovery, bool hasLostPower, bool isHurt, PastHarm harm)
     {
         RecoveryReason claimed = recovery.Storage.Recovery;
         bool isDue = checker.DiskOf(position).SaysRecovering;
 
-        // A start that finds neither a clean stop nor this run of the machine is recovering, also if damage has taken that record.
+        // A node that finds neither a record of a clean shutdown nor one of the machine's current boot starts recovering, even if corruption has destroyed that
+        // record.
         if (claimed == RecoveryReason.UnsyncedLost && !hasLostPower && !isDue && !harm.HasFlag(PastHarm.Life))
             throw new ViolationException($"REC {node} takes itself to have lost entries, and its machine has not lost power");
         if (claimed == RecoveryReason.Damaged && !isHurt && !isDue && !excuses.ExcusesClaim(harm))
             throw new ViolationException($"REC {node} takes its log to be damaged, and has lost nothing that it cannot repair: {recovery.Storage.Damage}");
     }
 
-    /// <summary>A node hands a batch to its disk: a gap is not filled any more when something has taken the place of what was behind it (Y5).</summary>
+    /// <summary>Checks a batch that a node submits to its disk. A gap must not be repaired once something has replaced the entries after it (Y5).</summary>
     public void OnSubmitted(int position, NodeId node, PersistBatch batch)
     {
         if (batch.Fills.Count > 0 && _hasChanged[position])
@@ -57,7 +58,10 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExcuseBook excuses,
         _hasChanged[position] |= batch.EntryCount > 0 || batch.TruncateFrom is not null;
     }
 
-    /// <summary>A node tells of its recovery. One on an older image has no directory here: it cannot know what it lacks (Z4).</summary>
+    /// <summary>
+    /// Checks a recovery event that a node reports. <paramref name="directory"/> is null for a node on a stale copy of its directory, which cannot know what it
+    /// lacks (Z4).
+    /// </summary>
     public void OnRecovery(int position, NodeId node, NodeIdentity? directory, RaftLog log, RecoveryEvent happened)
     {
         DurableShadow disk = checker.DiskOf(position);
@@ -87,27 +91,30 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExcuseBook excuses,
 
     private void JudgeLoss(int position, NodeId node, RaftLog log, RecoveryEvent happened)
     {
-        // Others have accepted the same loss in the lifetime of this node, and may be whole again by now.
+        // Other nodes may have accepted the same loss during this node's incarnation, and may have recovered by now.
         bool isKnown = _accepted++ > _acceptedBefore[position];
 
-        // What others have answered was true when they did, in this life of the node: some may be whole again by now.
+        // The other nodes' responses were true when they were sent, during this node's incarnation. Some of those nodes may have recovered by now.
         bool wasDue = isKnown || _hasLostMajority[position];
         if (!wasDue && happened.Stage == RecoveryStage.LossAccepted && IsMajorityWhole(log))
             throw new ViolationException($"REC {node} accepts a loss although a majority of the voters has lost nothing");
 
-        // The node with the longest log is to lead; if it holds everything that was committed, nothing is lost after all. One that has been given it again by
-        // late messages since it answered the others does not help them.
+        // The node with the longest log should become leader, and if it holds everything that was committed, nothing is lost after all. A node that got the
+        // entries back from delayed messages after it responded to the others does not help them.
         if (checker.CommittedCount == 0) return;
         LogPosition last = checker.CommittedAt(checker.CommittedCount);
         int holder = Enumerable.Range(0, nodeCount).FirstOrDefault(i => IsKeptBy(checker.DiskOf(i), last), defaultValue: -1);
         if (holder < 0) return;
 
-        // What has been committed without this node since the others answered is none of its loss.
+        // Entries that were committed without this node after the others responded are not part of its loss.
         if (happened.Stage == RecoveryStage.LossAccepted && LastLost(position) is var lost && lost > happened.Required)
             throw new ViolationException($"REC {node} accepts the loss of what is behind {happened.Required}, and had {lost}, and n{holder + 1} holds everything");
     }
 
-    /// <summary>A node that takes part again has got back all that is committed of what it had: its word may have been counted for it (Y1).</summary>
+    /// <summary>
+    /// Checks that a node that participates again has regained every committed entry that it had, because its acknowledgment may have been counted for that
+    /// entry (Y1).
+    /// </summary>
     private void JudgeEnd(DurableShadow disk, NodeId node, RaftLog log)
     {
         for (long index = log.Base.Index + 1; index <= checker.CommittedCount; index++)
@@ -120,7 +127,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExcuseBook excuses,
 
     private static bool IsKeptBy(DurableShadow disk, LogPosition position) => disk.Holds(position) && !disk.HasRegained(position);
 
-    /// <summary>The last committed entry that a node has had on its disk and may have lost.</summary>
+    /// <summary>Returns the last committed entry that a node had on its disk and may have lost.</summary>
     private LogPosition LastLost(int position)
     {
         DurableShadow disk = checker.DiskOf(position);
@@ -132,7 +139,9 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExcuseBook excuses,
         return LogPosition.Origin;
     }
 
-    /// <summary>Of the voters as far as a node's log says; all nodes, where it does not say.</summary>
+    /// <summary>
+    /// Returns true if a majority of the voters have lost nothing. The voters are taken from the log, or are all nodes if no membership is known.
+    /// </summary>
     private bool IsMajorityWhole(RaftLog log)
     {
         Membership? members = checker.MembershipIn(log)?.Membership ?? checker.Formed;

@@ -6,12 +6,16 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Judges what an operator is told about the replacement of a node (Z4): that it is over only when the node votes, on the directory that it has run on since;
-/// and that there is nothing to replace only when that was so before. Worked out from what is committed and from the node's own disk.
+/// Checks what an operator is told about the replacement of a node (Z4). The replacement may be reported as complete only when the node is a voter, on a
+/// directory that it has run on since the request. "Nothing to replace" may be reported only if that was already the case. The check uses the committed log and
+/// the node's own disk.
 /// </summary>
 internal sealed class ReplacementChecker(SafetyChecker checker)
 {
-    /// <summary>A leader has taken the node in again, which listens at this address; null: the run has none.</summary>
+    /// <summary>
+    /// Checks the member that a leader has added again. <paramref name="address"/> is the address at which the node listens, or null if the run uses no
+    /// addresses.
+    /// </summary>
     public static void OnAdded(SimulatedNode leader, SimulatedNode node, string? address)
     {
         Member? added = leader.Node!.Raft.Membership.Find(node.Id);
@@ -19,11 +23,11 @@ internal sealed class ReplacementChecker(SafetyChecker checker)
             throw new ViolationException($"RPL {leader.Id} takes {node.Id} in again as {added}");
     }
 
-    /// <summary>A leader has answered.</summary>
+    /// <summary>Checks a leader's response to a replacement request.</summary>
     /// <param name="leader">The node that was asked.</param>
     /// <param name="node">The node that is to be replaced.</param>
-    /// <param name="step">The answer.</param>
-    /// <param name="directories">All that the node has run on since the operator first asked.</param>
+    /// <param name="step">The leader's response.</param>
+    /// <param name="directories">All directories that the node has run on since the operator's first request.</param>
     public void OnStep(SimulatedNode leader, SimulatedNode node, in ReplacementStep step, HashSet<NodeIdentity> directories)
     {
         RaftNode raft = leader.Node!.Raft;

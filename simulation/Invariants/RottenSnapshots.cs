@@ -5,33 +5,36 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// What snapshots were like before they were damaged on a disk. A node writes the same bytes for the same entries, so one that sends
-/// others under that name sends what is damaged (Y4). What had been looked at before it was damaged may still leave; a node that begins from the front looks
-/// again.
+/// Remembers the contents of snapshots before they were corrupted on a disk. A node writes the same bytes for the same entries, so a node that sends different
+/// bytes under that name is sending corrupted data (Y4). Data that was verified before the corruption may still be sent, but a node that restarts from the
+/// beginning verifies it again.
 /// </summary>
 internal sealed class RottenSnapshots
 {
-    /// <summary>Before a sender must have begun anew: what it had read of the front for others may be under way.</summary>
+    /// <summary>
+    /// The number of times that the first chunk may be sent before the sender must have verified the file again. What it read of the beginning for other peers
+    /// may still be in flight.
+    /// </summary>
     private const int BeginningsMax = 3;
 
     private readonly Dictionary<(NodeId Node, string File), byte[]> _sound = [];
     private readonly Dictionary<(NodeId Node, string File), int> _begun = [];
     private readonly HashSet<(NodeId Node, string File)> _offered = [];
 
-    /// <summary>Whether the snapshot that ends there has been damaged on any disk.</summary>
+    /// <summary>Returns true if the snapshot that ends at <paramref name="last"/> has been corrupted on any disk.</summary>
     public bool WasHit(LogPosition last) => _sound.Keys.Any(hit => hit.File == FileOf(last));
 
-    /// <summary>A file is about to be damaged.</summary>
+    /// <summary>Records the contents of a snapshot file that is about to be corrupted.</summary>
     public void OnRot(NodeId node, string file, byte[] content)
     {
         if (!file.EndsWith(".snap", StringComparison.Ordinal)) return;
         _sound.TryAdd((node, file), content);
 
-        // Of a snapshot that no peer has been offered yet nothing has been looked at.
+        // If the snapshot has not been offered to any peer yet, no part of it has been verified.
         _begun[(node, file)] = _offered.Contains((node, file)) ? 0 : BeginningsMax + 1;
     }
 
-    /// <summary>A node sends a part of a snapshot.</summary>
+    /// <summary>Checks a snapshot chunk that a node sends.</summary>
     public void JudgeChunk(NodeId node, in SnapshotChunk chunk, ReadOnlySpan<byte> bytes)
     {
         string file = FileOf(chunk.Snapshot.Last);
@@ -44,12 +47,12 @@ internal sealed class RottenSnapshots
     }
 
     /// <summary>
-    /// A node has looked through a piece of its snapshots, and may have found the newest one damaged: the log rests on it, so it stays until there is
-    /// another (Y4).
+    /// Checks a node that has scrubbed a piece of its snapshots, and may have found the newest one corrupted. The log depends on that snapshot, so it must be
+    /// kept until there is another one (Y4).
     /// </summary>
-    /// <param name="node">Which.</param>
-    /// <param name="before">Files before that step.</param>
-    /// <param name="after">Files after it.</param>
+    /// <param name="node">The node that scrubbed its snapshots.</param>
+    /// <param name="before">The files before the scrub step.</param>
+    /// <param name="after">The files after the scrub step.</param>
     public static void JudgeFind(NodeId node, IEnumerable<string> before, IEnumerable<string> after)
     {
         string? newest = before.Where(file => file.EndsWith(".snap", StringComparison.Ordinal)).Max(StringComparer.Ordinal);

@@ -15,12 +15,12 @@ using DEngine.Simulation.Model;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Looks at every node after every event and throws a <see cref="ViolationException"/> at the first broken invariant. Knows what no node can know:
-/// all of them at once, and the past.
+/// Checks every node after every event, and throws a <see cref="ViolationException"/> at the first violated invariant. Unlike any node, it sees all nodes at
+/// once, and remembers the past.
 /// </summary>
 internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, CommandBooks commands, ExcuseBook excuses, Membership? formed)
 {
-    /// <summary>By a cluster's log, as docs/operating/recovery.md says.</summary>
+    /// <summary>The number of accepted data losses that a cluster's log remembers, as documented in docs/operating/recovery.md.</summary>
     private const int LossesRemembered = 16;
 
     private readonly Dictionary<long, NodeId> _leaders = [];
@@ -28,7 +28,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     private readonly Dictionary<LogPosition, Entry> _appended = [];
     private readonly Dictionary<LogPosition, long> _committedInTerm = [];
 
-    /// <summary>Committed entries that a leader has lacked, and was excused for.</summary>
+    /// <summary>The committed entries that a leader lacked under an exemption.</summary>
     private readonly HashSet<LogPosition> _givenUp = [];
     private readonly Seen[] _seen = new Seen[nodeCount];
     private readonly List<(LogPosition Position, Membership Membership)> _memberships = formed is null ? [] : [(LogPosition.Origin, formed)];
@@ -38,25 +38,25 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
 
     private List<LogPosition> Committed => branches.Current.Positions;
 
-    /// <summary>Whether the first node has been told that the second one has lost what its disk held.</summary>
+    /// <summary>Returns whether the first node has been notified that the second one has lost what its disk held.</summary>
     public Func<NodeId, NodeId, bool>? HasBeenTold { get; set; }
 
-    /// <summary>Whether a node's disk has been empty for so long that a leader which hears of it knows.</summary>
+    /// <summary>Returns whether a node's disk has been empty for so long that a leader which hears from the node must know.</summary>
     public Func<NodeId, bool>? HasLongBeenEmpty { get; set; }
 
-    /// <summary>Whether an operator has given up a node's log.</summary>
+    /// <summary>Returns whether an operator has discarded a node's log by accepting a data loss.</summary>
     public Func<NodeId, bool>? IsGivenUp { get; set; }
 
-    /// <summary>How many terms have had a leader.</summary>
+    /// <summary>The number of terms that have had a leader.</summary>
     public int Elections => _leaders.Count;
 
-    /// <summary>How many entries are known to be committed.</summary>
+    /// <summary>The number of entries that are known to be committed.</summary>
     public int CommittedCount => Committed.Count;
 
     /// <summary>The committed entry at an index from 1 to <see cref="CommittedCount"/>.</summary>
     public LogPosition CommittedAt(long index) => Committed[(int)index - 1];
 
-    /// <summary>The entries from index 1 up to a position, committed or not.</summary>
+    /// <summary>Returns the entries from index 1 up to a position, whether or not they are committed.</summary>
     public Entry[] EntriesThrough(LogPosition last)
     {
         var entries = new Entry[last.Index];
@@ -66,7 +66,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         return entries;
     }
 
-    /// <summary>The cluster begins with a backup, whose entries count as committed.</summary>
+    /// <summary>Records that the cluster starts from a backup, whose entries count as committed.</summary>
     public void Inherit(IReadOnlyList<Entry> entries)
     {
         foreach (Entry entry in entries)
@@ -78,16 +78,18 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
 
     public DurableShadow DiskOf(int node) => Disks[node];
 
-    /// <summary>The members of a cluster that was formed before the run; null: it is yet to be formed.</summary>
+    /// <summary>The membership of a cluster that was formed before the run, or null if the cluster has yet to be formed.</summary>
     public Membership? Formed => formed;
 
-    /// <summary>Some log has named the members.</summary>
+    /// <summary>Whether any log has listed the members.</summary>
     public bool IsFormed => _memberships.Count > 0;
 
-    /// <summary>The members as last committed; null: no cluster has been formed.</summary>
+    /// <summary>The last committed membership, or null if no cluster has been formed.</summary>
     public Membership? CommittedMembership => LastCommittedMembership() is >= 0 and var last ? _memberships[last].Membership : null;
 
-    /// <summary>Every configuration that is in effect somewhere, or may yet be: the last that was committed, and all behind it, cut off or not.</summary>
+    /// <summary>
+    /// Every configuration that is in effect somewhere, or may still take effect: the last committed one and all later ones, even if they were truncated.
+    /// </summary>
     public IEnumerable<Membership> PossibleMemberships
     {
         get
@@ -102,14 +104,14 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         }
     }
 
-    /// <summary>The configurations that have been committed, in order; also those that were lost later.</summary>
+    /// <summary>The configurations that have been committed, in order, including those that were lost later.</summary>
     public IEnumerable<Membership> CommittedMemberships => _memberships.Where(known => branches.Contains(known.Position)).Select(known => known.Membership);
 
     private bool IsCommitted(LogPosition position) => branches.Current.Contains(position);
 
     private int LastCommittedMembership() => _memberships.FindLastIndex(known => IsCommitted(known.Position));
 
-    /// <summary>The last configuration that a log holds, in its entries or before them; null: none.</summary>
+    /// <summary>Returns the last configuration that a log holds, in its entries or before its base, or null if there is none.</summary>
     public (LogPosition Position, Membership Membership)? MembershipIn(RaftLog log)
     {
         for (int i = _memberships.Count - 1, found = -1; ; i--)
@@ -121,7 +123,10 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         }
     }
 
-    /// <summary>What the last committed configuration on a node's disk says of a member; null: there is none on it, or it is no member there.</summary>
+    /// <summary>
+    /// Returns a member's record in the last committed configuration on a node's disk, or null if the disk has no such configuration or it does not list the
+    /// member.
+    /// </summary>
     public Member? CommittedMemberOn(int holder, NodeId member)
     {
         int last = _memberships.FindLastIndex(known => known.Position.Index == 0
@@ -129,17 +134,20 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         return last < 0 ? null : _memberships[last].Membership.Find(member);
     }
 
-    /// <summary>By the last configuration on a disk no other node has a vote: a node that runs on it leads without asking any.</summary>
+    /// <summary>
+    /// Returns true if the node alone is a quorum in the last configuration on a disk, so that it would become leader on that disk without asking any other
+    /// node.
+    /// </summary>
     public bool IsAlone(NodeId node, DurableShadow disk)
     {
         int last = _memberships.FindLastIndex(known => known.Position.Index == 0 || disk.Holds(known.Position));
         return last >= 0 && _memberships[last].Membership.IsQuorum(voter => voter == node);
     }
 
-    /// <summary>How many configurations have been in any log.</summary>
+    /// <summary>The number of configurations that have been in any log.</summary>
     public int MembershipCount => _memberships.Count;
 
-    /// <summary>Some configuration has a member with this directory.</summary>
+    /// <summary>Returns true if any configuration has a member with this directory.</summary>
     public bool Knows(NodeIdentity identity)
     {
         foreach ((_, Membership membership) in _memberships)
@@ -153,7 +161,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         return false;
     }
 
-    /// <summary>Some configuration has a voter with this directory: its word may have been counted.</summary>
+    /// <summary>Returns true if any configuration has a voter with this directory, whose acknowledgments may therefore have been counted.</summary>
     public bool IsVoter(NodeIdentity identity)
     {
         foreach ((_, Membership membership) in _memberships)
@@ -168,11 +176,12 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     }
 
     /// <summary>
-    /// Some configuration has the node as a member on this directory; or on one that it does not know yet, as it has a node that has just joined.
+    /// Returns true if any configuration lists the node as a member on this directory, or on a directory that is not known yet, as for a node that has just
+    /// joined.
     /// </summary>
     /// <param name="node">The node.</param>
     /// <param name="identity">The directory.</param>
-    /// <param name="from">How many configurations are too old to matter.</param>
+    /// <param name="from">The number of configurations to skip because they are too old to matter.</param>
     public bool MayMean(NodeId node, NodeIdentity identity, int from)
     {
         foreach ((_, Membership membership) in _memberships.Skip(from))
@@ -183,21 +192,24 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         return false;
     }
 
-    /// <summary>A disk has been replaced by an empty one: what it held was held, and what its node has promised, another one has.</summary>
+    /// <summary>
+    /// Records that a disk was replaced by an empty one. What it held still counts as having been held, and its node's earlier promises are treated as those of
+    /// another node.
+    /// </summary>
     public void OnWiped(int position)
     {
         Disks[position].OnWiped();
         _seen[position] = default;
     }
 
-    /// <summary>Another directory is on a node's disk, or an older image of its own.</summary>
+    /// <summary>Records that a node's disk now has another directory, or a stale copy of its own.</summary>
     public void OnReplaced(int position, DurableShadow directory)
     {
         Disks[position].OnReplacedBy(directory);
         _seen[position] = default;
     }
 
-    /// <summary>A node has appended entries (they are in its log, not yet durable): log matching.</summary>
+    /// <summary>Checks the Log Matching property for entries that a node has appended. They are in its log, but not yet durable.</summary>
     public void OnAppended(Node node, PersistBatch batch)
     {
         foreach (Entry fill in batch.Fills) JudgeEntry(node, fill);
@@ -205,7 +217,9 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         if (batch.TruncateFrom is { } from && IsGivenUp!(node.Id)) JudgeTruncation(node, from);
     }
 
-    /// <summary>A node keeps committed entries that were given up while it was away: it may have the only copy (Y7).</summary>
+    /// <summary>
+    /// Checks that a node keeps committed entries that the cluster discarded while the node was unreachable, because it may have the only copy (Y7).
+    /// </summary>
     private void JudgeTruncation(Node node, long from)
     {
         RaftLog log = node.Raft.Log;
@@ -223,7 +237,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     private bool Has(RaftLog log, LogPosition committed) =>
         committed.Index < log.Base.Index ? branches.Of(log.Base).Contains(committed) : log.Contains(committed);
 
-    /// <summary>What a disk gives back is what was appended at that position, byte for byte.</summary>
+    /// <summary>Checks that each entry read back from a disk is, byte for byte, what was appended at that position.</summary>
     private void JudgeContent(NodeId node, RaftLog log)
     {
         for (long index = log.FirstIndex; index <= log.LastIndex; index++)
@@ -240,7 +254,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
 
     private void JudgeEntry(Node node, in Entry entry)
     {
-        // What precedes it may be in a snapshot by now; then its term is that of the committed entry there.
+        // The preceding entry may be in a snapshot by now. Its term is then that of the committed entry at that index.
         if (!node.Raft.Log.TryTermAt(entry.Index - 1, out long previousTerm) && entry.Index > 1)
             previousTerm = branches.Of(node.Raft.Log.Base).PositionAt(entry.Index - 1).Term;
         EntryIdentity identity = IdentityOf(entry, previousTerm);
@@ -257,7 +271,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         }
     }
 
-    /// <summary>The term of the entry before one that some node has appended; null: none has.</summary>
+    /// <summary>Returns the term of the entry that precedes <paramref name="position"/>, or null if no node has appended an entry at that position.</summary>
     public long? PreviousTermOf(LogPosition position) => _entries.TryGetValue(position, out EntryIdentity known) ? known.PreviousTerm : null;
 
     public void OnRoleChange(Node node, RoleChange change)
@@ -266,7 +280,8 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         if (!_leaders.TryAdd(change.Term, node.Id))
             throw new ViolationException($"ES term {change.Term} begins to be led twice: by {_leaders[change.Term]} and by {node.Id}");
 
-        // Late votes may elect a leader of a past term: it owes only what was committed in terms before its own (paper §5.4.3).
+        // Delayed votes may elect a leader of a past term. Only the entries that were committed in terms before its own are required to be in its log (paper
+        // §5.4.3).
         RaftLog log = node.Raft.Log;
         excuses.Losses.OnElected(change.Term);
         List<LogPosition> missing = Committed.FindAll(position => !Has(log, position) && _committedInTerm[position] < change.Term);
@@ -276,7 +291,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         _givenUp.UnionWith(missing.Where(position => position > last));
     }
 
-    /// <summary>A node starts (again): what it may forget is forgotten here too, and what its disk gives back is judged.</summary>
+    /// <summary>Checks what a starting node recovered from its disk, and forgets the volatile state that the node may forget too.</summary>
     public void OnRecovered(int position, NodeId node, NodeRecovery recovery)
     {
         JudgeBase(node, recovery.Snapshot.Last);
@@ -286,14 +301,14 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         _seen[position] = new Seen(_seen[position].Term, 0, 0);
     }
 
-    /// <summary>A snapshot is durable on a node, which has written it or taken it over.</summary>
+    /// <summary>Records that a snapshot is durable on a node, which has either written or received it.</summary>
     public void OnSnapshot(int position, NodeId node, SnapshotId snapshot, bool isOwn)
     {
         JudgeBase(node, snapshot.Last);
         Disks[position].OnSnapshot(snapshot.Last, isOwn);
     }
 
-    /// <summary>What ends a snapshot, or comes before a log, is the entry that all nodes hold to be committed there.</summary>
+    /// <summary>Checks that the last entry of a snapshot, or the base of a log, is the entry that all nodes consider committed at that index.</summary>
     private void JudgeBase(NodeId node, LogPosition last)
     {
         if (branches.Contains(last)) return;
@@ -334,7 +349,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         && (position.Index <= node.Raft.Log.Base.Index || branches.Of(position).EntryAt(position.Index).Stamp == node.Raft.Log[position.Index].Stamp)
         && node.Machines?.Set.Replicas.ToArray().Any(replica => replica.Code?.Durable?.Replay?.Last?.Position == position) == true;
 
-    /// <summary>The entry that a node holds to be committed at an index is the one that all nodes hold to be.</summary>
+    /// <summary>Checks that the entry which a node considers committed at an index is the one that all nodes consider committed there.</summary>
     private void OnCommitted(Node node, in Entry entry)
     {
         LogPosition position = entry.Position;
@@ -352,7 +367,10 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         excuses.Losses.OnCommitted(position);
     }
 
-    /// <summary>An entry is committed that does not follow the last one: only after an accepted loss, by the new leader or by one that was given up.</summary>
+    /// <summary>
+    /// Starts a branch for a committed entry that does not follow the last committed one. This is allowed only after an accepted data loss, either for the new
+    /// leader or for a leader whose log was discarded.
+    /// </summary>
     private CommittedStates BranchOff(Node node, LogPosition previous, LogPosition position)
     {
         RaftNode raft = node.Raft;
@@ -365,7 +383,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         return branches.Current;
     }
 
-    /// <summary>A node has committed an entry that a quorum holds durably.</summary>
+    /// <summary>Checks that a quorum durably holds an entry that a node has committed.</summary>
     private void JudgeQuorum(Node node, Entry entry)
     {
         LogPosition position = entry.Position;
@@ -375,7 +393,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         throw new ViolationException($"CQ {node.Id} committed {position}, which only {string.Join(' ', holders)} hold durably, of the members {node.Raft.Membership}");
     }
 
-    /// <summary>A leader has appended which nodes are members from there on; by what right, <see cref="MembershipChecker"/> asks.</summary>
+    /// <summary>Records a membership entry that a leader has appended. <see cref="MembershipChecker"/> checks whether the change is justified.</summary>
     private void OnMembership(Node node, in Entry entry)
     {
         Membership next = MembershipFormat.TryRead(entry.Payload.Span) ?? throw new ViolationException($"CFG {node.Id} appends {entry}, which is no configuration");
@@ -390,8 +408,9 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     }
 
     /// <summary>
-    /// Whether the nodes that hold an entry are a quorum: of the configuration in effect there, or of one in a later entry that its leader may have appended
-    /// meanwhile. Not for an entry that is itself a configuration: the next one comes when that is committed. Counted here, not by the engine's own rule.
+    /// Returns true if the nodes that hold an entry are a quorum, either of the configuration in effect at that entry or of a later one that the leader may
+    /// have appended in the meantime. Later configurations do not count for an entry that is itself a configuration, because the next one is appended only
+    /// after it is committed. The quorum is computed independently of the engine.
     /// </summary>
     private bool IsDecided(Node node, in Entry entry, Func<Member, bool> isHeld) =>
         Majorities.Agree(node.Raft.MembershipAt(entry.Index), isHeld)

@@ -2,7 +2,7 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Invariants;
 
-/// <summary>On true time, the tenures of two terms never overlap, and terms rise from one to the next (E5).</summary>
+/// <summary>Checks that the tenures of two terms never overlap in true time, and that terms increase from one tenure to the next (E5).</summary>
 internal sealed class TenureChecker
 {
     private long _term;

@@ -11,13 +11,14 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Holds the times of new entries against the simulator's true time. Between any two entries of a log no more time elapses than truly has, and a new leader has
-/// lost none up to the last heartbeat that it or its voters have heard (L4). Every entry of level 0.4 has a date, and one wrong clock among two or more voters
-/// never moves that away from the true date (L5). Both times rest on the monotonic clocks, so they are judged only until one of those jumps or races.
+/// Checks the timestamps of new entries against the simulator's true time. No more time may elapse between any two entries of a log than truly has, and a new
+/// leader must lose no time up to the last heartbeat that it or its voters received (L4). Every entry of level 0.4 has a date, and one wrong clock among two or
+/// more voters never moves it away from the true date (L5). Both times depend on the monotonic clocks, so they are checked only until one of those clocks jumps
+/// or runs too fast.
 /// </summary>
 internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
 {
-    /// <summary>Stamps are whole milliseconds, so each change of leader may round by so much.</summary>
+    /// <summary>The rounding error that each change of leader may introduce, because timestamps are whole milliseconds.</summary>
     private const double RoundingMs = 2;
 
     private readonly Dictionary<LogPosition, Written> _entries = [];
@@ -25,21 +26,22 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
     private readonly Dictionary<long, Reign> _reigns = [];
     private readonly Heard[] _heard = new Heard[plan.NodeCount];
 
-    /// <summary>By the term of an election, the least that a voter for a candidate had heard.</summary>
+    /// <summary>For each election term and candidate, the earliest of the last heartbeats that the candidate's voters had received.</summary>
     private readonly Dictionary<(long Term, NodeId Candidate), Heard> _votes = [];
 
     /// <summary>Returns the true time at which a leader appended a command, or null if that was not in this run.</summary>
     public TimeSpan? TrueTimeOf(long index, TimeSpan stamp) => _commandTimes.TryGetValue((index, stamp), out TimeSpan at) ? at : null;
 
-    /// <summary>After an input or a pass of a node.</summary>
-    /// <param name="node">A node that runs.</param>
-    /// <param name="at">The true instant at which it read its clock.</param>
+    /// <summary>Checks a node after an input or a pass.</summary>
+    /// <param name="node">A running node.</param>
+    /// <param name="at">The true time at which the node read its clock.</param>
     public void Look(SimulatedNode node, TimeSpan at)
     {
         RaftNode raft = node.Node!.Raft;
         if (raft.IsLeader) JudgeReign(node, raft, at);
 
-        // A node follows only the leader with whose entry its log ends, and does not find an earlier one's time again if that entry is cut.
+        // A node tracks the time only of the leader whose entry is the last in its log, and does not recover an earlier leader's time if that entry is
+        // truncated.
         if (_heard[node.Position].Term != raft.Log.Last.Term) _heard[node.Position] = default;
     }
 
@@ -56,7 +58,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         for (; reign.NextIndex <= raft.Log.LastIndex; reign.NextIndex++) JudgeEntry(node, raft.Log[reign.NextIndex], at);
     }
 
-    /// <summary>A node has taken in a heartbeat.</summary>
+    /// <summary>Records a heartbeat that a node has processed.</summary>
     public void OnHeartbeat(SimulatedNode node, in Heartbeat heartbeat)
     {
         RaftNode raft = node.Node!.Raft;
@@ -66,7 +68,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
             _heard[node.Position] = new Heard(node.Life, heartbeat.Term, sentAt);
     }
 
-    /// <summary>A node sends its vote.</summary>
+    /// <summary>Records a vote that a node sends.</summary>
     public void OnVote(SimulatedNode voter, NodeId candidate, in VoteResponse vote)
     {
         if (!vote.Granted) return;
@@ -111,10 +113,10 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         long dateMs = date.DateMsAt(entry.Stamp.Time), trueMs = WallClocks.TrueDateMsAt(at);
         ReadOnlySpan<NodeId> voters = leader.Node!.Raft.MembershipAt(entry.Index - 1).Voters;
 
-        // Between two clocks only an earlier date can decide.
+        // With only two clocks, only a previously recorded date can break the tie.
         if (voters.Length < (before is null ? 3 : 2))
         {
-            // A leader that is leaving takes the date of the voters that stay.
+            // A leader that is leaving the cluster uses the date of the remaining voters.
             if (!voters.Contains(leader.Id)) return;
             long offMs = Math.Abs(dateMs - world.WallClocks.DateMsAt(leader.Position, at));
             if (offMs > Timekeeper.DateToleranceMs + RoundingMs && !world.HasClockFault)
@@ -122,17 +124,19 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
             return;
         }
 
-        // A reading may have been on its way since the run began. Wrong clocks are off by hours.
+        // A clock reading may have been in flight since the run began. Wrong clocks are off by hours.
         double allowedMs = Math.Abs((before?.DateMsAt(entry.Stamp.Time) ?? trueMs) - trueMs) + at.TotalMilliseconds + Timekeeper.DateToleranceMs + WallClocks.SkewMsMax;
         if (Math.Abs(dateMs - trueMs) > allowedMs && world.WallClocks.WrongCount <= 1 && !world.HasClockFault)
             throw new ViolationException($"TIME {leader.Id} records a date in {entry.Position} that is {dateMs - trueMs} ms off, though only one clock is wrong");
     }
 
-    /// <param name="LeadMs">The least by which this entry or an earlier one of its log was ahead of the fastest sound clock.</param>
-    /// <param name="Date">What the log has recorded up to here.</param>
+    /// <param name="LeadMs">
+    /// The smallest amount, in milliseconds, by which this entry or an earlier one in its log was ahead of the fastest sound clock.
+    /// </param>
+    /// <param name="Date">The last date that the log has recorded up to this entry.</param>
     private readonly record struct Written(double LeadMs, RecordedDate? Date);
 
-    /// <summary>The last heartbeat that a node has heard in a life, and the true instant at which its round began.</summary>
+    /// <summary>The last heartbeat that a node received in one incarnation, and the true time at which its round began.</summary>
     private readonly record struct Heard(int Life, long Term, TimeSpan SentAt);
 
     private sealed record Reign((int Position, int Life) Leader, TimeSpan FirstStamp, TimeSpan BeganAt)

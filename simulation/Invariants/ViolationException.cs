@@ -1,4 +1,7 @@
 namespace DEngine.Simulation.Invariants;
 
-/// <summary>A promise was broken: what, where and, in the run's result, when. The message begins with the checker's name (docs/internals/invariants.md).</summary>
+/// <summary>
+/// The exception that is thrown when a guarantee is violated. The message says what happened and where, and the run's result adds when. It begins with the
+/// checker's name (docs/internals/invariants.md).
+/// </summary>
 internal sealed class ViolationException(string message, Exception? cause = null) : Exception(message, cause);

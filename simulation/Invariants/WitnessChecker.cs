@@ -9,7 +9,9 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Invariants;
 
-/// <summary>A witness is sent no data, no other node lacks any (W1), and a witness is never ahead of all servers' disks (W2).</summary>
+/// <summary>
+/// Checks that a witness is sent no data, that no other node lacks any (W1), and that a witness is never ahead of the disks of all nodes that store data (W2).
+/// </summary>
 internal sealed class WitnessChecker(SafetyChecker checker)
 {
     private const int SnapshotBytesMax = 1024;

@@ -6,14 +6,14 @@ using DEngine.Simulation.Workload;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// What applying has done on one replica only: a record more, under a key that no client asks for by name. Faulty memory, a compiler or a library that computes
-/// otherwise there could do the same; no checksum of an entry or a file tells.
+/// Simulates an effect of applying that occurs on only one replica: an extra record, under a key that no client requests by name. Faulty memory, or a compiler
+/// or library that computes differently on that node, could do the same, and no checksum of an entry or a file would detect it.
 /// </summary>
 internal static class WrongEffect
 {
     private static readonly byte[] Key = [0xFF, (byte)'?'];
 
-    /// <summary>Adds it to everything that has been applied and published, through the same seam as a snapshot.</summary>
+    /// <summary>Adds the extra record to the applied and published state, through the same interface that restores a snapshot.</summary>
     public static void AddTo(WorkloadStore store, long appliedIndex)
     {
         IStateRestore changed = store.BeginRestore();
@@ -23,7 +23,7 @@ internal static class WrongEffect
             for (; capture.WriteNext(piece); piece.ResetWrittenCount()) changed.Read(piece.WrittenSpan);
         }
 
-        // It is older than all history, so no list of changes has to know it. Its version tells two such faults apart.
+        // The record is older than all history, so no list of changes has to include it. Its version distinguishes two such faults.
         RecordCodec.Write(piece, Key, default, new RecordFacts(CreateRevision: 1, ModifyRevision: 1, Version: appliedIndex, Lease: 0));
         changed.Read(piece.WrittenSpan);
         store.Restore(changed, appliedIndex);

@@ -13,13 +13,13 @@ using DEngine.Simulation.Invariants.Conduct;
 namespace DEngine.Simulation.Invariants.Administration;
 
 /// <summary>
-/// Sees what reaches one life of a node and what leaves it, and has judged what operators rely on: orders, promotions, routes and the standing of directories.
-/// The rules are local, so they hold under any fault and on any clock.
+/// Observes the messages that one incarnation of a node receives and sends, and runs the checks that operators rely on: admin requests, promotions, routes and
+/// the membership status of directories. The rules are local to the node, so they hold under any fault and with any clock.
 /// </summary>
-/// <param name="node">Has just started.</param>
-/// <param name="options">Its own.</param>
-/// <param name="routes">What it has last told its network; null: the run has no addresses.</param>
-/// <param name="startedAt">By its clock.</param>
+/// <param name="node">The node, which has just started.</param>
+/// <param name="options">The node's options.</param>
+/// <param name="routes">Returns the routes that the node last published to its network. It is null if the run uses no addresses.</param>
+/// <param name="startedAt">The startup time, by the node's clock.</param>
 /// <param name="hasLeaderServices">See <see cref="OrderServerChecker.HasLeaderServices"/>.</param>
 internal sealed class AdministrationChecker(
     Node node, RaftOptions options, Func<IReadOnlyList<PeerRoute>>? routes, TimeSpan startedAt, Func<bool> hasLeaderServices)

@@ -7,8 +7,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Invariants.Administration;
 
 /// <summary>
-/// The answer to a change of the members or of the feature level is true. Now and then, in whatever state the node is, an operator also asks for something that
-/// makes no sense or cannot be done then: it is refused for the right reason, and changes nothing.
+/// Checks that the response to a change of the membership or the feature level is correct. From time to time, in whatever state the node is, it also requests a
+/// change that is invalid or impossible at that moment. The request must be rejected for the right reason, and change nothing.
 /// </summary>
 internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
 {
@@ -20,7 +20,7 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
     private int _passes;
     private int _turn = (int)raft.Incarnation.Starts + (int)raft.Id.Value;
 
-    /// <summary>Why a node can change nothing now; null: it can.</summary>
+    /// <summary>Returns the reason why a node cannot change the membership now, or null if it can.</summary>
     public static MembershipStatus? FindObstacle(RaftNode raft)
     {
         if (!raft.IsLeader) return MembershipStatus.NotLeader;
@@ -35,14 +35,14 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
         leader.ProgressOf(learner) is not { CountedMatch: > 0 and var match } || leader.Log.LastIndex - match > options.LearnerLagMax
         || leader.Membership.IdentityOf(learner).IsNone;
 
-    /// <summary>The learner also lacks what the leader had an election timeout ago, so it must not get a vote.</summary>
+    /// <summary>Returns true if the learner lags and also lacks what the leader had an election timeout ago, so that it must not become a voter.</summary>
     public static bool IsFarBehind(RaftNode leader, RaftOptions options, NodeId learner) => Lags(leader, options, learner)
         && (leader.ProgressOf(learner) is not { CountedMatch: > 0 and var match } || leader.Membership.IdentityOf(learner).IsNone
             || match < leader.Log.Base.Index || leader.ClusterTime - leader.Log[match + 1].Stamp.Time >= options.ElectionTimeoutMin);
 
     public static bool IsMajority(NodeId[] voters, Func<NodeId, bool> agrees) => 2 * voters.Count(agrees) > voters.Length;
 
-    /// <summary>Has the node asked for a change, and judges what comes of it.</summary>
+    /// <summary>Requests a membership change by calling <paramref name="ask"/>, and checks the result.</summary>
     public void Judge(MembershipChange[] changes, Func<MembershipStatus> ask, TimeSpan now)
     {
         (Membership before, MembershipStatus? obstacle, bool hadLease) = (raft.Membership, FindObstacle(raft), raft.HoldsLeaseAt(now));
@@ -69,8 +69,8 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
             throw new ViolationException($"MEM {raft.Id} answers {string.Join(", ", changes)} with {status}; the members were {before}, and are {after}");
     }
 
-    /// <summary>Asks for the newest feature level. <see cref="LevelChecker"/> judges whether the members know what is proposed.</summary>
-    /// <returns>Whether it has been proposed.</returns>
+    /// <summary>Requests the newest feature level. <see cref="LevelChecker"/> checks whether the members support the proposed level.</summary>
+    /// <returns>True if the upgrade was proposed.</returns>
     public bool Upgrade(TimeSpan now)
     {
         (FeatureLevel before, MembershipStatus? obstacle) = (raft.Membership.Level, FindObstacle(raft));
@@ -145,7 +145,7 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
         if (!raft.IsLeader || !raft.HasTakenPlace(raft.Id)) Ask(raft.Id, Replacement.Of(raft.Id, raft), ReplacementReason.IsLeader);
         Ask(Stranger, Replacement.Of(Stranger, raft), ReplacementReason.Unknown);
 
-        // Behind a snapshot only the number of voters tells whether one is missing.
+        // Once there is a snapshot, only the number of voters indicates whether one is missing.
         if (raft.Snapshot.IsNone || (members.Voters.Length > 1 && members.Voters.Length % 2 == 1))
             Ask(Stranger, new Replacement(Stranger, isListed: true), ReplacementReason.NeverMember);
         foreach (NodeId removed in members.Removed)

@@ -10,8 +10,8 @@ using DEngine.Simulation.Invariants.Conduct;
 namespace DEngine.Simulation.Invariants.Administration;
 
 /// <summary>
-/// An order ends with a final answer, or not long after its deadline, and remembers whether a leader may have acted on it (Z12). A node asks for nothing
-/// without an order but its own join.
+/// Checks the node that issues admin requests. A request must end with a final response or soon after its deadline, and must remember whether a leader may have
+/// acted on it (Z12). Except for its own join, a node sends no request that an operator has not given it.
 /// </summary>
 internal sealed class OrderClientChecker(RaftNode raft, RaftOptions options)
 {
@@ -46,7 +46,7 @@ internal sealed class OrderClientChecker(RaftNode raft, RaftOptions options)
         OrderAnswer answer = response.Answer;
         open.Answer = answer;
 
-        // The node may have given the request up, and ignores a late answer then.
+        // The node may have abandoned the request, in which case it ignores a late response.
         if (open.Order is { Result: { Answer.IsFinal: true } result } order && order.RequestId == response.Id && answer.IsFinal && result.Answer != answer)
             throw Wrong(open.Request, $"is answered {answer.Status}, and has the result '{result}'");
         if (told.Exists(happened => happened is JoinFailed) && (open.Order is not null || !answer.IsFinal || answer.Status == OrderStatus.Done))
@@ -78,7 +78,7 @@ internal sealed class OrderClientChecker(RaftNode raft, RaftOptions options)
 
     private ViolationException Wrong(in OrderRequest request, string what) => new($"OPR {raft.Id} {what}, for {request.Order}");
 
-    /// <summary>A request of an order; without one, of the node's own join.</summary>
+    /// <summary>A request message that was sent for an admin request or, if there is none, for the node's own join.</summary>
     private sealed class Asked(PendingOrder? order, NodeId target, OrderRequest request)
     {
         public PendingOrder? Order => order;
@@ -89,7 +89,7 @@ internal sealed class OrderClientChecker(RaftNode raft, RaftOptions options)
 
         public OrderAnswer? Answer { get; set; }
 
-        /// <summary>A leader acts only on a request with a token.</summary>
+        /// <summary>Whether a leader may have acted on the request. A leader acts only on a request that has a token.</summary>
         public bool MayHaveActed => request.Token != 0 && Answer?.Status is null or OrderStatus.Begun or OrderStatus.Expired or OrderStatus.NoLeader;
     }
 }

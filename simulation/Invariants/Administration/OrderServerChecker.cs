@@ -10,12 +10,12 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Invariants.Administration;
 
 /// <summary>
-/// Each answer to a request for an order is true when it is given, also one that says "wait". A token is good once. A leader decides only when a quorum has
-/// confirmed it since the order came, and acts if and only if it says so (Z12).
+/// Checks the node that responds to admin requests. Each response must be true when it is sent, even one that only says to wait. A token is valid only once. A
+/// leader decides only after a quorum has confirmed its leadership since the request arrived, and acts if and only if it says so (Z12).
 /// </summary>
 internal sealed class OrderServerChecker(RaftNode raft, RaftOptions options)
 {
-    /// <summary>A token expires no sooner than so many others have been given.</summary>
+    /// <summary>The minimum number of newer tokens that must be issued before a token expires.</summary>
     private const ulong TokensKept = 16;
 
     private readonly Dictionary<ulong, Served> _served = [];
@@ -26,7 +26,7 @@ internal sealed class OrderServerChecker(RaftNode raft, RaftOptions options)
     private OrderResponse? _response;
     private (NodeId Target, ulong Id) _probe;
 
-    /// <summary>Whether the node has yet to apply an entry of its term.</summary>
+    /// <summary>Returns whether the node has yet to apply an entry of its term.</summary>
     public Func<bool> IsBehind { get; init; } = static () => false;
 
     /// <summary>Whether the node's host is running its leader services, or is still waiting for them to stop.</summary>
@@ -67,7 +67,7 @@ internal sealed class OrderServerChecker(RaftNode raft, RaftOptions options)
         if (!raft.IsLeader)
             return answer.Status == OrderStatus.NoLeader && answer.Node == (raft.ProtectsLeader() ? raft.Leader : NodeId.None) ? null : "and does not lead";
 
-        // With authentication on, an order from a node that did not know it yet is refused before it is looked at.
+        // With authentication enabled, an admin request from a node that did not yet know this is rejected before it is examined.
         if (answer.Status == OrderStatus.Unchecked) return request.IsChecked && _members.Find(answer.Node) is not null ? "although a member has checked it" : null;
 
         bool isKnown = _served.Remove(request.Token, out Served? served) && served.Term == raft.Term
@@ -83,18 +83,18 @@ internal sealed class OrderServerChecker(RaftNode raft, RaftOptions options)
             return answer.Status == OrderStatus.Confirming ? null : "before a quorum has confirmed it";
         if (_isBusy || membersIndex != _membersIndex) return answer.Status == OrderStatus.Busy ? null : "during or after another change";
 
-        // Whether a caller is rightly refused is for the AdministratorChecker.
+        // AdministratorChecker checks whether the caller is correctly rejected.
         if (answer.Status is OrderStatus.Unauthenticated or OrderStatus.Denied) return request.Caller == default ? "for no caller" : null;
         if (answer.Status == OrderStatus.Busy && (IsBehind() || (request.IsChecked && request.Caller == default))) return null;
 
-        // An order that takes leadership away waits for the leader services.
+        // An admin request that takes leadership away waits for the leader services.
         if (HasLeaderServices() && EndsLeadership(order))
         {
             if (answer.Status == OrderStatus.Busy) return null;
             if (answer.Status == OrderStatus.Begun) return "while its leader services are running";
         }
 
-        // An order that leaves the choice to the leader may wait for a voter that is alive, and has yet to confirm the round.
+        // An admin request that lets the leader choose its successor may wait for a voter that is alive, but has yet to confirm the round.
         bool mayAwaitVoter = order.Kind != OrderKind.Transfer && EndsLeadership(order)
             && OtherServers().Any(other => !IsHeard(other, served) && ChangeChecker.IsAlive(raft, options, other, now));
         if (answer.Status == OrderStatus.Busy && mayAwaitVoter) return null;
@@ -143,7 +143,10 @@ internal sealed class OrderServerChecker(RaftNode raft, RaftOptions options)
         };
     }
 
-    /// <summary>Leadership goes only to a voter that has answered since the order came, and a change leaves a majority of such voters.</summary>
+    /// <summary>
+    /// Returns true if the action that the leader started is correct for the request. Leadership goes only to a voter that has responded since the request
+    /// arrived, and a change must leave a majority of such voters.
+    /// </summary>
     private bool IsBegun(MemberOrder order, Served served)
     {
         NodeId target = raft.TransferTarget;
@@ -182,18 +185,18 @@ internal sealed class OrderServerChecker(RaftNode raft, RaftOptions options)
 
     private bool IsHeard(NodeId member, Served served) => member == raft.Id || (raft.ProgressOf(member) is { Counts: true } && HasConfirmed(member, served));
 
-    /// <param name="Term">In which the order came.</param>
-    /// <param name="RoundBefore">The last round that had been started then.</param>
+    /// <param name="Term">The term in which the admin request arrived.</param>
+    /// <param name="RoundBefore">The last round that had been started when the request arrived.</param>
     private sealed record Served(long Term, long RoundBefore)
     {
-        /// <summary>Of the members when the last token was given.</summary>
+        /// <summary>The index of the membership entry when the last token was issued.</summary>
         public long MembersIndex { get; set; }
 
         public OrderStatus Status { get; set; } = OrderStatus.Confirming;
 
         public ulong? ProbeId { get; set; }
 
-        /// <summary>What the node that is to join has last said of itself.</summary>
+        /// <summary>The address and directory that the joining node last reported.</summary>
         public (string? Address, NodeIdentity Directory) Reached { get; set; }
     }
 }

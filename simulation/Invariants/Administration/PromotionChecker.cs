@@ -9,8 +9,8 @@ using DEngine.Simulation.Invariants.Conduct;
 namespace DEngine.Simulation.Invariants.Administration;
 
 /// <summary>
-/// A leader promotes a promotable learner soon after that has everything, and only while it answers. It removes one that makes no progress when its
-/// time is over, never one that gets on, and warns of it once at most (Z13).
+/// Checks automatic promotion (Z13). A leader promotes a promotable learner soon after the learner has caught up, and only while it responds. It removes a
+/// learner that makes no progress when the timeout expires, never removes one that makes progress, and warns about a stall at most once.
 /// </summary>
 internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
 {
@@ -47,7 +47,7 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
     {
         if (!raft.IsLeader || !raft.Membership.HasPromotable) return;
 
-        // An order of this pass may have added one.
+        // An admin request in this pass may have added a learner.
         Refresh(now);
         bool mayChange = ChangeChecker.FindObstacle(raft) is null;
         foreach (Learner learner in _learners)
@@ -115,16 +115,16 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
 
         public long Received { get; set; }
 
-        /// <summary>When it last held more than ever, or its transfer made progress.</summary>
+        /// <summary>The last time that the learner held more entries than ever before, or its snapshot transfer made progress.</summary>
         public TimeSpan GotOnAt { get; set; }
 
-        /// <summary>When anything last moved, or it answered and was close.</summary>
+        /// <summary>The last time that the learner's progress changed in any way, or it was responding and not far behind.</summary>
         public TimeSpan MayHaveGotOnAt { get; set; }
 
-        /// <summary>Since <see cref="MayHaveGotOnAt"/>.</summary>
+        /// <summary>Whether the leader has warned about the learner since <see cref="MayHaveGotOnAt"/>.</summary>
         public bool IsReported { get; set; }
 
-        /// <summary>Since when it could have been promoted in every pass.</summary>
+        /// <summary>The time since which the learner could have been promoted in every pass, or null if it cannot be promoted now.</summary>
         public TimeSpan? ReadySince { get; set; }
     }
 }

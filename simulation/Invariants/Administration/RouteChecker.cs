@@ -6,12 +6,12 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Invariants.Administration;
 
 /// <summary>
-/// A node looks for a peer where its log, the peer itself and its file say, in this order. Other addresses, and links to other nodes, last only for a while
-/// after their last use (Z11).
+/// Checks a node's routes (Z11). A node looks for a peer at the addresses given by its log, by the peer itself and by its configuration file, in that order.
+/// Other addresses, and links to other nodes, last only for a limited time after their last use.
 /// </summary>
 internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IReadOnlyList<PeerRoute>> routes)
 {
-    /// <summary>No address of a guest is kept for longer.</summary>
+    /// <summary>The maximum time for which the address of a non-member is kept.</summary>
     private readonly TimeSpan _guestTime = options.ElectionTimeoutMax * 30;
     private readonly Dictionary<NodeId, TimeSpan> _usedAt = [];
     private readonly HashSet<NodeId> _used = [];
@@ -23,13 +23,18 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     private bool _hasOrder;
     private TimeSpan? _orderAt;
 
-    /// <summary>Until the first pass from then on a route may come or go although nothing has changed; null: none may.</summary>
+    /// <summary>
+    /// Until the first pass at or after this time, a route may appear or disappear although nothing has changed. It is null if no route may do so.
+    /// </summary>
     private TimeSpan? _guestsUntil;
 
-    /// <summary>An order, or the answer to one, may name any node and any address.</summary>
+    /// <summary>Records an admin request or a response to one, which may name any node and any address.</summary>
     public void OnOrder() => _hasOrder = true;
 
-    /// <summary>An address enters the log only if the leader has looked there before anywhere else: an answer may come over another one.</summary>
+    /// <summary>
+    /// Checks that an address enters the log only if it was the leader's first choice for reaching the node, because otherwise the response may have come
+    /// through another address.
+    /// </summary>
     public void AfterOrder(MemberOrder order)
     {
         bool hasJoined = !ReferenceEquals(_noted, raft.Membership) && order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id;
@@ -82,7 +87,7 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
         Member[] named = [.. raft.Membership.Members, .. raft.Listed.Members.ToArray().Where(listed => !raft.Membership.WasRemoved(listed.Id))];
         foreach (NodeId peer in named.Select(member => member.Id).Union(routes().Select(route => route.Peer)))
         {
-            // A cluster of one need not look for the founder of another.
+            // A single-node cluster need not look for the founder of another cluster.
             if (raft.IsAlone && raft.Listed.IsAlone(peer) && !raft.Membership.IsMember(peer)) continue;
             IReadOnlyList<string> actual = RouteTo(peer)?.Addresses ?? [];
             string?[] said = [raft.Membership.Named(peer).Address, raft.SaidBy(peer).Address, raft.Listed.Named(peer).Address];

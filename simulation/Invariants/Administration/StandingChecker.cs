@@ -12,8 +12,9 @@ using DEngine.Simulation.Invariants.Conduct;
 namespace DEngine.Simulation.Invariants.Administration;
 
 /// <summary>
-/// What follows when a node hears another life or directory than it knows (Z4): a leader forgets what the peer has acknowledged, and the peer is told.
-/// And what follows when the node is told so itself: it stands aside for as long as the notice is newer than its log.
+/// Checks what happens when a node hears from a different incarnation or directory than it knows (Z4): a leader forgets what the peer has acknowledged, and the
+/// peer is notified. It also checks what happens when the node itself receives such a notice: it stops acting as a member for as long as the notice is newer
+/// than its log.
 /// </summary>
 internal sealed class StandingChecker(RaftNode raft, RaftOptions options)
 {
@@ -22,11 +23,11 @@ internal sealed class StandingChecker(RaftNode raft, RaftOptions options)
     private Before _before;
     private LogPosition _excludedAt;
 
-    /// <summary>The standing is a peer's word, which the log does not bear out.</summary>
+    /// <summary>Whether the node considers itself removed or replaced only because of a peer's notice, which its log does not confirm.</summary>
     private bool IsExcluded => raft.Standing is DirectoryStanding.Removed or DirectoryStanding.Replaced && !raft.Membership.WasRemoved(raft.Id)
         && raft.Membership.IdentityOf(raft.Id) is var known && (known.IsNone || known == raft.Identity);
 
-    /// <summary>Whether a frame comes from the directory and the life that the node has heard last, and that its log names.</summary>
+    /// <summary>Returns true if a frame comes from the directory and incarnation that the node last heard from, and that its log names.</summary>
     public bool IsFamiliar(NodeId from, in DirectoryStamp sender)
     {
         ref readonly Member member = ref raft.Membership.Named(from);
@@ -46,7 +47,7 @@ internal sealed class StandingChecker(RaftNode raft, RaftOptions options)
         _before = new Before(isRelated, isOlder, isNew, member.Identity, peer, peer is { IsReplaced: true }, raft.IsLeader, raft.Standing);
     }
 
-    /// <summary>After a frame: whether the node has believed what its sender says of itself.</summary>
+    /// <summary>Returns true if the node has accepted the sender's claim about its identity. Call it after the frame has been processed.</summary>
     public bool IsAdmitted(NodeId from, in DirectoryStamp sender) =>
         sender.Directory.IsNone || (_before.IsRelated && !_before.IsOlder && WasHeardLast(from, sender));
 
@@ -108,7 +109,9 @@ internal sealed class StandingChecker(RaftNode raft, RaftOptions options)
         if (!isRight) throw new ViolationException($"IDN {raft.Id} was {_before.Standing}, and is {raft.Standing} and {raft.Role} after {notice}");
     }
 
-    /// <summary>The leader finds anew where the logs agree. After a frame that it has refused, only answers to later rounds may tell it.</summary>
+    /// <summary>
+    /// Checks that the leader determines again where its log and the peer's agree. After a frame that it rejected, it may use only responses to later rounds.
+    /// </summary>
     private void JudgeForgetting(in Heard heard, bool isRead)
     {
         if (_before.Peer is not { } peer || !raft.IsLeader || (isRead && heard.IsOfFollower && heard.Kind != MessageKind.HeartbeatResponse)) return;
@@ -127,7 +130,10 @@ internal sealed class StandingChecker(RaftNode raft, RaftOptions options)
 
     private static bool Tells(List<NodeEvent> told, MembershipStage stage) => told.Exists(happened => (happened as MembershipEvent)?.Stage == stage);
 
-    /// <summary>What the node knew before a frame. The sender's life is older than a known one, or new: first heard of, and none before the last one.</summary>
+    /// <summary>
+    /// What the node knew before a frame. <c>IsOlder</c> means that the sender's incarnation is older than a known one. <c>IsNew</c> means that it is heard for
+    /// the first time, and does not precede the last one heard.
+    /// </summary>
     private readonly record struct Before(
         bool IsRelated, bool IsOlder, bool IsNew, NodeIdentity Known, PeerProgress? Peer, bool WasReplaced, bool WasLeader, DirectoryStanding Standing);
 }

@@ -6,8 +6,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Invariants.Administration;
 
 /// <summary>
-/// A stop waits for its clients, its successor and its disk, unless their limits are over. A leader hands over if a voter is running. How long the whole stop
-/// takes is judged at its end.
+/// Checks that a shutdown waits for the node's clients, its successor and its disk, unless their time limits have expired. A leader must hand over leadership
+/// if a voter is running. The total duration of the shutdown is checked at its end.
 /// </summary>
 internal sealed class StopChecker(Node node, StopLimits limits, IStopView view)
 {
@@ -17,8 +17,8 @@ internal sealed class StopChecker(Node node, StopLimits limits, IStopView view)
     private NodeId _successor;
     private bool _isHandedOver;
 
-    /// <summary>Has the stop take a step, and judges it.</summary>
-    /// <returns>Whether the stop is over.</returns>
+    /// <summary>Runs one step of the shutdown, and checks it.</summary>
+    /// <returns>True if the shutdown is complete.</returns>
     public bool Judge(Func<TimeSpan, bool> step, TimeSpan now)
     {
         _began ??= now;

@@ -11,21 +11,28 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>
-/// Administrators whose rights change give orders at every node that admits them, and no leader obeys one whose withdrawal was acknowledged before (A1). Unless
-/// logins have been turned off, a directory that has required them always does, also after a loss (A2, A3).
+/// Makes administrators whose permissions change submit admin requests at every node that admits them. No leader may obey a user whose loss of the permission
+/// was acknowledged earlier (A1). Unless authentication has been turned off, a directory that has required it must always require it, even after a data loss
+/// (A2, A3).
 /// </summary>
 internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
 {
     private readonly List<Given> _open = [];
 
-    /// <summary>In place of the file of each directory's identity, so that no disk does more in a run with logins.</summary>
+    /// <summary>
+    /// The authentication rule that each directory remembers. It stands in for the directory's identity file, so that authentication causes no additional disk
+    /// operations in a run.
+    /// </summary>
     private readonly Dictionary<NodeIdentity, LoginRule> _remembered = [];
 
     private bool WereLoginsTurnedOff => world.Branches.All.Any(static branch => branch.Access.WasEverDisabled);
 
     public LoginRule RememberedBy(NodeIdentity directory) => _remembered.GetValueOrDefault(directory);
 
-    /// <summary>A client has been told of a change of users or roles. The order is one that changes nothing: the leader is to lead.</summary>
+    /// <summary>
+    /// Submits admin requests after a client's change of users or roles has been acknowledged. The requests change nothing, because they transfer leadership to
+    /// the current leader.
+    /// </summary>
     public void OnAcknowledged(CommittedStates branch, long index)
     {
         if (world.IsSettled || branch != world.States || world.LeaderOr(-1) is not (>= 0 and var leader)) return;
@@ -44,7 +51,7 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
         }
     }
 
-    /// <summary>After each event at a node.</summary>
+    /// <summary>Checks the finished admin requests and the node's authentication state after each event at a node.</summary>
     public void Look(SimulatedNode node, bool isPass)
     {
         for (int i = _open.Count - 1; i >= 0; i--)
@@ -61,7 +68,9 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
             throw new ViolationException($"AUTH {node.Id} required authentication, but now lets anyone in");
     }
 
-    /// <summary>At peace: what keeps logins from being on again; empty: nothing.</summary>
+    /// <summary>
+    /// Returns a description of the failure if authentication should be enabled again but is not, or an empty string. Call it after the faults have ended.
+    /// </summary>
     public string FindOpen() =>
         !world.States.Access.IsEnabled && !WereLoginsTurnedOff && world.LeaderOr(-1) is >= 0 and var leader && world.Nodes[leader].Node!.Raft.Logins.IsRequired
             ? "AUTH the leader knows that authentication was enabled, but its log leaves it disabled"

@@ -8,13 +8,15 @@ using DEngine.Simulation.Workload;
 
 namespace DEngine.Simulation.Invariants.Answers;
 
-/// <summary>The check above the loop admits to reads, writes, services and administration exactly those whom the model allows.</summary>
+/// <summary>
+/// Checks that the authorization outside the event loop admits exactly the callers that the model allows, for reads, writes, services and administration.
+/// </summary>
 internal static class AdmissionChecker
 {
     private static readonly string[] Callers = ["root", "user", "stranger"];
     private static readonly ServiceAccess[] Kinds = [ServiceAccess.Commands, ServiceAccess.Queries, ServiceAccess.Events, ServiceAccess.Inspect];
 
-    /// <summary>After each change of users or roles.</summary>
+    /// <summary>Compares the engine's decisions with the model's. Call it after each change of users or roles.</summary>
     public static void Judge(AccessState rights, AccessModel model)
     {
         foreach (string user in Callers)
@@ -48,7 +50,7 @@ internal static class AdmissionChecker
     }
 }
 
-/// <summary>A caller as a certificate names it.</summary>
+/// <summary>A caller that is identified by name, as a certificate identifies it.</summary>
 internal sealed class NamedCaller(string name) : ICaller
 {
     public CallerMark MarkIn(AccessState rights) => rights.FindUser(name) is { } user ? new(CallerKind.User, user.Login) : default;

@@ -4,12 +4,13 @@ using DEngine.Simulation.Checking.Histories;
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>
-/// The clients' history as one branch of the committed log must explain it. An operation that was answered from another branch has an unknown outcome there:
-/// a late copy of its request may have been applied. Every other answer stands, whether it came before the loss or after it.
+/// Derives, for each branch of the committed log, the client history that the branch must explain. An operation whose response came from another branch has an
+/// unknown outcome on this one, because a delayed copy of its request may have been applied. Every other response remains valid, whether it came before or
+/// after the data loss.
 /// </summary>
 internal sealed class BranchHistories(HistoryRecorder history, CommittedBranches branches)
 {
-    /// <summary>Above the numbers of clients and threads.</summary>
+    /// <summary>The first process ID for repeated writes, which is above the IDs of clients and threads.</summary>
     private const long FirstProcess = 1_000_000;
 
     private readonly Dictionary<int, (HistoryEvent Invoke, LogPosition Source)> _answers = [];
@@ -17,10 +18,16 @@ internal sealed class BranchHistories(HistoryRecorder history, CommittedBranches
 
     public IEnumerable<History> All => branches.HasForked ? branches.All.Select(Of) : [history.ToHistory()];
 
-    /// <summary>The next event completes the operation of a process, from the state after an entry.</summary>
+    /// <summary>
+    /// Records that the next event completes the operation of <paramref name="process"/>, with a response from the state after the entry at
+    /// <paramref name="source"/>.
+    /// </summary>
     public void BeforeAnswer(long process, LogPosition source) => _answers[history.Events.Count] = (history.InvokeOf(process), source);
 
-    /// <summary>A write is sent under a number that an entry has used. It is refused wherever that entry is, and only there.</summary>
+    /// <summary>
+    /// Records a write that is sent with a sequence number that an entry has already used. It is rejected on every branch that contains that entry, and only on
+    /// those.
+    /// </summary>
     public void OnRepeated(string key, string value, LogPosition used, TimeSpan now) => _repeated.Add((
         new HistoryEvent(
             FirstProcess + _repeated.Count, HistoryEventType.Invoke, HistoryFunction.Write, key, HistoryValue.From(value), default, (long)now.TotalNanoseconds),
@@ -28,7 +35,7 @@ internal sealed class BranchHistories(HistoryRecorder history, CommittedBranches
 
     private History Of(CommittedStates branch)
     {
-        // What clients are told after a branch was given up says nothing of it.
+        // Responses that clients receive after a branch was discarded say nothing about that branch.
         int count = branch == branches.Current ? history.Events.Count : _answers
             .Where(answer => branch.Contains(answer.Value.Source) && !branches.Current.Contains(answer.Value.Source))
             .Select(answer => answer.Key + 1).DefaultIfEmpty().Max();
@@ -43,7 +50,7 @@ internal sealed class BranchHistories(HistoryRecorder history, CommittedBranches
             events[at] = answer.Invoke with { Type = type, TimeNanoseconds = events[at].TimeNanoseconds };
         }
 
-        // The end may have come between an invoke and the answer that has rewritten it.
+        // The branch's history may end between an invocation and the response that rewrote it.
         foreach ((int at, (HistoryEvent invoke, _)) in _answers)
         {
             if (at >= count && invokes.TryGetValue(invoke.Process, out int last) && events[last].TimeNanoseconds == invoke.TimeNanoseconds

@@ -7,8 +7,9 @@ using DEngine.Simulation.Model;
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>
-/// Compares what clients are told about their commands with the committed log: an answer names the entry that it is from, and that entry must be the command;
-/// what was told to have failed must never be applied. Notices at once what a history shows only when a client reads the key later.
+/// Compares what clients are told about their commands with the committed log. A response names the entry that it came from, and that entry must be the
+/// command. A command that was reported as failed must never be applied. This detects immediately what a history would reveal only when a client later reads
+/// the key.
 /// </summary>
 internal sealed class CommandBooks(CommittedBranches branches)
 {
@@ -18,11 +19,11 @@ internal sealed class CommandBooks(CommittedBranches branches)
     /// <summary>Checks single attempts, while this class checks the final outcome of an operation.</summary>
     public RejectionChecker Rejections { get; } = new();
 
-    /// <summary>A client was told that its command has been applied.</summary>
-    /// <param name="client">Whose, for people.</param>
-    /// <param name="command">The bytes.</param>
-    /// <param name="index">Of the entry that the answer names.</param>
-    /// <returns>The branch that the answer is from.</returns>
+    /// <summary>Checks a response that tells a client that its command was applied.</summary>
+    /// <param name="client">The client's name, for error messages.</param>
+    /// <param name="command">The encoded command.</param>
+    /// <param name="index">The index of the entry that the response names.</param>
+    /// <returns>The branch that the response came from.</returns>
     public CommittedStates OnApplied(string client, ReadOnlyMemory<byte> command, long index)
     {
         bool HasCommand(CommittedStates branch) =>
@@ -34,7 +35,7 @@ internal sealed class CommandBooks(CommittedBranches branches)
         throw new ViolationException($"CMD {client} has an answer from entry {index}, which is not its command");
     }
 
-    /// <summary>A client has the reply of an entry.</summary>
+    /// <summary>Checks that the reply which a client received for an entry matches the model's.</summary>
     public static void JudgeReply(CommittedStates states, string client, ReadOnlySpan<byte> reply, long index)
     {
         ModelOutcome expected = states.At(index).Outcome;
@@ -42,15 +43,15 @@ internal sealed class CommandBooks(CommittedBranches branches)
             throw new ViolationException($"STORE {client} has the reply {Convert.ToHexString(reply)} of entry {index}; the model says {expected}");
     }
 
-    /// <summary>What the command at an index has found under a key; null: nothing.</summary>
+    /// <summary>Returns the value that the command at <paramref name="index"/> found under a key, or null if the key did not exist.</summary>
     public static string? FoundBy(CommittedStates states, long index, string key) =>
         states.At(index - 1).Records.TryGetValue(StoreModel.Text(Encoding.UTF8.GetBytes(key)), out ModelRecord? found)
             ? Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(found.Value))
             : null;
 
-    /// <summary>A client was told that its command has certainly not been applied.</summary>
-    /// <param name="client">Whose, for people.</param>
-    /// <param name="command">The bytes; no other command of this run has the same.</param>
+    /// <summary>Records that a client was told that its command has definitely not been applied.</summary>
+    /// <param name="client">The client's name, for error messages.</param>
+    /// <param name="command">The encoded command, which must be unique within the run.</param>
     public void OnFailed(string client, ReadOnlySpan<byte> command)
     {
         uint name = Crc32C.Compute(command);
@@ -58,7 +59,7 @@ internal sealed class CommandBooks(CommittedBranches branches)
         if (_committed.TryGetValue(name, out long index)) Judge(client, index);
     }
 
-    /// <summary>An entry has been committed.</summary>
+    /// <summary>Records a committed entry, and checks it against the commands that were reported as failed.</summary>
     public void OnCommitted(in Entry entry)
     {
         if (!TryReadCommand(entry, out ReadOnlySpan<byte> command)) return;
@@ -67,14 +68,16 @@ internal sealed class CommandBooks(CommittedBranches branches)
         if (_failed.TryGetValue(name, out string? client)) Judge(client, entry.Index);
     }
 
-    /// <summary>The cluster goes on on another branch: only what is committed there has been applied.</summary>
+    /// <summary>Rebuilds the index of commands when the cluster continues on another branch. Only what is committed on that branch counts as applied.</summary>
     public void OnForked()
     {
         _committed.Clear();
         for (long index = 1; index <= branches.Current.LastIndex; index++) OnCommitted(branches.Current.EntryAt(index));
     }
 
-    /// <summary>A committed command may have been refused by its session when its turn came: then it did fail.</summary>
+    /// <summary>
+    /// Checks a committed command that was reported as failed. The report is correct if the command's session rejected it when it was applied.
+    /// </summary>
     private void Judge(string client, long index)
     {
         if (branches.Current.At(index).Outcome.Status == ModelOutcome.Applied)

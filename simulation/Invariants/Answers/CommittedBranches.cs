@@ -7,36 +7,36 @@ using DEngine.Simulation.Plans;
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>
-/// All that was ever committed. It is one log, until a cluster goes on without committed entries: then a new branch begins behind what has survived. A node
-/// that was away may still be on an old one, and is judged by that.
+/// Holds everything that was ever committed. This is a single log until a cluster continues without some committed entries, and a new branch then begins after
+/// the surviving entries. A node that was unreachable may still be on an old branch, and is checked against that branch.
 /// </summary>
 internal sealed class CommittedBranches(RunPlan plan, RunContents contents)
 {
     private readonly List<CommittedStates> _givenUp = [];
     private readonly Dictionary<ulong, LogPosition> _sessions = [];
 
-    /// <summary>Told when another branch has become the current one.</summary>
+    /// <summary>Called when another branch has become the current one.</summary>
     public Action? Forked { get; init; }
 
-    /// <summary>The one on which the cluster goes on.</summary>
+    /// <summary>The branch on which the cluster continues.</summary>
     public CommittedStates Current { get; private set; } = new(plan, contents);
 
-    /// <summary>The current one first, then those that were given up, newest first.</summary>
+    /// <summary>All branches: the current one first, and then the discarded ones, newest first.</summary>
     public IEnumerable<CommittedStates> All => _givenUp.Prepend(Current);
 
     public bool HasForked => _givenUp.Count > 0;
 
-    /// <summary>The first that has the entry; the current one if none has.</summary>
+    /// <summary>Returns the first branch that contains the entry, or the current branch if none does.</summary>
     public CommittedStates Of(LogPosition position) =>
         !HasForked || Current.Contains(position) ? Current : _givenUp.Find(branch => branch.Contains(position)) ?? Current;
 
-    /// <summary>The one that has what a node holds to be committed.</summary>
+    /// <summary>Returns the branch that contains what a node considers committed.</summary>
     public CommittedStates Of(RaftNode raft) =>
         HasForked && raft.Log.TryTermAt(raft.CommitIndex, out long term) ? Of(new LogPosition(term, raft.CommitIndex)) : Current;
 
     public bool Contains(LogPosition position) => Of(position).Contains(position);
 
-    /// <summary>The cluster goes on from so many entries of a branch.</summary>
+    /// <summary>Starts a new current branch with the first <paramref name="count"/> entries of <paramref name="from"/>.</summary>
     public void Fork(CommittedStates from, long count)
     {
         _givenUp.Insert(0, Current);
@@ -44,7 +44,9 @@ internal sealed class CommittedBranches(RunPlan plan, RunContents contents)
         Forked?.Invoke();
     }
 
-    /// <summary>The branch on which a leader that was given up goes on from so many entries of a branch.</summary>
+    /// <summary>
+    /// Returns the side branch on which a leader whose log was discarded continues after the first <paramref name="count"/> entries of <paramref name="from"/>.
+    /// </summary>
     public CommittedStates Aside(CommittedStates from, long count)
     {
         if (from != Current && from.LastIndex == count) return from;
@@ -52,7 +54,10 @@ internal sealed class CommittedBranches(RunPlan plan, RunContents contents)
         return _givenUp[0];
     }
 
-    /// <summary>No two branches give a session the same identity: a client of the one would be answered for a client of the other (X5).</summary>
+    /// <summary>
+    /// Adds a committed entry to a branch. It also checks that no two branches give a session the same ID, because a client of one branch would then get the
+    /// responses for a client of the other (X5).
+    /// </summary>
     public void Add(CommittedStates branch, in Entry entry)
     {
         branch.OnCommitted(entry);

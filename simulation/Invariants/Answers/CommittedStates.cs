@@ -17,7 +17,7 @@ using DEngine.Simulation.Workload;
 
 namespace DEngine.Simulation.Invariants.Answers;
 
-/// <summary>What the model says after an entry.</summary>
+/// <summary>The model's state after an entry.</summary>
 internal sealed record CommittedState(ModelOutcome Outcome, ModelState Store, int Sessions)
 {
     public ImmutableSortedDictionary<string, ModelRecord> Records => Store.Records;
@@ -34,7 +34,7 @@ internal sealed record CommittedState(ModelOutcome Outcome, ModelState Store, in
         ? null
         : new(StoreModel.Text(record.Key.Span), StoreModel.Text(record.Value.Span), record.CreateRevision, record.ModifyRevision, record.Version, record.Lease);
 
-    /// <summary>The first difference between a scan and this state; null: there is none.</summary>
+    /// <summary>Returns the first difference between a scan's result and this state, or null if there is none.</summary>
     public string? FindDifference(string prefix, IReadOnlyList<KeyValueRecord> found)
     {
         int count = 0;
@@ -49,8 +49,8 @@ internal sealed record CommittedState(ModelOutcome Outcome, ModelState Store, in
 }
 
 /// <summary>
-/// What the committed log makes of an empty store, by the model: every state that there ever was. The engine's applier gets the same entries and is compared,
-/// for most statuses and replies reach no client.
+/// Applies the committed log to an empty model store, and keeps every resulting state. The engine's applier gets the same entries and is compared with the
+/// model, because most statuses and replies never reach a client.
 /// </summary>
 internal sealed class CommittedStates
 {
@@ -80,13 +80,13 @@ internal sealed class CommittedStates
         _states.Add(new CommittedState(new(ModelOutcome.Applied, []), _records.State, 0));
     }
 
-    /// <summary>The last entry that is known to be committed.</summary>
+    /// <summary>The index of the last entry that is known to be committed.</summary>
     public long LastIndex => _entries.Count;
 
-    /// <summary>Users and roles behind the last entry.</summary>
+    /// <summary>The users and roles after the last entry.</summary>
     public AccessModel Access => _records.Access;
 
-    /// <summary>Of its entries, from index 1 on.</summary>
+    /// <summary>The positions of the entries, starting at index 1.</summary>
     public List<LogPosition> Positions { get; } = [];
 
     public LogPosition Last => PositionAt(LastIndex);
@@ -95,17 +95,17 @@ internal sealed class CommittedStates
 
     public bool Contains(LogPosition position) => position.Index <= LastIndex && PositionAt(position.Index) == position;
 
-    /// <summary>Another one that has its first entries.</summary>
+    /// <summary>Returns a new instance that has the first <paramref name="count"/> entries of this one.</summary>
     public CommittedStates Prefix(long count)
     {
-        // They have been counted once.
+        // These entries have already been counted, so replay them with separate counters.
         var prefix = new CommittedStates(_plan, new RunContents());
         foreach (Entry entry in _entries.Take((int)count)) prefix.OnCommitted(entry);
         prefix._contents = _contents;
         return prefix;
     }
 
-    /// <summary>The next entry has been committed.</summary>
+    /// <summary>Applies the next committed entry to the model and to the engine's applier, and compares the results.</summary>
     public void OnCommitted(in Entry entry)
     {
         ApplyStatus status = _applier.Apply(entry, out ReadOnlySpan<byte> reply);
@@ -145,7 +145,7 @@ internal sealed class CommittedStates
     /// <summary>The state after the entry at an index, from 0 to <see cref="LastIndex"/>.</summary>
     public CommittedState At(long index) => _states[(int)index];
 
-    /// <summary>At the end of a run: see <see cref="EncodingJudge"/>.</summary>
+    /// <summary>Checks the snapshot encoding at the end of a run. See <see cref="EncodingJudge"/>.</summary>
     public void JudgeEncoding()
     {
         if (LastIndex == 0) return;
@@ -164,7 +164,9 @@ internal sealed class CommittedStates
         else if (status == ApplyStatus.Applied) _contents.Reach(Quantity.SessionCommands, (long)(envelope.Sequence - envelope.AcknowledgedBelow) + 1);
     }
 
-    /// <summary>No reply shows which leases have ended, or what the leader has compacted.</summary>
+    /// <summary>
+    /// Compares the store's header and counts with the model, because no reply shows which leases have ended or what the leader has compacted.
+    /// </summary>
     private void JudgeHeader()
     {
         (StoreEngine engine, ModelState state) = (((IStore)_store.Store).Engine, _records.State);
@@ -181,7 +183,7 @@ internal sealed class CommittedStates
         _levels = levels;
     }
 
-    /// <summary>A digest that is remembered is what it was, and the newest and the spaced ones are remembered (S2).</summary>
+    /// <summary>Checks that every remembered digest is unchanged, and that the newest digests and the periodically spaced ones are remembered (S2).</summary>
     private void JudgeDigests()
     {
         for (int index = 1; index <= LastIndex; index++)
@@ -192,7 +194,7 @@ internal sealed class CommittedStates
         }
     }
 
-    /// <summary>Each page has as many records as its two limits allow, and at least one.</summary>
+    /// <summary>Checks that each page of a scan has as many records as its two limits allow, and at least one.</summary>
     private void JudgePages(int limit, long bytesMax)
     {
         _applier.Publish();

@@ -3,14 +3,15 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>
-/// What clients know about counters: each addition counts one up and says what the count is then, so every count is given once, none is below what was
-/// known when the addition began, and none is above what has been asked for. An addition that was applied twice is one too many.
+/// Checks what clients are told about counters. Each addition increments a counter and returns the new count. So every count is returned only once, none is
+/// below what was known when the addition began, and none is above the number of additions requested. An addition that was applied twice makes the count too
+/// high.
 /// </summary>
 internal sealed class CounterBooks
 {
     private readonly SortedDictionary<string, Book> _books = new(StringComparer.Ordinal);
 
-    /// <summary>An addition or a read begins; gives the lowest count that it may be told.</summary>
+    /// <summary>Records the start of an addition or a read, and returns the lowest value that the counter can have at that point.</summary>
     public long OnBegun(string key, bool adds)
     {
         Book book = BookOf(key);
@@ -18,15 +19,15 @@ internal sealed class CounterBooks
         return Math.Max(book.Known, book.Acknowledged);
     }
 
-    /// <summary>An addition certainly did not happen.</summary>
+    /// <summary>Records that an addition definitely did not happen.</summary>
     public void OnFailed(string key) => BookOf(key).Failed++;
 
-    /// <summary>An addition was answered.</summary>
-    /// <param name="client">Whose, for people.</param>
+    /// <summary>Checks the response to an addition.</summary>
+    /// <param name="client">The client's name, for error messages.</param>
     /// <param name="key">The counter.</param>
-    /// <param name="floor">What <see cref="OnBegun"/> gave.</param>
-    /// <param name="count">The answer.</param>
-    /// <param name="source">The entry that gave it.</param>
+    /// <param name="floor">The value that <see cref="OnBegun"/> returned.</param>
+    /// <param name="count">The count in the response.</param>
+    /// <param name="source">The entry that produced the response.</param>
     public void OnAdded(string client, string key, long floor, long count, LogPosition source = default)
     {
         Book book = BookOf(key);
@@ -35,7 +36,7 @@ internal sealed class CounterBooks
         OnRead(client, key, floor, count, source);
     }
 
-    /// <summary>A linearizable or lease read of a counter was answered.</summary>
+    /// <summary>Checks the response to a linearizable or lease read of a counter.</summary>
     public void OnRead(string client, string key, long floor, long count, LogPosition source = default)
     {
         Book book = BookOf(key);
@@ -45,7 +46,7 @@ internal sealed class CounterBooks
         book.Told.Add((count, source));
     }
 
-    /// <summary>The cluster goes on on another branch: what clients were told from entries that it lacks binds no more.</summary>
+    /// <summary>Forgets the responses that came from entries which the new current branch lacks, because they no longer constrain anything.</summary>
     public void OnForked(CommittedStates current)
     {
         foreach (Book book in _books.Values)
@@ -56,8 +57,8 @@ internal sealed class CounterBooks
         }
     }
 
-    /// <summary>The end: what is left in the store.</summary>
-    /// <param name="read">Gives the count of a key.</param>
+    /// <summary>Checks the final counts in the store at the end of a run.</summary>
+    /// <param name="read">Returns the count of a key.</param>
     public void JudgeEnd(Func<string, long> read)
     {
         foreach ((string key, Book book) in _books)

@@ -4,9 +4,9 @@ using DEngine.Simulation.World;
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>
-/// Judges what holders believe. No two believe in the lock at once, its fencing numbers rise, and a holder is told before the model has lost its lease. A holder
-/// whose key was deleted is told within its time to live, whatever its node does with watches. The promise ends with an accepted loss, and with clocks that
-/// run ahead by a tenth of the time to live.
+/// Checks what lock holders believe. No two processes may believe that they hold the lock at the same time, fencing numbers must increase, and a holder must be
+/// notified before its lease has ended in the model. A holder whose key was deleted must be notified within its time to live, whatever its node does with
+/// watches. These guarantees end with an accepted data loss, or when clocks run ahead by a tenth of the time to live.
 /// </summary>
 internal sealed class HolderChecker(SimulatedWorld world)
 {
@@ -30,7 +30,7 @@ internal sealed class HolderChecker(SimulatedWorld world)
 
     public void OnDisbelieves(string holder) => _believers.RemoveAll(believer => believer.Holder == holder);
 
-    /// <summary>Entries may have been committed.</summary>
+    /// <summary>Checks the holders against the latest committed state. Call it whenever entries may have been committed.</summary>
     public void Look()
     {
         foreach (Believer believer in _believers)
@@ -43,7 +43,7 @@ internal sealed class HolderChecker(SimulatedWorld world)
         }
     }
 
-    /// <summary>Its key has been deleted while its lease lives, which no holder can know at once.</summary>
+    /// <summary>Returns true if the holder's key was deleted while its lease is still alive, which no holder can know immediately.</summary>
     private bool IsDeposed(Believer believer) => !HasKey(believer) && HasLease(believer);
 
     private bool HasKey(Believer believer) => world.States.At(world.States.LastIndex).Records.ContainsKey(believer.Key);

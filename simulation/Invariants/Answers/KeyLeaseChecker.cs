@@ -5,8 +5,9 @@ using DEngine.Simulation.World;
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>
-/// Judges leases of keys on true time. A lease lives for its time from when its last acknowledged renewal was sent, less what clocks have run ahead. A lock that
-/// rests on leases has one holder at a time, and its fencing numbers rise. An accepted loss may take renewals along, so it ends both promises.
+/// Checks key leases against true time. A lease must live for its time to live from when its last acknowledged renewal was sent, minus the amount by which
+/// clocks have run ahead. A lock that is based on leases has one holder at a time, and its fencing numbers increase. An accepted data loss may discard
+/// renewals, so it ends both guarantees.
 /// </summary>
 internal sealed class KeyLeaseChecker(SimulatedWorld world)
 {
@@ -15,7 +16,7 @@ internal sealed class KeyLeaseChecker(SimulatedWorld world)
     private long _fencing;
     private long _looked;
 
-    /// <summary>Entries may have been committed.</summary>
+    /// <summary>Checks the leases that newly committed entries have expired. Call it whenever entries may have been committed.</summary>
     public void Look()
     {
         while (_looked < world.States.LastIndex)
@@ -31,14 +32,14 @@ internal sealed class KeyLeaseChecker(SimulatedWorld world)
         Judge(lease);
     }
 
-    /// <summary>A client knows that a grant or renewal has been applied.</summary>
+    /// <summary>Records that a client has learned that a grant or renewal was applied.</summary>
     public void OnRenewed(ModelLease lease, TimeSpan sentAt)
     {
         if (sentAt >= _renewedAt.GetValueOrDefault((lease.Id, lease.Granted))) _renewedAt[(lease.Id, lease.Granted)] = sentAt;
         Judge(lease);
     }
 
-    /// <summary>A client is told that its key is the oldest. It holds the lock for as long as it can count on its lease.</summary>
+    /// <summary>Records that a client was told that its key is the oldest. The client holds the lock for as long as it can rely on its lease.</summary>
     public void OnLocked(int client, ModelLease lease, long fencing)
     {
         if (world.Branches.HasForked || !IsPromised(lease, world.Queue.Now)) return;
@@ -49,7 +50,7 @@ internal sealed class KeyLeaseChecker(SimulatedWorld world)
         world.Contents.Add(Quantity.HeldLocks);
     }
 
-    /// <summary>A client stops relying on the lock, before it tells the cluster.</summary>
+    /// <summary>Records that a client stops relying on the lock, before it notifies the cluster.</summary>
     public void OnUnlocking(int client)
     {
         if (_holder?.Client == client) _holder = null;

@@ -7,16 +7,16 @@ using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.Invariants.Answers;
 
-/// <summary>The committed data never outgrows the budget that all nodes have, and a full store can still be emptied (S5).</summary>
+/// <summary>Checks that the committed data never exceeds the memory budget that all nodes have, and that a full store can still be emptied (S5).</summary>
 internal static class MemoryChecker
 {
-    /// <summary>By the formula that the manual gives. From feature level 0.3 on, values in pages do not count.</summary>
+    /// <summary>Checks the size of a committed state, using the formula in the manual. From feature level 0.3 on, values in pages do not count.</summary>
     public static void OnCommitted(ModelState state, MemoryBudget? budget, bool hasPages = false)
     {
         if (budget is null) return;
 
-        // The leader's marker and its lease live for a moment beside the budget, which must not keep a full disk from being freed.
-        // Counters are written by a command of the simulator's own, which a leader cannot size.
+        // The leader's revision marker and its lease exist briefly outside the budget, so that the budget cannot prevent a full disk from being freed. Counters
+        // are written by a simulator-specific command, whose size a leader cannot determine.
         var keys = state.Records.Values.Where(static record => record.Key != RevisionMarker.Name && !WorkloadPlan.IsCounter(record.Key)).ToList();
         long bytes = (256L * (state.Leases.Count - (state.Records.ContainsKey(RevisionMarker.Name) ? 1 : 0)))
             + keys.Sum(record => 176L + record.Key.Length + (hasPages ? 0 : record.Value.Length) + (record.Lease == 0 ? 0 : 240 + (2 * record.Key.Length)));

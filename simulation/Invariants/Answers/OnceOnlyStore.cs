@@ -14,25 +14,26 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>
-/// A node's store, watched: every value that clients write, every text that they append, every addition's name and every transaction is unique, so one that
-/// is applied a second time is seen at once. Compare-and-swaps that do not swap and deletions may repeat unnoticed, and are not judged.
+/// Wraps a node's store to detect commands that are applied twice. Every value that clients write, every text that they append, every addition's name and every
+/// transaction is unique, so a second application is detected immediately. Failed compare-and-swaps and deletions may be repeated unnoticed, and are not
+/// checked.
 /// </summary>
 internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? pages = null) : IStateMachine, IStoreHolder
 {
     private HashSet<ulong> _applied = [];
     private bool _isToGoWrong;
 
-    /// <summary>Told where a pass has come to.</summary>
+    /// <summary>Called with each point that a pass reaches.</summary>
     public Action<PassPoint>? Reached { get; set; }
 
-    /// <summary>Counts the captures and restores that are begun from now on.</summary>
+    /// <summary>Counts the open captures and restores that begin after it is set.</summary>
     public Holdings Holdings { get; set; } = new(node);
 
     public WorkloadStore Inner { get; } = new(fill, pages);
 
     IStore IStoreHolder.Store => Inner.Store;
 
-    /// <summary>Whether the state shows that a command has had another effect, here or where its snapshot was written.</summary>
+    /// <summary>Whether the state shows that a command had a different effect, on this node or on the one that wrote its snapshot.</summary>
     public bool HasGoneWrong => WrongEffect.IsIn(Inner.View());
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
@@ -56,7 +57,7 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? 
         Reached?.Invoke(PassPoint.Answer);
     }
 
-    /// <summary>The next command has another effect here than elsewhere.</summary>
+    /// <summary>Makes the next command have a different effect on this node than on the others.</summary>
     public void GoWrong() => _isToGoWrong = true;
 
     public IStateCapture Capture() => CaptureFor(new CapturePurpose.Backup());
@@ -90,7 +91,10 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? 
         if (!_applied.Add(Fingerprint(value))) throw new ViolationException($"XO {node} applied a write a second time, at index {index}");
     }
 
-    /// <summary>Two checksums of one polynomial would differ by a constant only, and all their words fall into one bucket.</summary>
+    /// <summary>
+    /// Returns a 64-bit hash of a value. Two checksums with the same polynomial would not do: they differ only by a constant, so all the combined values would
+    /// fall into one hash bucket.
+    /// </summary>
     private static ulong Fingerprint(ReadOnlySpan<byte> value)
     {
         var hash = new TraceHash();
@@ -102,7 +106,7 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? 
         return hash.Value;
     }
 
-    /// <summary>What has been applied is part of the state: the first piece of its snapshots.</summary>
+    /// <summary>A capture that writes the set of applied commands as the first piece of the snapshot, because that set is part of the state.</summary>
     private sealed class WatchedCapture(HashSet<ulong> applied, IStateCapture inner, Holdings holdings) : IStateCapture
     {
         private ulong[]? _applied = [.. applied];

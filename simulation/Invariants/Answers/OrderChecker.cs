@@ -9,8 +9,9 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>
-/// Judges what operators are told, and by what right a leader changes the members. An order that is done was true of committed members while it lasted; one
-/// that is over has no effect later, unless its outcome was unknown; one that has changed nothing never does (Z12). A removed node stays out (Z13).
+/// Checks what operators are told, and whether a leader's membership changes are justified. If an admin request is reported as done, that was true of a
+/// committed membership while the request was pending. A finished request has no later effect, unless its outcome was unknown, and a request that is reported
+/// to have changed nothing never takes effect (Z12). A removed node stays removed (Z13).
 /// </summary>
 internal sealed class OrderChecker(SimulatedWorld world, RunPlan plan)
 {
@@ -18,13 +19,13 @@ internal sealed class OrderChecker(SimulatedWorld world, RunPlan plan)
     private readonly List<MemberOrder> _uncertain = [];
     private readonly Dictionary<NodeId, TimeSpan> _firstAddedAt = [];
 
-    /// <summary>A process that was given an order still runs, and has not ended it.</summary>
+    /// <summary>Whether a process that received an admin request is still running and has not finished it.</summary>
     public bool IsAnyPending => _open.Exists(given => given.Node.Life == given.Life);
 
     public void OnGiven(SimulatedNode node, MemberOrder order, PendingOrder pending) =>
         _open.Add(new Given(node, order, pending, world.Checker.CommittedMemberships.Count(), node.IsEstranged));
 
-    /// <summary>After each event at a node.</summary>
+    /// <summary>Checks the admin requests that have finished. Call it after each event at a node.</summary>
     public void Look(SimulatedNode node)
     {
         for (int i = _open.Count - 1; i >= 0; i--)
@@ -37,7 +38,7 @@ internal sealed class OrderChecker(SimulatedWorld world, RunPlan plan)
         }
     }
 
-    /// <summary>A leader has appended a membership change to its log in the given term.</summary>
+    /// <summary>Checks a membership change that a leader has appended to its log in the given term.</summary>
     public void OnProposed(SimulatedNode leader, long term, ChangeProposed proposed)
     {
         if (proposed.Order is { Kind: not OrderKind.JoinSelf } order && !_uncertain.Contains(order))
@@ -64,7 +65,7 @@ internal sealed class OrderChecker(SimulatedWorld world, RunPlan plan)
         wanted |= plan.AttributesOf(position);
         Member? before = proposed.Before.Find(change.Node);
 
-        // No other node can try the address of a lone voter.
+        // No other node can verify the address of the only voter.
         if (change.Address is { } address && address != world.Addresses.Of(position) && !proposed.Before.IsAlone(change.Node))
             return $"at {address}, where it is not";
         if (before is null && change.Attributes != wanted) return $"as {change.Attributes}; its file says {wanted}";
@@ -116,7 +117,7 @@ internal sealed class OrderChecker(SimulatedWorld world, RunPlan plan)
 
     private sealed record Given(SimulatedNode Node, MemberOrder Order, PendingOrder Pending, int CommittedBefore, bool IsEstranged)
     {
-        /// <summary>The nodes that have led since it was given.</summary>
+        /// <summary>The nodes that have been the leader since the request was submitted.</summary>
         public HashSet<NodeId> Leaders { get; } = [];
 
         public int Life { get; } = Node.Life;

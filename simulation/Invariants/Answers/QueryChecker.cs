@@ -6,9 +6,9 @@ using DEngine.Simulation.Model;
 
 namespace DEngine.Simulation.Invariants.Answers;
 
-/// <summary>Every answer to a query is the model's at the revision that it names, and says "compacted" only when that is true.</summary>
-/// <param name="states">The branch that the answering node is on.</param>
-/// <param name="who">The reader, for people.</param>
+/// <summary>Checks that every response to a query matches the model at the revision that it names, and reports "compacted" only when that is true.</summary>
+/// <param name="states">The branch that the responding node is on.</param>
+/// <param name="who">The reader's name, for error messages.</param>
 internal sealed class QueryChecker(CommittedStates states, string who)
 {
     /// <summary>The highest revision that any node may have compacted to: a compaction may overtake a read of an older state.</summary>
@@ -17,7 +17,7 @@ internal sealed class QueryChecker(CommittedStates states, string who)
     public static ModelRecord RecordOf(KeyValueEntry entry) =>
         new(ModelState.Text(entry.Key), ModelState.Text(entry.Value), entry.CreateRevision, entry.Revision, entry.Version, entry.Lease);
 
-    /// <summary>A state that has come out of a snapshot has the model's history, leases and quotas.</summary>
+    /// <summary>Checks that a state which was restored from a snapshot has the model's history, leases and quotas.</summary>
     public void JudgeWhole(PublishedRoot root)
     {
         Ask(root, new StoreQuery.Leases(FromId: 0));
@@ -28,7 +28,7 @@ internal sealed class QueryChecker(CommittedStates states, string who)
 
     public void Ask(PublishedRoot root, StoreQuery query) => Judge(query, QueryReader.Answer(root, query));
 
-    /// <summary>However far its node lags, a reader is never told that a revision lies in the future which it has been given.</summary>
+    /// <summary>Checks that a reader is never told that a revision which it has already received lies in the future, however far its node lags.</summary>
     public void AskAtAcknowledged(PublishedRoot root, long revision, ReadConsistency consistency)
     {
         StoreAnswer answer = QueryReader.Answer(root, new StoreQuery.Ranges([new RangeQuery(KeyRange.Key("a"), new() { Revision = revision })]));
@@ -45,8 +45,8 @@ internal sealed class QueryChecker(CommittedStates states, string who)
             $"revision {(state.HasHistory ? state.Revision : state.Index)}, compacted to {state.CompactRevision}: {Expected(query, state)}");
     }
 
-    /// <summary>Reads from history what a transaction has got and replaced.</summary>
-    /// <returns>Null: that is compacted by now.</returns>
+    /// <summary>Reads from the store's history the values that a transaction read and replaced, and compares them with the model.</summary>
+    /// <returns>The transaction's result, or null if that history has been compacted.</returns>
     public TxnResult? ReadResult(PublishedRoot root, Txn transaction, StoreReply reply)
     {
         var outcome = new TxnOutcome(transaction, reply);

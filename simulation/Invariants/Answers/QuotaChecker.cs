@@ -8,12 +8,17 @@ using DEngine.Simulation.Model;
 
 namespace DEngine.Simulation.Invariants.Answers;
 
-/// <summary>No committed state exceeds a quota, a quota refuses only what does not fit, and every replica knows the quotas and the owners of leases (V6).</summary>
+/// <summary>
+/// Checks that no committed state exceeds a quota, that a quota rejects only what does not fit, and that every replica knows the quotas and the owners of
+/// leases (V6).
+/// </summary>
 internal static class QuotaChecker
 {
-    /// <summary>A quota that is set below what is there takes nothing away, and lets nothing be added to that.</summary>
-    /// <param name="state">Behind the newest entry.</param>
-    /// <param name="past">The state behind an entry.</param>
+    /// <summary>
+    /// Checks a committed state against its quotas. A quota that is set below the current usage removes nothing, but allows no further growth.
+    /// </summary>
+    /// <param name="state">The state after the newest entry.</param>
+    /// <param name="past">Returns the state after the entry at an index.</param>
     public static void OnCommitted(ModelState state, Func<long, ModelState> past)
     {
         foreach (ModelLimit limit in state.Limits)
@@ -23,7 +28,7 @@ internal static class QuotaChecker
         }
     }
 
-    /// <summary>The use that a node reports and judges by is the model's.</summary>
+    /// <summary>Checks that the usage which a node reports and enforces matches the model's.</summary>
     public static void JudgeUse(QuotaTable quotas, ModelState state)
     {
         foreach ((Quota quota, PrefixUse use) in quotas.Prefixes)
@@ -34,7 +39,7 @@ internal static class QuotaChecker
         }
     }
 
-    /// <summary>For a state that may have come out of a snapshot.</summary>
+    /// <summary>Checks the quotas and lease owners of a state that may have been restored from a snapshot.</summary>
     public static void JudgeWhole(PublishedRoot root, ModelState state)
     {
         string shown = TextOf(root.Quotas.All.SelectMany(quota => ModelLimit.Of(quota, 0)), root.LeasesByOwner);
@@ -45,9 +50,9 @@ internal static class QuotaChecker
             ", ", limits.Select(limit => $"{limit}").Concat(owners.Select(owner => $"'{owner.Key}' owns {owner.Value}")).Order(StringComparer.Ordinal));
     }
 
-    /// <param name="refusal">Of a quota, or of an owner's share.</param>
-    /// <param name="command">That was refused.</param>
-    /// <param name="committed">Every state that there has been.</param>
+    /// <param name="refusal">The rejection, which is due to a quota or to an owner's share.</param>
+    /// <param name="command">The rejected command.</param>
+    /// <param name="committed">Every state that was ever committed.</param>
     public static void OnRefused(Refusal refusal, ReadOnlySpan<byte> command, IEnumerable<ModelState> committed)
     {
         _ = CallerMark.Take(ref command);

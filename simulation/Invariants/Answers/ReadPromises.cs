@@ -7,26 +7,26 @@ using DEngine.Simulation.Model;
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>
-/// Judges what nodes show of their state, on the spot. Of every read: nothing from the future, nothing but what the committed log gives at the very index
-/// that the node names, and no node shows less than it has shown before in this life, or in one that ended in order. Of linearizable and lease reads also:
-/// nothing older than what any client had been told when the read was asked for.
+/// Checks each state that a node exposes to a reader, at the time of the read. Every read must return nothing from the future, and exactly what the committed
+/// log produces at the index that the node names. No node may expose an older state than it has before, in this incarnation or in one that shut down cleanly.
+/// In addition, a linearizable or lease read must return nothing older than what any client had been told when the read was requested.
 /// </summary>
 internal sealed class ReadPromises(int nodeCount)
 {
     private readonly long[] _shown = new long[nodeCount];
 
-    /// <summary>The newest entry that any client has had an answer from. A branch that goes on after a loss does so in a later term.</summary>
+    /// <summary>The newest entry from which any client has received a response. A branch that continues after a data loss does so in a later term.</summary>
     public LogPosition Acknowledged { get; private set; }
 
-    /// <summary>A node starts (again).</summary>
-    /// <param name="position">Of the node.</param>
-    /// <param name="mayForget">It may have forgotten what it had shown: that it was committed.</param>
+    /// <summary>Records that a node is starting or restarting.</summary>
+    /// <param name="position">The node's position.</param>
+    /// <param name="mayForget">Whether the node may have forgotten that the state which it had exposed was committed.</param>
     public void OnStarted(int position, bool mayForget)
     {
         if (mayForget) _shown[position] = 0;
     }
 
-    /// <summary>A node has taken its state from a snapshot: it is what the committed log gives there.</summary>
+    /// <summary>Checks that a state which a node restored from a snapshot is what the committed log produces at that index.</summary>
     public static void OnRestored(CommittedStates states, NodeId node, in KeyValueView view)
     {
         if (view.AppliedIndex > states.LastIndex)
@@ -37,7 +37,7 @@ internal sealed class ReadPromises(int nodeCount)
             throw new ViolationException($"SNAP {node} restores at index {view.AppliedIndex} {difference}");
     }
 
-    /// <summary>A node has as many sessions and keys as the model.</summary>
+    /// <summary>Checks that a node has as many sessions and keys as the model.</summary>
     public static void JudgeCounts(CommittedStates states, NodeId node, int sessions, in KeyValueView view)
     {
         CommittedState state = states.At(view.AppliedIndex);
@@ -45,16 +45,16 @@ internal sealed class ReadPromises(int nodeCount)
             throw new ViolationException($"STORE {node} has {sessions} sessions and {view.Count} keys; the model has {state.Sessions} and {state.Records.Count}");
     }
 
-    /// <summary>A client has been answered.</summary>
-    /// <param name="source">The last entry of the state that the answer is from.</param>
+    /// <summary>Records that a client has received a response.</summary>
+    /// <param name="source">The last entry of the state that the response came from.</param>
     public void OnAcknowledged(LogPosition source) => Acknowledged = source > Acknowledged ? source : Acknowledged;
 
-    /// <summary>A node is about to show its state to a reader that wants no more than the eventual promise, or more than one key.</summary>
-    /// <param name="states">The branch that it is on.</param>
-    /// <param name="node">Whose commits are known up to now.</param>
-    /// <param name="position">Of the node.</param>
-    /// <param name="promised">The index that it says it has applied.</param>
-    /// <param name="view">What it shows.</param>
+    /// <summary>Checks a state that a node is about to expose to a reader that needs only eventual consistency, or that reads more than one key.</summary>
+    /// <param name="states">The branch that the node is on.</param>
+    /// <param name="node">The node. The checkers must already know all of its commits.</param>
+    /// <param name="position">The node's position.</param>
+    /// <param name="promised">The index that the node claims to have applied.</param>
+    /// <param name="view">The state that the node exposes.</param>
     public void OnShown(CommittedStates states, Node node, int position, long promised, in KeyValueView view)
     {
         if (view.AppliedIndex < promised)
@@ -66,7 +66,7 @@ internal sealed class ReadPromises(int nodeCount)
         _shown[position] = view.AppliedIndex;
     }
 
-    /// <summary>One key's value in a state that was shown.</summary>
+    /// <summary>Checks one key's value in an exposed state.</summary>
     public static void JudgeValue(CommittedStates states, NodeId node, string key, in KeyValueView view)
     {
         byte[] name = Encoding.UTF8.GetBytes(key);
@@ -76,17 +76,17 @@ internal sealed class ReadPromises(int nodeCount)
             throw new ViolationException($"READ {node} shows [{CommittedState.Of(shown)}] for {key} at index {view.AppliedIndex}; the model has [{expected}]");
     }
 
-    /// <summary>All keys with a prefix, in a state that was shown.</summary>
+    /// <summary>Checks all keys with a prefix in an exposed state.</summary>
     public static void JudgeScan(CommittedStates states, string client, string prefix, long index, List<KeyValueRecord> found)
     {
         if (states.At(index).FindDifference(StoreModel.Text(Encoding.UTF8.GetBytes(prefix)), found) is { } difference)
             throw new ViolationException($"SCAN {client} got in '{prefix}' at index {index} {difference}");
     }
 
-    /// <summary>A linearizable or lease read, or such a scan, is over.</summary>
-    /// <param name="what">For people: which node read what.</param>
-    /// <param name="acknowledged"><see cref="Acknowledged"/> when it was asked for.</param>
-    /// <param name="source">The last entry of the state that it is from.</param>
+    /// <summary>Checks that a finished linearizable or lease read, or a scan with that consistency, was not stale.</summary>
+    /// <param name="what">A description of which node read what, for error messages.</param>
+    /// <param name="acknowledged">The value of <see cref="Acknowledged"/> when the read was requested.</param>
+    /// <param name="source">The last entry of the state that the result came from.</param>
     public void JudgeFreshness(string what, LogPosition acknowledged, LogPosition source)
     {
         if (source < acknowledged)

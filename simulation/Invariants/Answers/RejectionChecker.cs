@@ -15,7 +15,7 @@ internal sealed class RejectionChecker
     private readonly Dictionary<long, (Retries Retries, int Attempt)> _unanswered = [];
     private readonly Dictionary<LogPosition, (Retries Retries, int EarlierAttempts)> _uncommitted = [];
 
-    /// <summary>An attempt of a client's session has arrived at a node.</summary>
+    /// <summary>Records that an attempt from a client's session has arrived at a node.</summary>
     public void OnAttempt(long request, int client, ReadOnlySpan<byte> payload)
     {
         if (IdOf(payload) is not { } id) return;
@@ -31,7 +31,7 @@ internal sealed class RejectionChecker
         Check(asked.Retries);
     }
 
-    /// <summary>An entry has been appended for the first time in any log.</summary>
+    /// <summary>Records an entry that has been appended for the first time in any log.</summary>
     public void OnAppended(in Entry entry)
     {
         if (entry.Kind == EntryKind.Command && IdOf(entry.Payload.Span) is { } id && _byPayload.TryGetValue(id, out Retries? retries))

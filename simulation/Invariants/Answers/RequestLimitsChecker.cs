@@ -4,7 +4,7 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Simulation.Invariants.Answers;
 
-/// <summary>The limits in front of the log let every small command pass that the store accepts.</summary>
+/// <summary>Checks that the request limits in front of the log admit every small command that the store accepts.</summary>
 internal static class RequestLimitsChecker
 {
     private static readonly RequestLimits Limits = new(new TxnRules(KeyValueLimits.MaxKeyBytes, KeyValueLimits.MaxValueBytes));

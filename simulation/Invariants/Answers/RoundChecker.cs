@@ -4,15 +4,16 @@ using DEngine.Core.Raft;
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>
-/// Whether a leader that answers a linearizable read has asked its peers after the read had come (R1). A round begins with the pass that sends its messages.
+/// Checks that a leader which responds to a linearizable read has contacted its peers after the read arrived (R1). A round begins with the pass that sends its
+/// messages.
 /// </summary>
 internal sealed class RoundChecker(int nodeCount)
 {
     private readonly Reign[] _reigns = new Reign[nodeCount];
 
-    /// <summary>A pass is over.</summary>
-    /// <param name="position">Of the node.</param>
-    /// <param name="node">As the pass has left it.</param>
+    /// <summary>Records the rounds that a leader began in a pass.</summary>
+    /// <param name="position">The node's position.</param>
+    /// <param name="node">The node, in its state after the pass.</param>
     /// <param name="began">When the pass began.</param>
     public void OnPass(int position, Node node, TimeSpan began)
     {
@@ -24,16 +25,18 @@ internal sealed class RoundChecker(int nodeCount)
         if (raft.IsAlone) reign.AloneAt = began;
     }
 
-    /// <summary>A node has taken in an event.</summary>
+    /// <summary>Records the leader's confirmed round after it has processed an event.</summary>
     public void Look(int position, Node node)
     {
         if (ReignOf(position, node) is { } reign && reign.Confirmed < node.Raft.Round) reign.Confirmed = Math.Max(reign.Confirmed, node.Raft.ConfirmedRound);
     }
 
-    /// <summary>A node answers a read of a client of its own that is linearizable, or that no lease has covered since it came.</summary>
-    /// <param name="position">Of the node.</param>
+    /// <summary>
+    /// Checks a node's response to a read from one of its own clients. The read either is linearizable, or has not been covered by a lease since it arrived.
+    /// </summary>
+    /// <param name="position">The node's position.</param>
     /// <param name="node">The node.</param>
-    /// <param name="askedAt">When the request had come.</param>
+    /// <param name="askedAt">The time at which the request arrived.</param>
     public void OnAnswered(int position, Node node, TimeSpan askedAt)
     {
         Look(position, node);
@@ -47,7 +50,7 @@ internal sealed class RoundChecker(int nodeCount)
     private Reign? ReignOf(int position, Node node) =>
         _reigns[position] is { } reign && reign.Node == node && node.Raft.IsLeader && reign.Term == node.Raft.Term ? reign : null;
 
-    /// <summary>One leader's rounds.</summary>
+    /// <summary>The rounds of one leader in one term.</summary>
     private sealed class Reign(Node node, long term, long firstRound, TimeSpan since)
     {
         public Node Node { get; } = node;

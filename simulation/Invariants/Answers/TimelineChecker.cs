@@ -6,9 +6,9 @@ using DEngine.Protocol.Log;
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>
-/// Holds the timeline against the date of every committed entry (L6). A revision that it gives for a time is the one that the store had then. It gives one for
-/// every whole second that the date has passed exactly once. A refusal names only times that it can tell, and the time of a change is right to the second.
-/// The nodes' own timelines are compared with each other by their snapshots and digests.
+/// Checks the timeline against the date of every committed entry (L6). The revision that it returns for a time must be the one that the store had then. It must
+/// return one for every whole second that the date has passed exactly once. A rejection may suggest only times that the timeline can resolve, and the time of a
+/// change must be correct to the second. The nodes' own timelines are compared with each other through their snapshots and digests.
 /// </summary>
 internal sealed class TimelineChecker
 {
@@ -57,8 +57,11 @@ internal sealed class TimelineChecker
         }
     }
 
-    /// <summary>Follows the date from entry to entry, and notes the revision whenever the date passes the time or steps over it.</summary>
-    /// <returns>Null: the time has no single answer.</returns>
+    /// <summary>
+    /// Computes the revision at a time by following the date from entry to entry, and noting the revision whenever the date passes through that time or jumps
+    /// over it.
+    /// </summary>
+    /// <returns>The revision, or null if the time does not map to exactly one.</returns>
     private long? RevisionAt(long dateMs)
     {
         if (dateMs > _entries[^1].DateMs) return null;
@@ -75,9 +78,11 @@ internal sealed class TimelineChecker
         return (passed.Count > 0 ? passed : steppedOver) is [var only] ? only : null;
     }
 
-    /// <param name="Index">Of the entry.</param>
-    /// <param name="Revision">Of the store after it.</param>
-    /// <param name="ReachedMs">Where the date had come before the entry. It differs from the entry's date if the entry records a step.</param>
-    /// <param name="DateMs">Of the entry.</param>
+    /// <param name="Index">The entry's index.</param>
+    /// <param name="Revision">The store's revision after the entry.</param>
+    /// <param name="ReachedMs">
+    /// The date that had been reached just before the entry. It differs from the entry's date if the entry records a clock step.
+    /// </param>
+    /// <param name="DateMs">The entry's date.</param>
     private sealed record Dated(long Index, long Revision, long ReachedMs, long DateMs);
 }

@@ -3,18 +3,20 @@ using DEngine.Simulation.Model;
 
 namespace DEngine.Simulation.Invariants.Answers;
 
-/// <summary>One slow reader gets exactly what the model has for its revision, or is told truly that the revision is compacted (V1).</summary>
-/// <param name="who">The reader and what it reads, for people.</param>
-/// <param name="revision">What the reader shows.</param>
-/// <param name="expected">All that the reader is to get, in order. An entry of a range is an event without a previous version.</param>
+/// <summary>Checks that one slow reader gets exactly what the model has for its revision, or is correctly told that the revision is compacted (V1).</summary>
+/// <param name="who">A description of the reader and what it reads, for error messages.</param>
+/// <param name="revision">The revision that is being read.</param>
+/// <param name="expected">
+/// Everything that the reader should receive, in order. An entry of a range is represented as an event without a previous version.
+/// </param>
 internal sealed class ViewChecker(string who, long revision, IReadOnlyList<ModelEvent> expected)
 {
-    /// <summary>How many items the reader has got.</summary>
+    /// <summary>The number of items that the reader has received.</summary>
     public int Count { get; private set; }
 
-    /// <summary>The reader has got its next items.</summary>
-    /// <param name="items">In order.</param>
-    /// <param name="isLast">The store has no further item.</param>
+    /// <summary>Checks the next items that the reader has received.</summary>
+    /// <param name="items">The items, in order.</param>
+    /// <param name="isLast">Whether the store has no further items.</param>
     public void OnPiece(IEnumerable<ModelEvent> items, bool isLast)
     {
         foreach (ModelEvent item in items)
@@ -26,9 +28,9 @@ internal sealed class ViewChecker(string who, long revision, IReadOnlyList<Model
         if (isLast && Count < expected.Count) throw Wrong($"comes to the end, and lacks {expected[Count]}");
     }
 
-    /// <summary>The reader has been told that it cannot go on.</summary>
-    /// <param name="status">The reason that it was given.</param>
-    /// <param name="wasRevoked">The node has revoked a view of this reader.</param>
+    /// <summary>Checks the rejection that a reader has received in place of its next items.</summary>
+    /// <param name="status">The reason that the reader was given.</param>
+    /// <param name="wasRevoked">Whether the node has revoked a read view of this reader.</param>
     /// <param name="newest">The model at the node's applied index.</param>
     public void OnRefused(StoreStatus status, bool wasRevoked, ModelState newest)
     {
@@ -36,9 +38,9 @@ internal sealed class ViewChecker(string who, long revision, IReadOnlyList<Model
         if (!wasRevoked) throw Wrong("is cut off by a compaction, and its view was not revoked");
     }
 
-    /// <summary>The reader has got an error in place of a value.</summary>
-    /// <param name="error">What it was told.</param>
-    /// <param name="hasMetFault">The page that it read last is damaged, or the disk has refused that read.</param>
+    /// <summary>Checks an error that the reader has received in place of a value.</summary>
+    /// <param name="error">The error message.</param>
+    /// <param name="hasMetFault">Whether the page that the reader last read is corrupted, or the disk failed that read.</param>
     public void OnFailed(string error, bool hasMetFault)
     {
         if (!hasMetFault) throw Wrong($"cannot read a value, and no fault has struck its page: {error}");

@@ -5,14 +5,14 @@ using DEngine.Simulation.Model;
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>
-/// One watch, on the cursor of production. Each batch must hold exactly the model's events since the batch before, all of one revision. So events are ordered,
-/// unique, atomic and complete wherever the watch resumes, and progress is never ahead of them.
+/// Checks one watch, using the production cursor. Each batch must contain exactly the model's events since the previous batch, all from one revision. Events
+/// are therefore ordered, unique, atomic and complete wherever the watch resumes, and a progress notification is never ahead of them.
 /// </summary>
-/// <param name="who">The watcher, for people.</param>
-/// <param name="asked">How the watch has begun.</param>
+/// <param name="who">The watcher's name, for error messages.</param>
+/// <param name="asked">The request that started the watch.</param>
 internal sealed class WatchChecker(string who, WatchRequest asked)
 {
-    /// <summary>So low that the short histories of a simulation are searched too.</summary>
+    /// <summary>The cursor's miss limit, which is so low that even the short histories of a simulation are searched.</summary>
     private const int MissesMax = 1;
 
     private readonly WatchRequest _asked = asked;
@@ -22,20 +22,20 @@ internal sealed class WatchChecker(string who, WatchRequest asked)
     /// <summary>The first revision that has not been delivered.</summary>
     private long _next = asked.Options.FromRevision;
 
-    /// <summary>How many have been delivered.</summary>
+    /// <summary>The number of events that have been delivered.</summary>
     public int Events { get; private set; }
 
-    /// <summary>The watcher goes to another node, with what it knows from its last batch.</summary>
+    /// <summary>Resumes the watch as if on another node, using what the watcher knows from its last batch.</summary>
     public void Resume() => _cursor = new WatchCursor(_rest, MissesMax);
 
     public void AskForProgress(CommittedStates states, PublishedRoot root)
     {
-        // A node that has not come as far as the watch has nothing new to say.
+        // A node that has not caught up with the watch has no progress to report.
         if (_cursor.NextRevision - 1 <= root.AppliedIndex) Judge(states, root.AppliedIndex, _cursor.Progress());
     }
 
-    /// <summary>Reads all that a state has for the watch.</summary>
-    /// <returns>False: the watch has ended, with a reason that is true.</returns>
+    /// <summary>Reads and checks all events that a state has for the watch.</summary>
+    /// <returns>False if the watch has ended for a valid reason.</returns>
     public bool Read(CommittedStates states, PublishedRoot root)
     {
         do

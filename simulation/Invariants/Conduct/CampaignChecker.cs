@@ -6,32 +6,42 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Simulation.Invariants.Conduct;
 
 /// <summary>
-/// Every new term has a cause, and a voter does not wait for a silent leader for ever. A pre-vote costs no term, so a node may ask for one at any time.
+/// Checks that every new term has a cause, and that a voter does not wait forever for a silent leader. A pre-vote does not increase the term, so a node may
+/// request one at any time.
 /// </summary>
 internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWait disk, TimeSpan startedAt)
 {
     private readonly HashSet<NodeId> _granted = [];
 
-    /// <summary>A node that has taken part in a term may have heard its leader just before it went down (R3).</summary>
+    /// <summary>
+    /// When the node last heard from a leader. It starts as the startup time if the node has taken part in a term, because the node may have heard from its
+    /// leader just before it went down (R3).
+    /// </summary>
     private TimeSpan? _leaderHeardAt = raft.Term > 0 ? startedAt : null;
     private TimeSpan _leaderMayBeHeardAt = startedAt;
 
-    /// <summary>When the election timeout may last have begun anew.</summary>
+    /// <summary>The last time at which the election timeout may have been restarted.</summary>
     private TimeSpan _mayWaitSince = startedAt;
 
-    /// <summary>Since then the node has had no reason to let a timeout pass.</summary>
+    /// <summary>Whether the node has had no reason to ignore an expired timeout since it last heard from its leader.</summary>
     private bool _mustTimeOut;
 
-    /// <summary>A follower that suspects its leader gives way to another candidate, and begins its timeout anew: once for each silence.</summary>
+    /// <summary>
+    /// Whether the node has yielded to another candidate. A follower that suspects its leader yields and restarts its timeout, at most once for each period of
+    /// silence.
+    /// </summary>
     private bool _hasGivenWay;
 
     private bool IsFitVoter =>
         raft is { IsMember: true, IsRecovering: false, IsWitness: false, Membership.IsInitial: false } && raft.Membership.IsVoter(raft.Id);
 
-    /// <summary>Whether the node leads, or has heard a leader within the shortest election timeout.</summary>
+    /// <summary>Returns true if the node is the leader, or has heard from a leader within the minimum election timeout.</summary>
     public bool MustProtect(in Stance stance, TimeSpan now) => stance.Role == Role.Leader || now - _leaderHeardAt < options.ElectionTimeoutMin;
 
-    /// <summary>Whether it may think so: by its first start, or by a frame that is not valid.</summary>
+    /// <summary>
+    /// Returns true if the node may believe that it has to protect a leader. Unlike <see cref="MustProtect"/>, this also counts its first startup and invalid
+    /// frames.
+    /// </summary>
     public bool MayProtect(in Stance stance, TimeSpan now) => stance.Role == Role.Leader || now - _leaderMayBeHeardAt < options.ElectionTimeoutMin;
 
     public void OnFrame(in Heard heard, in Stance before, TimeSpan now)
@@ -92,7 +102,10 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
             throw Dear($"begins term {raft.Term} without the pre-votes of a quorum, and no leader has asked for that");
     }
 
-    /// <summary>A pre-vote is about a term that has not begun, and a candidate that no leader has invited does not disturb one that is heard.</summary>
+    /// <summary>
+    /// Returns true if a message justifies the node's new term. A pre-vote is about a term that has not begun, and a candidate that no leader has invited must
+    /// not disturb a leader that the node still hears from.
+    /// </summary>
     private bool TellsOfTerm(in Heard heard, in Stance before, TimeSpan now) => heard.Term == raft.Term && heard.Kind switch
     {
         MessageKind.PreVoteRequest => false,

@@ -7,12 +7,15 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>What a node says against a directory, to people or to its owner, has really happened to that directory: an operator would empty it.</summary>
+/// <summary>
+/// Checks that any problem which a node reports about a directory, to operators or to the directory's owner, has really happened to that directory. An operator
+/// would wipe the directory in response.
+/// </summary>
 internal static class ClaimChecker
 {
     public static void OnEvent(SimulatedWorld world, SimulatedNode node, MembershipEvent told)
     {
-        // What a scenario makes a peer say against a node, the node cannot check.
+        // A node cannot verify a notice that a scenario has forged in a peer's name.
         if (node.HasChangedDirectory || world.HasForged(node.Id, MessageKind.IdentityNotice)) return;
         bool isTrue = told.Stage switch
         {
@@ -27,7 +30,7 @@ internal static class ClaimChecker
             throw new ViolationException($"TOLD {node.Id} tells {told.Stage} {told.Peer}, and nothing of the kind has happened");
     }
 
-    /// <summary>A node tells a peer that it is no member, or that the members know another directory.</summary>
+    /// <summary>Checks a notice that tells a peer that it is not a member, or that the members know it by another directory.</summary>
     public static void OnNotice(RaftNode sender, SimulatedNode peer, in IdentityNotice notice)
     {
         if (!notice.Life.IsNone || peer.HasChangedDirectory || notice.At.Index < sender.Snapshot.Last.Index) return;

@@ -18,8 +18,8 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Simulation.Invariants.Conduct;
 
 /// <summary>
-/// Sees everything that reaches one life of a node and everything that leaves it, and passes it on to the checkers of conduct. Their rules hold under any
-/// fault and on any clock. They state promises and <see cref="Bounds"/>, never in which pass a message leaves.
+/// Observes everything that one incarnation of a node receives and sends, and forwards it to the checkers of node behavior. Their rules hold under any fault
+/// and with any clock. They specify guarantees and <see cref="Bounds"/>, but never the pass in which a message is sent.
 /// </summary>
 internal sealed class ConductChecker
 {
@@ -47,7 +47,7 @@ internal sealed class ConductChecker
     private int _eventsBefore;
     private bool _isExpected;
 
-    /// <summary>The instant of the input or the pass: the node reads its clock once, and a pass may stand still.</summary>
+    /// <summary>The time of the current input or pass. The node reads its clock only once, and a pass may be paused.</summary>
     private TimeSpan _now;
 
     public ConductChecker(Node node, NodeOptions options, INetwork network, ReadIndexChecker reads, Func<LogPosition, bool> maySnapshotBeWrong, TimeSpan now)
@@ -83,12 +83,12 @@ internal sealed class ConductChecker
     /// <summary>See <see cref="Heard.IsValid"/>.</summary>
     public bool WasFrameValid { get; private set; }
 
-    /// <summary>An input or a pass begins.</summary>
+    /// <summary>Called when an input or a pass begins.</summary>
     public void Begin(TimeSpan now)
     {
         _now = now;
 
-        // A leader whose own state machine has halted may hand over.
+        // A leader whose application state machine has halted may transfer leadership.
         if (_node.Machines is { HasFault: true }) _reign.OnTransferAsked(now);
     }
 
@@ -113,7 +113,7 @@ internal sealed class ConductChecker
 
     public void AfterFrame(NodeId from, in DirectoryStamp sender, byte[] frame, bool isForged)
     {
-        // When a node believes a new life of a peer is judged with the directories.
+        // The directory checks verify when a node may accept a peer's new incarnation, so that is not checked here.
         var heard = new Heard(from, frame, sender, !isForged && _isExpected && _raft.SaidBy(from) == sender);
         WasFrameValid = heard.IsValid;
         Stance before = _stance;
@@ -136,7 +136,7 @@ internal sealed class ConductChecker
         }
     }
 
-    /// <summary>An input is over.</summary>
+    /// <summary>Checks the node after it has processed an input.</summary>
     public void OnInput(TimeSpan now)
     {
         _now = now;
@@ -146,7 +146,7 @@ internal sealed class ConductChecker
         Advance();
     }
 
-    /// <summary>A leader that cannot read its state has a reason to hand over.</summary>
+    /// <summary>Records that the node cannot read its state, which justifies a leadership transfer.</summary>
     public void OnReadsFailing() => _reign.OnTransferAsked(_now);
 
     public void OnPass()
@@ -241,14 +241,14 @@ internal sealed class ConductChecker
         RecoveryNotice notice = heard.As<RecoveryNotice>();
         _notices.OnHeard(heard.From, notice);
 
-        // A node without a leader says when a witness has seen more than it holds, and only then.
+        // A node without a leader must report that a witness has seen more than it holds, if and only if that is true.
         bool isAhead = notice.Step == RecoveryStep.Witnessed && _raft.Leader.IsNone && notice.Last > _raft.Log.Last;
         bool isTold = Told<WitnessEvent>() is { Stage: WitnessStage.Ahead };
         if (isTold != isAhead && (isTold || heard.IsValid))
             throw new ViolationException($"TOLD {_raft.Id} {(isTold ? "says" : "does not say")} that {heard.From} is ahead with {notice.Last}; it has {_raft.Log.Last}");
     }
 
-    /// <summary>What the frame has given the node to tell.</summary>
+    /// <summary>Returns the first event of type <c>TEvent</c> that the current frame caused, or null if there is none.</summary>
     private TEvent? Told<TEvent>()
         where TEvent : NodeEvent
     {

@@ -5,17 +5,18 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Simulation.Invariants.Conduct;
 
 /// <summary>
-/// Every request is answered within a bound, and is called overloaded only at a limit. A write at a leader may wait for as long as that term is led.
+/// Checks that every request gets a response within a bound, and is rejected as overloaded only when a limit is reached. A write at a leader may wait for as
+/// long as the node leads that term.
 /// </summary>
 internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexChecker reads)
 {
     private readonly RaftNode _raft = node.Raft;
     private readonly List<Open> _open = [];
 
-    /// <summary>A read waits for its index and then for its entries, each under the timeout.</summary>
+    /// <summary>The longest allowed wait. A read waits first for its read index and then for its entries, each with its own timeout.</summary>
     private readonly TimeSpan _bound = (options.ForwardTimeout * 4) + Bounds.ForTimeout(options.Raft);
 
-    /// <summary>Writers have outrun a save or a compaction, and wait for it.</summary>
+    /// <summary>Whether writers have outrun a save or a compaction, and must wait for it.</summary>
     private bool HoldsPutsBack => node.IsOutgrown || node.Memory.IsBursting || node.IsHistoryInTheWay;
 
     public void OnWrite(ulong token, int bytes, TimeSpan now) => _open.Add(new Open(token, now)
@@ -37,7 +38,7 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
         while (at < _open.Count && _open[at].Token != token) at++;
         if (at == _open.Count) return;
 
-        // On a lone node a write may wait for its values, and memory can run short meanwhile.
+        // On a single node, a write may wait for its values, and memory can run short in the meantime.
         bool hasLostRoom = _open[at].LedTerm is not null && HoldsPutsBack;
         if (isOverloaded && _open[at].HasRoom && !hasLostRoom) throw new ViolationException($"WAIT {node.Id} calls itself overloaded, and has room for request {token}");
         _open.RemoveAt(at);
@@ -49,25 +50,25 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
         {
             if (now < request.NotBefore || (_raft.IsLeader && request.LedTerm == _raft.Term)) continue;
 
-            // A pause or a jump of the clock counts for little: the node may begin the next wait of a request only after it.
+            // A pause or a clock jump counts for at most one election timeout, because the node may begin a request's next wait only afterwards.
             TimeSpan step = now - (request.SeenAt ?? now);
             (request.SeenAt, request.Waited) = (now, request.Waited + (step < options.Raft.ElectionTimeoutMax ? step : options.Raft.ElectionTimeoutMax));
             if (request.Waited > _bound) throw new ViolationException($"WAIT {node.Id} does not answer request {request.Token}, whose time is long over");
         }
     }
 
-    /// <param name="token">The client's.</param>
-    /// <param name="notBefore">No answer is owed before this time.</param>
+    /// <param name="token">The client's token for the request.</param>
+    /// <param name="notBefore">The time before which no response is required.</param>
     private sealed class Open(ulong token, TimeSpan notBefore)
     {
         public ulong Token => token;
 
         public TimeSpan NotBefore => notBefore;
 
-        /// <summary>The term in which this node took the write as leader.</summary>
+        /// <summary>The term in which this node accepted the write as the leader, or null if it did not.</summary>
         public long? LedTerm { get; init; }
 
-        /// <summary>No limit of this node or another stands against it.</summary>
+        /// <summary>Whether no limit, on this node or another, justifies rejecting the request.</summary>
         public bool HasRoom { get; init; }
 
         public TimeSpan? SeenAt { get; set; }

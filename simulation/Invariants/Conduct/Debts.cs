@@ -1,7 +1,8 @@
 namespace DEngine.Simulation.Invariants.Conduct;
 
 /// <summary>
-/// What a node owes. The time of a debt runs from the first pass that could have paid it, so a pause of the process before that pass does not count.
+/// Tracks the actions that a node still has to take. The time allowed for an action starts at the first pass that could have taken it, so a process pause
+/// before that pass does not count.
 /// </summary>
 internal sealed class Debts<T>
     where T : struct, IEquatable<T>
@@ -20,8 +21,8 @@ internal sealed class Debts<T>
 
     public void Clear() => _debts.Clear();
 
-    /// <summary>Called after each pass that could have paid.</summary>
-    /// <returns>A debt that is older than the bound; null if there is none.</returns>
+    /// <summary>Looks for an overdue action. Call it after each pass that could have taken the actions.</summary>
+    /// <returns>An action that has been pending for longer than the bound, or null if there is none.</returns>
     public T? FindOverdue(TimeSpan now, TimeSpan bound)
     {
         for (int i = 0; i < _debts.Count; i++)

@@ -1,6 +1,6 @@
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>What a node has given its disk and not got back, by the node's clock.</summary>
+/// <summary>Tracks a node's outstanding disk operations, by the node's clock.</summary>
 internal sealed class DiskWait
 {
     private readonly Queue<(long Ticket, TimeSpan Since)> _writes = new();
@@ -10,10 +10,10 @@ internal sealed class DiskWait
 
     public bool IsWriting => _writes.Count > 0;
 
-    /// <summary>A write may have waited for room, and not for a disk that hangs.</summary>
+    /// <summary>Whether the disk has been full, so that a write may have waited for space and not for a hanging disk.</summary>
     public bool HasBeenFull { get; set; }
 
-    /// <summary>Whether the disk has surely hung for so long, beyond what it may need if it is only slow.</summary>
+    /// <summary>Returns true if the disk has definitely been hanging for <paramref name="time"/>, beyond what it may need if it is merely slow.</summary>
     public bool HasHung(TimeSpan time, TimeSpan now) =>
         !HasBeenFull && _writes.TryPeek(out (long, TimeSpan Since) write) && now - write.Since >= time + (_longestWrite * 4);
 
@@ -34,7 +34,7 @@ internal sealed class DiskWait
 
     public void OnReadGoesOn(TimeSpan now) => _readWentOnAt = now;
 
-    /// <summary>Whether a write, or a read of a snapshot, has waited for so long without news.</summary>
+    /// <summary>Returns true if a write, or a read of a snapshot, has waited for <paramref name="time"/> with no sign of progress.</summary>
     public bool HasWaited(TimeSpan time, TimeSpan now) =>
         (_writes.TryPeek(out (long, TimeSpan Since) write) && now - write.Since >= time)
         || (_reads.TryPeek(out TimeSpan read) && now - read >= time && !(now - _readWentOnAt < time));

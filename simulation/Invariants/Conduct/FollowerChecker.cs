@@ -5,7 +5,9 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>A node adopts each higher term that it is told of, and does nothing for a leader of an older term or for one that it does not believe.</summary>
+/// <summary>
+/// Checks that a node adopts each higher term that it learns of, and does not act on a message from a leader of an older term or on one that it rejects.
+/// </summary>
 internal sealed class FollowerChecker(RaftNode raft, CampaignChecker campaigns)
 {
     private (LogPosition Last, long Committed, int SnapshotRequests) _before;
@@ -14,10 +16,10 @@ internal sealed class FollowerChecker(RaftNode raft, CampaignChecker campaigns)
 
     public void BeforeFrame() => _before = Held;
 
-    /// <param name="heard">A frame that has been taken in.</param>
-    /// <param name="stance">The node before it.</param>
-    /// <param name="isRefused">The node has said that it does not believe it.</param>
-    /// <param name="now">By the node's clock.</param>
+    /// <param name="heard">A frame that the node has processed.</param>
+    /// <param name="stance">The node's state before the frame.</param>
+    /// <param name="isRefused">Whether the node has reported that it rejects the frame.</param>
+    /// <param name="now">The current time, by the node's clock.</param>
     public void OnFrame(in Heard heard, in Stance stance, bool isRefused, TimeSpan now)
     {
         if (heard.Term > raft.Term && heard.IsValid && TellsTerm(heard, stance, now))

@@ -4,7 +4,9 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>At the start and after each pass, the gate lets threads read no more than the loop would serve them without asking a peer (R7).</summary>
+/// <summary>
+/// Checks, at startup and after each pass, that the read gate lets other threads read no more than the event loop would serve without asking a peer (R7).
+/// </summary>
 internal static class GateChecker
 {
     public static void Judge(Node node, TimeSpan now)

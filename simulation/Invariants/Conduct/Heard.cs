@@ -10,17 +10,17 @@ namespace DEngine.Simulation.Invariants.Conduct;
 
 /// <summary>A frame that has reached a node.</summary>
 /// <param name="From">The sender.</param>
-/// <param name="Frame">The bytes.</param>
-/// <param name="Sender">What the sender said of its directory.</param>
+/// <param name="Frame">The encoded frame.</param>
+/// <param name="Sender">What the sender claimed about its directory.</param>
 /// <param name="IsValid">
-/// The node has no reason to ignore it: it is not forged, and comes from the directory and the life that the node knows. Any frame may be the cause of
-/// something; only a valid one obliges to anything.
+/// Whether the node has no reason to ignore the frame: it is not forged, and comes from the directory and incarnation that the node knows. Any frame can
+/// justify an action, but only a valid one can require it.
 /// </param>
 internal readonly record struct Heard(NodeId From, byte[] Frame, DirectoryStamp Sender, bool IsValid)
 {
     public MessageKind Kind { get; } = FrameFormat.KindOf(Frame);
 
-    /// <summary>Of the kinds that begin with one.</summary>
+    /// <summary>The term in the frame. It is meaningful only for the message kinds that begin with a term.</summary>
     public long Term =>
         Frame.Length < FrameFormat.OverheadBytes + sizeof(long) ? 0 : BinaryPrimitives.ReadInt64LittleEndian(Frame.AsSpan(FrameFormat.OverheadBytes));
 
@@ -29,7 +29,7 @@ internal readonly record struct Heard(NodeId From, byte[] Frame, DirectoryStamp 
     public bool IsOfFollower =>
         Kind is MessageKind.AppendAccepted or MessageKind.AppendRejected or MessageKind.HeartbeatResponse or MessageKind.SnapshotProgress;
 
-    /// <summary>The leader's round that a follower's answer repeats; 0 for other frames.</summary>
+    /// <summary>The leader's round that a follower's response echoes, or 0 for other frames.</summary>
     public long Round => Kind switch
     {
         MessageKind.AppendAccepted => As<AppendAccepted>().Round,

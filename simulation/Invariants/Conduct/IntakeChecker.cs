@@ -3,9 +3,11 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>A node keeps what has come of a snapshot, until that proves wrong or a newer one takes its place.</summary>
+/// <summary>Checks that a node keeps the part of a snapshot that it has received, until the snapshot proves invalid or a newer one replaces it.</summary>
 /// <param name="node">The receiver.</param>
-/// <param name="mayBeWrong">Whether the snapshot up to there has been damaged, or a part forged for this node, so that it may fail its check.</param>
+/// <param name="mayBeWrong">
+/// Returns whether the snapshot that ends at a position may fail verification, because it was corrupted or a chunk was forged for this node.
+/// </param>
 internal sealed class IntakeChecker(NodeId node, Func<LogPosition, bool> mayBeWrong)
 {
     private SnapshotResult.Stored? _stored;
@@ -19,7 +21,7 @@ internal sealed class IntakeChecker(NodeId node, Func<LogPosition, bool> mayBeWr
                 if (isLess && !(stored.NextOffset == 0 && mayBeWrong(stored.Snapshot.Last)))
                     throw new ViolationException($"COST {node} had {_stored!.NextOffset} bytes of {stored.Snapshot}, and asks for them again from {stored.NextOffset}");
 
-                // A whole one that the node does not take over is removed.
+                // A complete snapshot that the node does not install is removed.
                 _stored = stored.NextOffset < stored.Snapshot.Bytes ? stored : null;
                 break;
             case SnapshotResult.Saved saved when saved.Snapshot.Last.Index > _stored?.Snapshot.Last.Index:

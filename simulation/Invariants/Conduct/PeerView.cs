@@ -3,28 +3,28 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>What has really passed between a leader and one peer in one term.</summary>
-/// <param name="progress">The leader's own account of it.</param>
+/// <summary>Records what a leader and one peer have actually exchanged in one term.</summary>
+/// <param name="progress">The leader's own record of the peer's progress.</param>
 /// <param name="since">When the leader was elected, or the peer was added.</param>
 internal sealed class PeerView(PeerProgress progress, TimeSpan since)
 {
     public PeerProgress Progress => progress;
 
-    /// <summary>When its last valid answer came.</summary>
+    /// <summary>When the peer's last valid response arrived.</summary>
     public TimeSpan AnsweredAt { get; set; } = since;
 
-    /// <summary>When anything last came in its name.</summary>
+    /// <summary>When any frame last arrived in the peer's name.</summary>
     public TimeSpan HeardAt { get; set; } = since;
 
-    /// <summary>When the last heartbeat, append or part of a snapshot left for it; null before the first pass is over.</summary>
+    /// <summary>When the last heartbeat, append or snapshot chunk was sent to the peer, or null before the first pass has ended.</summary>
     public TimeSpan? SentAt { get; set; }
 
-    /// <summary>The life that its valid frames come from; none: none has come.</summary>
+    /// <summary>The incarnation that the peer's valid frames come from, or none if no valid frame has arrived.</summary>
     public Incarnation Life { get; set; }
 
-    /// <summary>It has started again, recovers, or a frame of it was not valid: the leader may disbelieve what it acknowledges.</summary>
+    /// <summary>Whether the leader may distrust the peer's acknowledgments, because the peer has restarted, is recovering, or sent an invalid frame.</summary>
     public bool IsDoubtful { get; set; }
 
-    /// <summary>The highest index that it has acknowledged, of what the leader could compare.</summary>
+    /// <summary>The highest index that the peer has acknowledged, among the positions that the leader could match with its log.</summary>
     public long Acknowledged { get; set; }
 }

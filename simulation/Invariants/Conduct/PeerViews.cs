@@ -6,7 +6,7 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>Keeps a <see cref="PeerView"/> of each peer of a leader, from the frames that come.</summary>
+/// <summary>Maintains a <see cref="PeerView"/> for each peer of a leader, based on the incoming frames.</summary>
 internal sealed class PeerViews(RaftNode raft)
 {
     private readonly List<PeerView> _views = [];
@@ -25,7 +25,7 @@ internal sealed class PeerViews(RaftNode raft)
         return null;
     }
 
-    /// <summary>The node may have been elected, or have other peers.</summary>
+    /// <summary>Updates the list of views, because the node may have been elected or its peers may have changed.</summary>
     public void Refresh(TimeSpan now)
     {
         if (!raft.IsLeader || (_term == raft.Term && _members == (object)raft.Membership && _views.Count == raft.Peers.Length)) return;
@@ -37,7 +37,7 @@ internal sealed class PeerViews(RaftNode raft)
         }
     }
 
-    /// <summary>A leader has taken a frame in, and leads on.</summary>
+    /// <summary>Records a frame that a leader has processed, and after which it is still the leader.</summary>
     public void OnFrame(in Heard heard, TimeSpan now)
     {
         if (Find(heard.From) is not { } peer) return;
@@ -49,7 +49,7 @@ internal sealed class PeerViews(RaftNode raft)
         if (!heard.IsOfFollower || heard.Term != raft.Term) return;
         if (heard.Kind == MessageKind.AppendAccepted) OnAccepted(peer, heard.As<AppendAccepted>());
 
-        // A leader on an older image of its directory is answered for rounds that it has forgotten.
+        // A leader on a stale copy of its directory can receive responses for rounds that it has forgotten.
         long round = heard.Round;
         peer.IsDoubtful |= round < 0 || round > raft.Round || !peer.Progress.Counts;
         if (isKnown && Math.Abs(round) <= raft.Round && peer.Progress.Counts) peer.AnsweredAt = now;

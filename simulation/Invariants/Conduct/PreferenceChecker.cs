@@ -10,12 +10,12 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Simulation.Invariants.Conduct;
 
 /// <summary>
-/// Checks a leader's transfers to preferred nodes against the frames that it has received (E7). The target is a preferred voter that has long been responding
-/// and has reported no trouble, no transfer order has suspended the preference, and attempts become rarer.
+/// Checks a leader's transfers to preferred nodes against the frames that it has received (E7). The target must be a preferred voter that has long been
+/// responding and has reported no trouble. No admin request for a transfer may have suspended the preference, and attempts must become rarer.
 /// </summary>
 internal sealed class PreferenceChecker(Node node, NodeOptions options)
 {
-    /// <summary>Later delays are so long that no run reaches them.</summary>
+    /// <summary>The number of doublings of the delay between attempts that are checked. Later delays are so long that no run reaches them.</summary>
     private const int DoublingsChecked = 6;
 
     private readonly RaftNode _raft = node.Raft;
@@ -30,7 +30,9 @@ internal sealed class PreferenceChecker(Node node, NodeOptions options)
     /// <summary>The target of the last attempt in this term. Its transfer starts when the leader services have stopped.</summary>
     private NodeId _target;
 
-    /// <summary>Less than the documented time, as all <see cref="Bounds"/> are.</summary>
+    /// <summary>
+    /// The time for which a target must have been healthy. It is less than the documented time, to be as lenient as the <see cref="Bounds"/> are.
+    /// </summary>
     private TimeSpan HealthyTime => options.Raft.ElectionTimeoutMax * 3;
 
     public void OnFrame(in Heard heard, TimeSpan now)

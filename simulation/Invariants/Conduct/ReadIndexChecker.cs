@@ -9,57 +9,59 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Simulation.Invariants.Conduct;
 
 /// <summary>
-/// Judges the index under which a linearizable or lease read is served, and the index that a leader gives a follower (R1, R2, R5, R9). It goes by frames and by
-/// what the whole cluster has committed, and knows nothing of how the node queues or shares reads.
+/// Checks the index at which a linearizable or lease read is served, and the read index that a leader gives a follower (R1, R2, R5, R9). It relies on frames
+/// and on what the whole cluster has committed, and knows nothing about how the node queues or shares reads.
 /// </summary>
 /// <remarks>
-/// The index covers every entry that was committed anywhere when the read, or the follower's request, arrived. It also rests on news from after that arrival:
-/// the leader's answer to a request sent later, or a quorum's answers to a round first sent later, or a lease if the read allows one. A follower's request
-/// may also rest on its own endorsement, if follower and leader are a quorum. The second rule finds a wrongly shared request, round or endorsement even in a
-/// run where no entry is committed in between.
+/// First, the index must cover every entry that was committed anywhere when the read, or the follower's request, arrived. Second, it must be based on evidence
+/// from after that arrival: the leader's response to a request sent later, a quorum's responses to a round first sent later, or a lease if the read allows one.
+/// A follower's request may also rely on its own endorsement, if the follower and the leader are a quorum. The second rule detects an incorrectly shared
+/// request, round or endorsement even in a run where no entry is committed in between.
 /// </remarks>
-/// <param name="node">One life of a node.</param>
-/// <param name="lastCommitted">The newest entry that any node has committed.</param>
-/// <param name="isKept">Whether the cluster still has a committed entry. After an accepted loss no read has to show what was given up.</param>
+/// <param name="node">One incarnation of a node.</param>
+/// <param name="lastCommitted">Returns the newest entry that any node has committed.</param>
+/// <param name="isKept">
+/// Returns whether the cluster still has a committed entry. After an accepted data loss, no read has to reflect the discarded entries.
+/// </param>
 internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitted, Func<LogPosition, bool> isKept)
 {
     private readonly RaftNode _raft = node.Raft;
     private readonly List<OwnRead> _reads = [];
 
-    /// <summary>Requests of followers. A copy of a frame may come at any time, and the first arrival counts.</summary>
+    /// <summary>The read index requests from followers. A duplicate of a frame may arrive at any time, and the first arrival counts.</summary>
     private readonly Dictionary<(NodeId Follower, ulong Id), Arrival> _requests = [];
 
-    /// <summary>This node's requests to a leader, with the number of arrivals before each left.</summary>
+    /// <summary>This node's requests to a leader, each with the number of arrivals before it was sent.</summary>
     private readonly Dictionary<(NodeId Leader, ulong Id), long> _asked = [];
 
-    /// <summary>The rounds of this node as leader, with the number of arrivals before the first frame of each left.</summary>
+    /// <summary>The rounds of this node as the leader, each with the number of arrivals before its first frame was sent.</summary>
     private readonly Dictionary<long, long> _rounds = [];
 
-    /// <summary>For each peer, the arrivals that came before a round which it has answered.</summary>
+    /// <summary>For each peer, the number of arrivals that preceded the latest round to which it has responded.</summary>
     private readonly Dictionary<NodeId, long> _answered = [];
 
-    /// <summary>The peers that have said that they read endorsements.</summary>
+    /// <summary>The peers that have announced that they support endorsements.</summary>
     private readonly HashSet<NodeId> _takeEndorsements = [];
 
-    /// <summary>The request that the node is taking in, if its endorsement makes a quorum.</summary>
+    /// <summary>The request that the node is processing, if its endorsement completes a quorum.</summary>
     private (NodeId Follower, ulong Id)? _endorsed;
     private Membership _members = node.Raft.Membership;
     private long _arrivals;
 
-    /// <summary>A quorum has confirmed this node as leader after so many arrivals.</summary>
+    /// <summary>The number of arrivals after which a quorum has confirmed this node as the leader.</summary>
     private long _confirmed;
 
-    /// <summary>This node has led after so many arrivals.</summary>
+    /// <summary>The number of arrivals when this node was last seen to be the leader.</summary>
     private long _led;
 
-    /// <summary>A client's read arrives.</summary>
+    /// <summary>Records the arrival of a client's read.</summary>
     public void OnRead(ulong token, bool mayUseLease)
     {
         _reads.Add(new OwnRead(token, Arrive(mayUseLease)));
         Look();
     }
 
-    /// <summary>Called before the node takes the frame in, for it may answer at once.</summary>
+    /// <summary>Records a frame. Call it before the node processes the frame, because the node may respond immediately.</summary>
     public void BeforeFrame(in Heard heard)
     {
         _endorsed = null;
@@ -102,7 +104,8 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
                 if (!_requests.TryGetValue((target, response.Id), out Arrival request)) throw Wrong($"{what} that it has not asked for");
                 bool isEndorsed = _endorsed == (target, response.Id);
 
-                // An endorsement speaks of the time when it left. A later leader may have committed since, so the follower's own checker judges that.
+                // An endorsement is valid for the time at which it was sent. A later leader may have committed entries since then, so the follower's own
+                // checker covers that case.
                 if (!isEndorsed || request.Committed.Term <= _raft.Term) JudgeIndex(what, response.Index, request);
                 if (!isEndorsed && !IsConfirmedHere(request))
                     throw Wrong($"{what}, and no quorum has endorsed the request or answered a round that was sent after the request arrived");
@@ -110,7 +113,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
         }
     }
 
-    /// <summary>A request is answered; it need not be a read.</summary>
+    /// <summary>Checks the response to a request. Requests other than reads are ignored.</summary>
     public void OnAnswered(ulong token, bool isServed)
     {
         int at = 0;
@@ -125,7 +128,9 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
         JudgeIndex("serves a read under the index of its leader", read.GivenIndex, read.Arrival);
     }
 
-    /// <summary>The role or the members may have changed. A quorum of the members before the change counts as well.</summary>
+    /// <summary>
+    /// Updates the confirmed arrivals after the role or the membership may have changed. A quorum of the membership before the change also counts.
+    /// </summary>
     public void Look()
     {
         if (_raft.IsLeader)
@@ -138,14 +143,17 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
         _members = _raft.Membership;
     }
 
-    /// <summary>A lease excludes a later leader only within the clocks' drift bound. LEASE and FRESH judge that, so a later term binds no lease read here.</summary>
+    /// <summary>
+    /// Records the arrival of a read or a request. A lease excludes a later leader only within the clock drift bound, which the LEASE and FRESH checks cover.
+    /// So commits of a later term do not constrain a lease read here.
+    /// </summary>
     private Arrival Arrive(bool mayUseLease)
     {
         LogPosition committed = lastCommitted();
         return new Arrival(++_arrivals, mayUseLease && committed.Term > _raft.Term ? LogPosition.Origin : committed, mayUseLease);
     }
 
-    /// <summary>Round 0 asks for no answer.</summary>
+    /// <summary>Records a round's first frame. Round 0 is ignored, because it requests no response.</summary>
     private void OnRound(long round)
     {
         if (round != 0) _rounds.TryAdd(round, _arrivals);
@@ -191,9 +199,9 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
 
     private ViolationException Wrong(string what) => new($"RIDX {node.Id} {what}");
 
-    /// <param name="Number">Counts the reads and requests that have reached the node.</param>
-    /// <param name="Committed">The newest entry that was committed anywhere then.</param>
-    /// <param name="MayUseLease">It is a lease read.</param>
+    /// <param name="Number">The sequence number among the reads and requests that have reached the node.</param>
+    /// <param name="Committed">The newest entry that was committed anywhere at the time of arrival.</param>
+    /// <param name="MayUseLease">Whether it is a lease read.</param>
     private readonly record struct Arrival(long Number, LogPosition Committed, bool MayUseLease);
 
     private sealed class OwnRead(ulong token, Arrival arrival)
@@ -202,7 +210,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
 
         public Arrival Arrival => arrival;
 
-        /// <summary>The highest index that a leader has given for a request that left after the read arrived; -1 if none has.</summary>
+        /// <summary>The highest index that a leader has returned for a request that was sent after the read arrived, or -1 if there is none.</summary>
         public long GivenIndex { get; set; } = -1;
     }
 }

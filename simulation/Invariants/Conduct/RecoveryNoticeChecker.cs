@@ -7,12 +7,12 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Invariants.Conduct;
 
 /// <summary>
-/// A leader brings a recovering node as far as all that earlier leaders may have committed (Y1). What a recovering node concludes without a leader follows
-/// from answers to its recent questions (Y3).
+/// Checks that a leader brings a recovering node up to everything that earlier leaders may have committed (Y1), and that what a recovering node concludes
+/// without a leader follows from responses to its recent queries (Y3).
 /// </summary>
 internal sealed class RecoveryNoticeChecker(RaftNode raft)
 {
-    /// <summary>An answer to a question further back says nothing about now.</summary>
+    /// <summary>The number of queries that count as recent. A response to an older query says nothing about the current state.</summary>
     private const ulong QuestionsRecent = 10;
 
     private readonly List<(NodeId From, RecoveryNotice Answer)> _answers = [];
@@ -32,10 +32,10 @@ internal sealed class RecoveryNoticeChecker(RaftNode raft)
         if (notice.Step == RecoveryStep.Answer && IsRecent(notice)) _answers.Add((from, notice));
     }
 
-    /// <summary>An answer has led the node to this.</summary>
+    /// <summary>Checks a conclusion that the node has reached because of a response.</summary>
     public void OnConcluded(RecoveryEvent told)
     {
-        // An older image numbers its questions anew.
+        // A node on a stale copy of its directory restarts the numbering of its queries.
         if (told.Stage is not (RecoveryStage.MajorityLost or RecoveryStage.LossAccepted) || told.Reason == RecoveryReason.Superseded) return;
         if (Majorities.Agree(raft.Membership, member => member.Id != raft.Id && !HasSaid(member.Id, answer => answer.Reason != RecoveryReason.None)))
             throw Untrue(told, "has not heard that a majority is recovering");

@@ -5,30 +5,31 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Simulation.Invariants.Conduct;
 
 /// <summary>
-/// A leader keeps its term while a quorum answers it, its disk works and it commits, and not much longer. It hands over for a reason, and for a limited time.
+/// Checks that a leader keeps its term while a quorum responds, its disk works and it commits entries, and not much longer than that. It may attempt a
+/// leadership transfer only for a reason, and for a limited time.
 /// </summary>
 internal sealed class ReignChecker(RaftNode raft, RaftOptions options, DiskWait disk, PeerViews peers)
 {
     /// <summary>When the node last had a reason to begin a transfer.</summary>
     private TimeSpan? _mayTransferAt;
 
-    /// <summary>Since when the same entry is the first that waits; the term and that entry.</summary>
+    /// <summary>The first entry that is waiting to be committed: since when it has been the first, the term, and its index.</summary>
     private (TimeSpan Since, long Term, long Index) _waiting;
 
-    /// <summary>An operator has given this node an order that is not answered yet, and which it may serve itself in any pass.</summary>
+    /// <summary>Whether this node has a pending admin request from an operator, which it may serve itself in any pass.</summary>
     public bool HasOrder { get; set; }
 
     public void OnFrame(in Heard heard, in Stance before, TimeSpan now)
     {
         if (before.Role != Role.Leader) return;
 
-        // A higher term is judged as a term.
+        // A step-down because of a higher term is covered by the checks of term changes.
         if (!raft.IsLeader && raft.Term == before.Term && !(heard.Kind == MessageKind.IdentityNotice && !raft.IsMember))
             throw Dear($"steps down for a {heard.Kind} of {heard.From}");
         if (heard.Kind == MessageKind.OrderRequest) _mayTransferAt = now;
     }
 
-    /// <summary>The owner of the process has asked for a transfer, or for a stop.</summary>
+    /// <summary>Records that the node has a reason to transfer leadership, such as a request for a transfer or a shutdown.</summary>
     public void OnTransferAsked(TimeSpan now) => _mayTransferAt = now;
 
     public void OnPass(in Stance before, TimeSpan now)

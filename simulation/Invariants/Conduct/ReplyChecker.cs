@@ -6,22 +6,22 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>A node whose disk is idle answers each valid request of a peer in time. One answer may stand for several requests.</summary>
+/// <summary>Checks that a node whose disk is idle responds to each valid request from a peer in time. One response may cover several requests.</summary>
 internal sealed class ReplyChecker(RaftNode raft, RaftOptions options, DiskWait disk)
 {
     private readonly Debts<(NodeId Peer, MessageKind Kind)> _owed = new();
 
-    /// <summary>What has left while the last frame was taken in: some answers do not wait for the pass.</summary>
+    /// <summary>The response that was sent while the last frame was being processed. Some responses do not wait for the pass.</summary>
     private (NodeId Peer, MessageKind Kind) _sentAtOnce;
 
     public void BeforeFrame() => _sentAtOnce = default;
 
-    /// <summary>What was to be said in a term that is over is not said.</summary>
+    /// <summary>Forgets the pending responses, because responses for a term that has ended are not sent.</summary>
     public void OnNewTerm() => _owed.Clear();
 
-    /// <param name="heard">A valid frame that the node has not refused as impossible.</param>
-    /// <param name="before">The node before it.</param>
-    /// <param name="vote">What it says that it has answered, if that was a candidate's.</param>
+    /// <param name="heard">A valid frame that the node has not rejected as impossible.</param>
+    /// <param name="before">The node's state before the frame.</param>
+    /// <param name="vote">The vote that the node reports having responded with, if the frame came from a candidate.</param>
     public void OnFrame(in Heard heard, in Stance before, VoteAnswered? vote)
     {
         MessageKind? answer = heard.Kind switch
@@ -46,7 +46,7 @@ internal sealed class ReplyChecker(RaftNode raft, RaftOptions options, DiskWait 
         _sentAtOnce = (target, kind);
         _owed.Remove((target, kind));
 
-        // An answer to entries, yes or no, repeats the leader's round as well.
+        // A response to an append, whether it accepts or rejects it, also echoes the leader's round.
         if (kind is not (MessageKind.AppendAccepted or MessageKind.AppendRejected)) return;
         _owed.Remove((target, MessageKind.AppendAccepted));
         _owed.Remove((target, MessageKind.HeartbeatResponse));

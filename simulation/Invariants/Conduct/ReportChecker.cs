@@ -11,7 +11,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Invariants.Conduct;
 
 /// <summary>
-/// Knows of a node what its events say, and holds that against the node after each pass: every change is told, once, and nothing else.
+/// Reconstructs a node's state from the events that it reports, and compares that with the node after each pass. Every change must be reported exactly once,
+/// and nothing else may be reported.
 /// </summary>
 internal sealed class ReportChecker(Node node)
 {
@@ -45,7 +46,7 @@ internal sealed class ReportChecker(Node node)
 
     public void OnPass()
     {
-        // What comes up at the end of a pass is told in the next one, which follows at once.
+        // Events that are raised at the end of a pass are reported in the next one, which follows immediately.
         if (_raft.Effects.Events.Count > 0) return;
         Hold("its role, term and leader", _role, (_raft.Role, _raft.Term, _raft.Leader));
         if (!ReferenceEquals(_members, _raft.Membership)) Hold("the members", _members.ToString(), _raft.Membership.ToString());
@@ -83,7 +84,7 @@ internal sealed class ReportChecker(Node node)
             case RecoveryStage.Began:
                 return Turn(ref _isRecovering, true) && recovery.Reason != RecoveryReason.None;
             case RecoveryStage.Ended or RecoveryStage.Filled:
-                // A node that belongs to no cluster yet ends at its start what it has not begun.
+                // At startup, a node that belongs to no cluster yet reports the end of a recovery that it never began.
                 _isLossAccepted = false;
                 return Turn(ref _isRecovering, false) || recovery.Reason == RecoveryReason.None;
             case RecoveryStage.LossAccepted or RecoveryStage.LossOrdered:

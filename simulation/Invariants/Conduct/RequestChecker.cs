@@ -5,42 +5,45 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>A client's request fails only for a reason: its time is over, the leader has changed or refused it, or the node cannot serve.</summary>
+/// <summary>Checks that a client's request fails only for a reason: it timed out, the leader changed or rejected it, or the node cannot serve it.</summary>
 internal sealed class RequestChecker(Node node, NodeOptions options, INetwork network, ReadIndexChecker reads)
 {
     private readonly RaftNode _raft = node.Raft;
     private readonly Dictionary<ulong, (bool IsRead, TimeSpan Since, int Upsets, long Term, byte[]? Prefix)> _open = [];
 
-    /// <summary>Counts what may fail the requests that wait: another role, term or leader, and refusals of the leader.</summary>
+    /// <summary>Counts the events that may fail pending requests: changes of role, term or leader, and rejections by the leader.</summary>
     private int _upsets;
 
     public bool IsStopping { get; set; }
 
     public void OnUpset() => _upsets++;
 
-    /// <summary>A write, or a linearizable or lease read, is about to be submitted. The prefix names the state machine that a write is for.</summary>
+    /// <summary>
+    /// Records a write, or a linearizable or lease read, that is about to be submitted. <paramref name="prefix"/> identifies the state machine that a write is
+    /// for.
+    /// </summary>
     public void OnAsked(ulong token, bool isRead, TimeSpan now, bool mayUseLease = false, byte[]? prefix = null)
     {
         _open[token] = (isRead, now, _upsets, _raft.Term, prefix);
         if (isRead) reads.OnRead(token, mayUseLease);
     }
 
-    /// <summary>A request is answered, if it is one that was told of.</summary>
-    /// <param name="token">Its token.</param>
-    /// <param name="isFailed">The answer is that there is no leader, or that the outcome is unknown.</param>
-    /// <param name="now">By the node's clock.</param>
+    /// <summary>Checks the response to a request. Requests that were not recorded by <see cref="OnAsked"/> are ignored.</summary>
+    /// <param name="token">The request's token.</param>
+    /// <param name="isFailed">Whether the response says that there is no leader, or that the outcome is unknown.</param>
+    /// <param name="now">The current time, by the node's clock.</param>
     public void OnAnswered(ulong token, bool isFailed, TimeSpan now)
     {
         if (!_open.Remove(token, out (bool IsRead, TimeSpan Since, int Upsets, long Term, byte[]? Prefix) request)) return;
 
-        // A new term is reported only at the end of its pass, and a write in line may be refused before that.
+        // A new term is reported only at the end of its pass, and a queued write may be rejected before that.
         bool isUpset = request.Upsets != _upsets || request.Term != _raft.Term;
         if (!isFailed || isUpset || now - request.Since >= options.ForwardTimeout || !CanServe(request.IsRead)) return;
 
         // The write may compare a value that is lost.
         if (!request.IsRead && _raft.Resources.IsStateDamaged) return;
 
-        // Room within a budget, and the owner of a login, cannot be judged before the entries of earlier terms are applied.
+        // The free space in a memory budget, and the user that credentials belong to, cannot be determined until the entries of earlier terms are applied.
         bool needsState = options.Memory is not null || _raft.Logins.IsRequired;
         if (!request.IsRead && needsState && node.AppliedIndex < _raft.Log.LastIndex && _raft.Log[node.AppliedIndex + 1].Term < _raft.Term) return;
 

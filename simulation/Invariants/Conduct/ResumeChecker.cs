@@ -5,7 +5,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>A node that starts with a part of a snapshot goes on behind the last whole chunk of it that is as some node's file has it.</summary>
+/// <summary>Checks that a node which starts with a partial snapshot resumes the transfer after the last complete chunk that matches some node's file.</summary>
 internal sealed class ResumeChecker
 {
     private const int HeaderBytes = 36;
@@ -16,15 +16,18 @@ internal sealed class ResumeChecker
     private string? _name;
 
     /// <param name="node">The receiver.</param>
-    /// <param name="disk">Its disk, before the process has touched it.</param>
+    /// <param name="disk">The receiver's disk, before the process has touched it.</param>
     public ResumeChecker(NodeId node, SimulatedDisk disk)
     {
         _node = node;
         if (disk.Shown().Where(name => name.EndsWith(".part", StringComparison.Ordinal)).ToArray() is [var only]) (_name, _part) = (only, disk.Peek(only));
     }
 
-    /// <param name="result">Only the first one about what the node receives or saves is judged: another snapshot takes the place of the part.</param>
-    /// <param name="disks">Of all nodes.</param>
+    /// <param name="result">
+    /// A snapshot result. Only the first result about a snapshot that the node receives or saves is checked, because another snapshot replaces the partial
+    /// file.
+    /// </param>
+    /// <param name="disks">The disks of all nodes.</param>
     public void OnResult(SnapshotResult result, IEnumerable<SimulatedDisk> disks)
     {
         if (result is not (SnapshotResult.Stored or SnapshotResult.Saved or SnapshotResult.Received or SnapshotResult.NotAgreed)) return;

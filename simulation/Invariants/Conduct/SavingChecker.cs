@@ -3,14 +3,14 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>A node writes one snapshot at a time, and rests after one has failed. When a snapshot is due is the node's business.</summary>
+/// <summary>Checks that a node writes one snapshot at a time, and waits after one has failed. When to take a snapshot is up to the node.</summary>
 internal sealed class SavingChecker(NodeId node, SnapshotPolicy policy)
 {
     private bool _isSaving;
     private TimeSpan? _failedAt;
 
-    /// <param name="isOwn">The node has decided so in a pass; else it was told to.</param>
-    /// <param name="now">By the node's clock.</param>
+    /// <param name="isOwn">True if the node decided to save during a pass, and false if it was told to.</param>
+    /// <param name="now">The current time, by the node's clock.</param>
     public void OnSave(bool isOwn, TimeSpan now)
     {
         if (_isSaving) throw new ViolationException($"COST {node} asks for a snapshot while it writes one");
@@ -22,7 +22,7 @@ internal sealed class SavingChecker(NodeId node, SnapshotPolicy policy)
     {
         _isSaving &= result is not (SnapshotResult.Saved or SnapshotResult.NotSaved);
 
-        // A state machine that has spoilt one halts, and is not asked for the next.
+        // No wait is required if a state machine caused the failure, because it halts and is not asked for the next snapshot.
         if (result is SnapshotResult.NotSaved { Problem: null }) _failedAt = now;
     }
 }

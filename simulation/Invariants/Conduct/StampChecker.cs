@@ -3,12 +3,12 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>Between two entries of a leader the cluster's time goes on as that leader's clock does, to a millisecond.</summary>
+/// <summary>Checks that between two entries of one leader, the cluster time advances as that leader's clock does, to within a millisecond.</summary>
 internal sealed class StampChecker(RaftNode raft)
 {
     private (long Term, TimeSpan Offset) _first;
 
-    /// <summary>A leader has appended an entry.</summary>
+    /// <summary>Checks the timestamp of an entry that a leader has appended.</summary>
     public void OnAppended(TimeSpan stamp, TimeSpan now)
     {
         if (_first.Term != raft.Term) _first = (raft.Term, stamp - now);

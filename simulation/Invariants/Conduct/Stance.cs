@@ -3,11 +3,11 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>Where a node stood before an input or a pass.</summary>
+/// <summary>A node's role, term, leader, vote and transfer target before an input or a pass.</summary>
 internal readonly record struct Stance(Role Role, long Term, NodeId Leader, NodeId VotedFor, NodeId TransferTarget)
 {
     public static Stance Of(RaftNode raft) => new(raft.Role, raft.Term, raft.Leader, raft.HardState.VotedFor, raft.TransferTarget);
 
-    /// <summary>Whether the node led then, and still leads the same term.</summary>
+    /// <summary>Returns true if the node was the leader at that time, and still leads the same term.</summary>
     public bool LeadsOn(RaftNode raft) => Role == Role.Leader && raft.IsLeader && raft.Term == Term;
 }

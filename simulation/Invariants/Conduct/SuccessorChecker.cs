@@ -20,7 +20,7 @@ internal sealed class SuccessorChecker(Node node, RaftOptions options, PeerViews
     private readonly RaftNode _raft = node.Raft;
     private readonly Dictionary<NodeId, TimeSpan> _namedAt = [];
 
-    /// <summary>When a peer last gave the leader a reason to pass it over: an operator is removing it, or a transfer to it was in progress.</summary>
+    /// <summary>When the leader last had a reason to skip each peer: an operator is removing it, or a transfer to it was in progress.</summary>
     private readonly Dictionary<NodeId, TimeSpan> _excludedAt = [];
 
     /// <summary>A peer's last report of a full disk. The term is 0 if the leader had a reason to ignore the report.</summary>

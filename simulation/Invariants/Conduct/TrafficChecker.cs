@@ -7,7 +7,9 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Simulation.Invariants.Conduct;
 
-/// <summary>A leader lets no peer's election timeout run out, and sends a peer neither entries nor a snapshot for what the peer has acknowledged.</summary>
+/// <summary>
+/// Checks that a leader lets no peer's election timeout expire, and sends a peer neither entries nor a snapshot for what the peer has already acknowledged.
+/// </summary>
 internal sealed class TrafficChecker(RaftNode raft, RaftOptions options, PeerViews peers)
 {
     public void OnSent(NodeId target, ReadOnlySpan<byte> frame, TimeSpan now)
@@ -21,7 +23,7 @@ internal sealed class TrafficChecker(RaftNode raft, RaftOptions options, PeerVie
             throw new ViolationException($"COST {raft.Id} sends {target} entry {append.Previous.Index + 1}, which has acknowledged {peer.Acknowledged}");
     }
 
-    /// <summary>A leader asks its disk for a part of a snapshot, to send it.</summary>
+    /// <summary>Checks a leader that asks its disk for a snapshot chunk to send.</summary>
     public void OnSnapshotRead(SnapshotRequest.Read read)
     {
         if (read.Term == raft.Term && peers.Find(read.Peer) is { IsDoubtful: false, Acknowledged: > 0 } peer && peer.Acknowledged >= raft.Log.Base.Index
@@ -29,7 +31,7 @@ internal sealed class TrafficChecker(RaftNode raft, RaftOptions options, PeerVie
             throw new ViolationException($"COST {raft.Id} sends {read.Peer} a snapshot, although its log goes on from entry {peer.Acknowledged}, which that has");
     }
 
-    /// <summary>A leader's pass is over.</summary>
+    /// <summary>Checks at the end of a leader's pass that no peer goes too long without a heartbeat.</summary>
     public void OnPass(TimeSpan now)
     {
         foreach (PeerView peer in peers.All)

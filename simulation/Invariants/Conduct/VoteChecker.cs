@@ -8,15 +8,15 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Simulation.Invariants.Conduct;
 
 /// <summary>
-/// A node votes only for a candidate that may win, never against a leader that it hears (R3), and refuses no candidate without a reason. A lease rests on
-/// votes alone, so a follower may grant a pre-vote early.
+/// Checks that a node votes only for a candidate that may win, never votes against a leader that it still hears from (R3), and rejects no candidate without a
+/// reason. A lease depends only on votes, so a follower may grant a pre-vote early.
 /// </summary>
 internal sealed class VoteChecker(RaftNode raft, CampaignChecker campaigns)
 {
     /// <param name="heard">A request for a vote or a pre-vote.</param>
-    /// <param name="before">The node before it.</param>
-    /// <param name="told">What the node says that it has answered; null: nothing.</param>
-    /// <param name="now">By the node's clock.</param>
+    /// <param name="before">The node's state before the request.</param>
+    /// <param name="told">The response that the node reports having given, or null if it gave none.</param>
+    /// <param name="now">The current time, by the node's clock.</param>
     public void OnRequest(in Heard heard, in Stance before, VoteAnswered? told, TimeSpan now)
     {
         bool isPreVote = heard.Kind == MessageKind.PreVoteRequest;
@@ -42,7 +42,7 @@ internal sealed class VoteChecker(RaftNode raft, CampaignChecker campaigns)
         bool isTaken = heard.Term == before.Term && (before.VotedFor.IsNone ? !before.Leader.IsNone : before.VotedFor != heard.From);
         bool hasReason = heard.Term < before.Term || !raft.Counts || mayProtect || last < raft.Log.Last || raft.IsRecovering || isTaken || voter != raft.Identity;
 
-        // A node that waits for its disk could not vote in a further term yet.
+        // A node that is waiting for its disk could not yet vote in a later term.
         hasReason |= isPreVote && heard.Term > before.Term && (raft.DurableTicket < raft.LastTicket || !raft.Effects.Persist.IsEmpty);
         if (!hasReason) throw new ViolationException($"WAIT {raft.Id} refuses the {heard.Kind} of {heard.From} for term {heard.Term} without a reason: '{refusal}'");
     }

@@ -10,11 +10,12 @@ using DEngine.Simulation.Plans;
 namespace DEngine.Simulation.Invariants.Encodings;
 
 /// <summary>
-/// A faulty writer changes a piece of a snapshot of the run's last state, and its checksums are right. A malformed piece is refused. Any other gives a valid
-/// state that is written as the same bytes again, and that every digest tells from the true one (S2).
+/// Checks snapshot decoding by simulating a faulty writer, which changes one piece of a snapshot of the run's last state and still writes correct checksums. A
+/// malformed piece must be rejected. Any other piece must produce a valid state that is encoded as the same bytes again, and that every digest distinguishes
+/// from the true state (S2).
 /// </summary>
-/// <param name="plan">Of the run.</param>
-/// <param name="last">Where the snapshot ends.</param>
+/// <param name="plan">The plan of the run.</param>
+/// <param name="last">The last position in the snapshot.</param>
 internal sealed class EncodingJudge(RunPlan plan, LogPosition last)
 {
     private const int Changes = 6;
@@ -22,7 +23,10 @@ internal sealed class EncodingJudge(RunPlan plan, LogPosition last)
 
     private readonly SessionOptions _options = plan.Node.Sessions;
 
-    /// <summary>Judges the first piece of the sessions, and the first of the records of feature level 0.1. History is judged wherever a node restores it.</summary>
+    /// <summary>
+    /// Checks the first piece of the sessions, and the first piece of the records of feature level 0.1. The store's history is checked wherever a node restores
+    /// it.
+    /// </summary>
     public void Judge(SnapshotCapture capture, ref DeterministicRandom random)
     {
         var piece = new ArrayBufferWriter<byte>();
@@ -90,7 +94,9 @@ internal sealed class EncodingJudge(RunPlan plan, LogPosition last)
     private static ViolationException Wrong(SnapshotSection section, byte[] piece, string what) =>
         new($"SNAP a piece of {section} {what}: {Convert.ToHexString(piece, 0, Math.Min(piece.Length, 100))}");
 
-    /// <summary>The running digest tells replicas apart that differ in an earlier entry, or in the term, index, time, kind or bytes of this one.</summary>
+    /// <summary>
+    /// Checks that the running digest distinguishes replicas that differ in an earlier entry, or in the term, index, time, kind or payload of the current one.
+    /// </summary>
     private void JudgeChain(SnapshotSection section, byte[] piece, Digests truth, ref DeterministicRandom random)
     {
         var difference = (Difference)random.Between((int)Difference.Past, (int)Difference.Payload);
@@ -101,7 +107,7 @@ internal sealed class EncodingJudge(RunPlan plan, LogPosition last)
 
     private PieceForm Read(PieceModel model, SnapshotSection section) => section == SnapshotSection.State ? model.ReadRecords() : model.ReadSessions(_options);
 
-    /// <summary>A replica that has nothing but the piece; null: that is refused.</summary>
+    /// <summary>Returns a replica that is restored from this piece alone, or null if the piece is rejected.</summary>
     private Applier? Restore(SnapshotSection section, byte[] piece, out SnapshotDigest digest, SnapshotDigest? said = null, Difference difference = default)
     {
         var store = new KeyValueStore(PieceBytesMax, plan.TreeFill);
@@ -132,7 +138,7 @@ internal sealed class EncodingJudge(RunPlan plan, LogPosition last)
         return isSame ? applier : throw Wrong(section, piece, "is written again as other bytes");
     }
 
-    /// <summary>After one more entry, which changes nothing.</summary>
+    /// <summary>Returns the digests after applying one more entry, which changes no data.</summary>
     private Digests DigestsOf(Applier applier, Difference difference)
     {
         var position = new LogPosition(last.Term + (difference == Difference.Term ? 1 : 0), applier.AppliedIndex + 1);

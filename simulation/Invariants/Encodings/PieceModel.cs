@@ -3,25 +3,27 @@ using DEngine.Core.StateMachine.Sessions;
 
 namespace DEngine.Simulation.Invariants.Encodings;
 
-/// <summary>What a piece of a snapshot is.</summary>
+/// <summary>Classifies a piece of a snapshot.</summary>
 internal enum PieceForm
 {
     Sound,
     Malformed,
 
-    /// <summary>It has a meaning, and no node would write it so: the snapshot's digest stands against it.</summary>
+    /// <summary>The piece can be decoded, but no node would write it this way. The snapshot's digest guards against it.</summary>
     Unusual,
 }
 
-/// <summary>Reads a piece of records, or the first piece of sessions, as docs/internals/snapshot-format.md describes it. It uses no code of the engine.</summary>
+/// <summary>
+/// Reads a piece of records, or the first piece of sessions, as docs/internals/snapshot-format.md describes it. It uses none of the engine's code.
+/// </summary>
 internal sealed class PieceModel(byte[] piece)
 {
     private int _at;
 
-    /// <summary>The numbers that have been read.</summary>
+    /// <summary>The offsets and sizes of the numeric fields that have been read.</summary>
     public List<(int Offset, int Bytes)> Fields { get; } = [];
 
-    /// <summary>Where the last record or session begins.</summary>
+    /// <summary>The offset at which the last record or session begins.</summary>
     public int LastItem { get; private set; }
 
     private int Left => piece.Length - _at;

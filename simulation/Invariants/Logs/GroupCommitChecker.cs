@@ -8,12 +8,12 @@ using DEngine.Simulation.Plans;
 namespace DEngine.Simulation.Invariants.Logs;
 
 /// <summary>
-/// Holds the steps of a log's work against the batches and the options: the log is given all that the batches ask for, no group exceeds its limit, and no
-/// sync is put off beyond the limits of MemFirst. A sync more than that is never wrong.
+/// Checks the steps of the log writer against the submitted batches and the options. The log must receive everything that the batches request, no group may
+/// exceed its limit, and no sync may be delayed beyond the limits of MemFirst. An additional sync is never an error.
 /// </summary>
-/// <param name="node">For messages.</param>
-/// <param name="plan">The options.</param>
-/// <param name="countWaiting">How many batches are not wholly written.</param>
+/// <param name="node">The node's ID, for error messages.</param>
+/// <param name="plan">The disk options.</param>
+/// <param name="countWaiting">Returns the number of batches that are not completely written.</param>
 internal sealed class GroupCommitChecker(NodeId node, DiskPlan plan, Func<int> countWaiting)
 {
     private Sum _asked;
@@ -42,7 +42,7 @@ internal sealed class GroupCommitChecker(NodeId node, DiskPlan plan, Func<int> c
         foreach (ref readonly Entry entry in write.Entries) _groupBytes += entry.Size;
         _written = _written.With(write);
 
-        // A cut that overtakes batches takes their place.
+        // A truncation that overtakes queued batches replaces them.
         _hasSkipped |= write is { Ticket: 0, TruncateFrom: not null, EntryCount: 0, Fills.Count: 0 };
         if (write.EntryCount > 0) _entriesSince ??= _now;
         _unsyncedEntries += write.EntryCount;

@@ -9,16 +9,17 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Invariants.Logs;
 
 /// <summary>
-/// Holds what each call of a running log does to its files against what a crash or a full disk needs (D4, D7): a refused write leaves nothing, a segment keeps
-/// room for notes, and spare segments are few and are given back. How many writes and syncs a call takes is the log's business.
+/// Checks what each call on a running log does to its files against what a crash or a full disk requires (D4, D7). A rejected write must leave nothing behind,
+/// a segment must keep space for note records, and spare segments must be few and be released when space is short. The number of writes and syncs per call is
+/// up to the log.
 /// </summary>
-/// <param name="node">For messages.</param>
-/// <param name="disk">The log's.</param>
-/// <param name="plan">Its options.</param>
-/// <param name="copy">Null: what the copy said at the start is not known.</param>
+/// <param name="node">The node's ID, for error messages.</param>
+/// <param name="disk">The log's disk.</param>
+/// <param name="plan">The disk options.</param>
+/// <param name="copy">The checker for the copy of the term and vote, or null if the copy's contents at startup are unknown.</param>
 internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan plan, VoteCopyChecker? copy)
 {
-    /// <summary>Of a record without a payload, by docs/internals/wal-format.md.</summary>
+    /// <summary>The size of a record without a payload, according to docs/internals/wal-format.md.</summary>
     private const int RecordBytes = 48;
 
     private VoteCopyChecker? _copy = copy;
@@ -27,11 +28,11 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
     private DiskOperation _lastWrite;
     private DiskOperation _refused;
 
-    /// <summary>The write of the last records; null: something else has been written since.</summary>
+    /// <summary>The disk write of the last records, or null if something else has been written since.</summary>
     private DiskOperation? _records;
     private bool _hasRefused;
 
-    /// <summary>A refusal may have left a file, or bytes behind the end, that the log cannot get rid of at once.</summary>
+    /// <summary>Whether a rejected operation may have left a file, or bytes after the end of the log, that the log cannot remove immediately.</summary>
     private bool _mayHaveLeftovers;
 
     private bool IsAtEase => !_hasRefused && disk.CapacityBytes == long.MaxValue;
@@ -75,7 +76,7 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
             throw new ViolationException($"ROOM {node} writes up to {end} of {_lastWrite.File}, and keeps no room for a note there (D7)");
     }
 
-    /// <summary>A write has found no room: nothing of it stays, and nothing is kept for later use (D7).</summary>
+    /// <summary>Checks a write that failed for lack of space. No part of it may remain, and no segment may be kept for reuse (D7).</summary>
     public void OnRefused(PersistBatch write)
     {
         _hasRefused = true;
@@ -86,7 +87,7 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
         byte[] left = new byte[_refused.Length];
         disk.Peek(_refused.File, _refused.Offset, left);
 
-        // A recycled file has bytes of its former life there.
+        // A recycled file still has bytes from its previous use there.
         if (left.Where((value, at) => value != 0 && value != _beforeRefused[at]).Any() && disk.FlipsOf(_refused.File).Count == 0)
             throw new ViolationException($"DUR {node} leaves a part of a refused write at {_refused.Offset} of {_refused.File} (D7)");
     }

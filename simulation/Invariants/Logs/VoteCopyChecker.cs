@@ -6,13 +6,13 @@ using DEngine.Simulation.Oracle;
 namespace DEngine.Simulation.Invariants.Logs;
 
 /// <summary>
-/// After each sync the copy of term and vote says what the log has been given, no more and no less (D4, D10, D11). A start needs most of that only after damage
-/// or a loss of power; here it shows in every run.
+/// Checks after each sync that the copy of the term and vote reflects exactly what the log has been given (D4, D10, D11). A startup needs most of that only
+/// after corruption or a power loss, but this checker finds an error in every run.
 /// </summary>
-/// <param name="node">For messages.</param>
-/// <param name="started">What it said when the process had started.</param>
-/// <param name="isRecovering">The start has said so.</param>
-/// <param name="isInMemory">Entries are acknowledged before they are synced.</param>
+/// <param name="node">The node's ID, for error messages.</param>
+/// <param name="started">The contents of the copy after the process started.</param>
+/// <param name="isRecovering">Whether the startup reported that the node is recovering.</param>
+/// <param name="isInMemory">Whether entries are acknowledged before they are synced.</param>
 internal sealed class VoteCopyChecker(NodeId node, VoteCopy started, bool isRecovering, bool isInMemory)
 {
     private VoteCopy _due = started;
@@ -34,23 +34,25 @@ internal sealed class VoteCopyChecker(NodeId node, VoteCopy started, bool isReco
         };
     }
 
-    /// <param name="end">The address behind the last record; null: not known.</param>
+    /// <param name="end">The address after the last record, or null if it is unknown.</param>
     public void OnSyncBegun(long? end) => (_covered, _segmentSyncs) = (end is { } reach ? (reach, _due.Committed) : null, 0);
 
     public void OnSegmentSynced() => _segmentSyncs++;
 
-    /// <summary>A sync in the background vouches for nothing that was written after it began. Any further one has gone further.</summary>
+    /// <summary>
+    /// Checks that a background sync vouches for nothing that was written after it began. The check is skipped after any additional sync, which covers more.
+    /// </summary>
     public void OnSyncEnded(VoteCopy said)
     {
         if (_segmentSyncs > 1 || _covered is not { } covered || (said.Reach, said.Committed) == covered) return;
         throw new ViolationException($"COPY {node} has synced up to {covered} in the background, and the copy says {said}");
     }
 
-    /// <summary>The log's use has ended in order: nothing is in memory only.</summary>
+    /// <summary>Records that the log was closed cleanly, so that nothing is only in memory.</summary>
     public void OnFinished() => _isInMemory = false;
 
-    /// <param name="said">By the file.</param>
-    /// <param name="end">The address behind the last record; null: not known.</param>
+    /// <param name="said">The contents of the copy, as read from its file.</param>
+    /// <param name="end">The address after the last record, or null if it is unknown.</param>
     public void OnSynced(VoteCopy said, long? end)
     {
         byte whole = _isInMemory ? VoteCopy.WholeInMemory : VoteCopy.Whole;

@@ -5,19 +5,21 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Invariants.Saves;
 
 /// <summary>
-/// A loss of power at any instant of a save or a cleaning loses nothing (K5, K7). Chance seldom cuts the power between the two operations that matter, so this
-/// judges every outcome of a cut: each creation, rename and deletion that is not synced may have happened or not.
+/// Checks that a power loss at any instant of a save or a page cleaning loses nothing (K5, K7). A random power loss rarely falls between the two operations
+/// that matter, so this checks every possible outcome: each unsynced creation, rename and deletion may or may not have happened.
 /// </summary>
-/// <param name="node">For messages.</param>
-/// <param name="disk">Of one process that has started.</param>
-/// <param name="hitPages">The pages that a fault has struck.</param>
-/// <param name="snapshotIndex">The last entry of the snapshot on which the node's log rests; 0: there is none.</param>
+/// <param name="node">The node's ID, for error messages.</param>
+/// <param name="disk">The disk of one process that has started.</param>
+/// <param name="hitPages">The pages that a fault has affected.</param>
+/// <param name="snapshotIndex">Returns the last index of the snapshot on which the node's log depends, or 0 if there is none.</param>
 /// <param name="superseded">The snapshots that were deleted while a newer one existed. The checker maintains this set, which must outlive the process.</param>
 internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnlySet<long> hitPages, Func<long> snapshotIndex, ISet<string> superseded)
 {
     private bool _hasChanged;
 
-    /// <summary>Only a sync takes an outcome away, so the instant before a sync stands for all instants since the last one.</summary>
+    /// <summary>
+    /// Called before each disk operation. Only a sync eliminates possible outcomes, so checking just before a sync covers all instants since the previous one.
+    /// </summary>
     public void Before(in DiskOperation operation)
     {
         if (operation.Kind is DiskOperationKind.Sync or DiskOperationKind.SyncDirectory) Judge();
@@ -26,7 +28,10 @@ internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnly
         if (operation.Kind == DiskOperationKind.Delete && CheckpointFile.IsSnapshot(operation.File) && disk.Exists(operation.File)) OnDeleting(operation.File);
     }
 
-    /// <summary>A start takes the newest snapshot that it finds. Each that could be the newest has to be whole, and to reach the log.</summary>
+    /// <summary>
+    /// Checks every possible outcome of a power loss now. A startup uses the newest snapshot that it finds, so each snapshot that could be the newest must be
+    /// complete, and must reach the log.
+    /// </summary>
     public void Judge()
     {
         if (!_hasChanged) return;
@@ -36,7 +41,7 @@ internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnly
         long certain = snapshots.Where(file => file.IsNameCertain).Select(file => CheckpointFile.IndexOf(file.Name)).Append(0).Max();
         if (certain < snapshotIndex()) throw Lost($"with no snapshot beyond entry {certain}, and its log rests on one up to {snapshotIndex()}");
 
-        // A failed sync may have taken back the rename of a snapshot that was set aside. That one was damaged before.
+        // A failed sync may have undone the rename of a snapshot that was set aside. That snapshot was already corrupted.
         foreach (SurvivingFile newest in snapshots.Where(file => CheckpointFile.IndexOf(file.Name) >= certain && !CheckpointFile.IsSetAside(file.Inode.Name)))
         {
             if (!newest.Inode.IsOnPlatter()) throw Lost($"with a part of {newest.Name}");
@@ -52,8 +57,9 @@ internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnly
     }
 
     /// <summary>
-    /// A failed directory sync has lost the deletion of a superseded snapshot. The file is still on the device, but no process can see it, so none can delete
-    /// it again or keep its pages. It becomes the newest snapshot only if the newer ones are corrupted or lost. The log must not depend on it.
+    /// Returns true if a failed directory sync has lost the deletion of this superseded snapshot. The file is still on the device, but no process can see it,
+    /// so none can delete it again or keep its pages. It becomes the newest snapshot only if the newer ones are corrupted or lost. The log must not depend on
+    /// it.
     /// </summary>
     private bool IsOutOfReach(SurvivingFile snapshot) => snapshot.IsNameCertain && superseded.Contains(snapshot.Name) && !disk.Exists(snapshot.Name);
 

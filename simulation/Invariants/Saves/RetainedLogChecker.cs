@@ -5,11 +5,12 @@ using DEngine.Simulation.Invariants.Answers;
 namespace DEngine.Simulation.Invariants.Saves;
 
 /// <summary>
-/// A node with room keeps the wanted number of entries before its snapshot. Slow followers need them, and so does a start that falls back on an older snapshot.
+/// Checks that a node with free space keeps the configured number of entries before its snapshot. Slow followers need them, and so does a startup that falls
+/// back on an older snapshot.
 /// </summary>
-/// <param name="raft">Of one process that has started.</param>
-/// <param name="retainedEntries">The setting.</param>
-/// <param name="mayDropAll">Whether the node has no data, or has met damage or a full disk.</param>
+/// <param name="raft">The Raft node of one process that has started.</param>
+/// <param name="retainedEntries">The configured number of entries to retain.</param>
+/// <param name="mayDropAll">Returns whether the node stores no data, or has encountered corruption or a full disk.</param>
 internal sealed class RetainedLogChecker(RaftNode raft, long retainedEntries, Func<bool> mayDropAll)
 {
     private long _baseIndex = raft.Log.Base.Index;
@@ -19,12 +20,12 @@ internal sealed class RetainedLogChecker(RaftNode raft, long retainedEntries, Fu
         (long before, _baseIndex) = (_baseIndex, raft.Log.Base.Index);
         long kept = raft.Snapshot.Last.Index - _baseIndex;
 
-        // A log that begins anew behind a leader's snapshot has no entries to keep.
+        // A log that restarts after a leader's snapshot has no entries to keep.
         if (_baseIndex <= before || kept >= retainedEntries || batch.TruncateFrom is not null || mayDropAll()) return;
         long bytes = raft.Log.Bytes;
         for (long index = before + 1; index <= _baseIndex; index++) bytes += branch().EntryAt(index).Size;
 
-        // The limit moves with the size of the snapshot, so a log near its limit is not judged.
+        // The limit changes with the size of the snapshot, so a log that is near its limit is not checked.
         if (bytes < raft.LogBytesMax / 8)
             throw new ViolationException($"SPARE {raft.Id} has room, and keeps {kept} entries that are in {raft.Snapshot}; {retainedEntries} are wanted");
     }

@@ -5,24 +5,27 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Invariants.Saves;
 
 /// <summary>
-/// A node keeps the checkpoints that a start falls back on, with all their pages (K7). They are needed only after damage to the newest one, which few runs
-/// have, so this judges their deletion.
+/// Checks that a node keeps the checkpoints that a startup can fall back on, with all their pages (K7). They are needed only after the newest one is corrupted,
+/// which happens in few runs, so this checks their deletion instead.
 /// </summary>
-/// <param name="node">For messages.</param>
-/// <param name="disk">Of one process that has started.</param>
-/// <param name="deadBytesMin">What the manual gives as 16 MiB.</param>
+/// <param name="node">The node's ID, for error messages.</param>
+/// <param name="disk">The disk of one process that has started.</param>
+/// <param name="deadBytesMin">The minimum number of bytes that older checkpoints may use, which the manual gives as 16 MiB.</param>
 internal sealed class SpareChecker(NodeId node, SimulatedDisk disk, long deadBytesMin)
 {
     private readonly HashSet<string> _deletedPages = [];
     private readonly List<SimulatedInode> _deletedSnapshots = [];
 
-    /// <summary>This step has deleted a snapshot that startup could have loaded.</summary>
+    /// <summary>Whether the current step has deleted a snapshot that a startup could have loaded.</summary>
     private bool _hasDeletedFallback;
 
-    /// <summary>The node has lost its snapshot, and has known no leader and accepted no loss since. Its files may be the last copy of the data.</summary>
+    /// <summary>
+    /// Whether the node must keep all its files. This is the case if it has lost its snapshot, and has since known no leader and accepted no loss, because its
+    /// files may be the last copy of the data.
+    /// </summary>
     public bool KeepsAll { get; set; }
 
-    /// <summary>The bytes that a node spends on what only older snapshots need (docs/internals/store.md).</summary>
+    /// <summary>Returns the maximum number of bytes that a node spends on data that only older snapshots need (docs/internals/store.md).</summary>
     public static long OlderBytesMax(CheckpointFile newest, long deadBytesMin) => Math.Max(deadBytesMin, newest.PageBytes / 8);
 
     public void Before(in DiskOperation operation)
@@ -36,8 +39,8 @@ internal sealed class SpareChecker(NodeId node, SimulatedDisk disk, long deadByt
         _hasDeletedFallback |= CheckpointFile.Read(disk, operation.File).Pages.TrueForAll(ExistedInThisStep);
     }
 
-    /// <summary>A step of the snapshots is over.</summary>
-    /// <param name="owesOlder">The step has ended a checkpoint of a node that has room, and is to keep several.</param>
+    /// <summary>Checks the deletions of a snapshot step that has just ended.</summary>
+    /// <param name="owesOlder">Whether the step completed a checkpoint on a node that has free space and is configured to keep several checkpoints.</param>
     public void OnStep(bool owesOlder)
     {
         if (_deletedPages.Count > 0) JudgeDeletedPages();
@@ -54,14 +57,17 @@ internal sealed class SpareChecker(NodeId node, SimulatedDisk disk, long deadByt
     private bool ExistedInThisStep(NamedPage page) =>
         _deletedPages.Contains(page.File) || (disk.Exists(page.File) && disk.InodeOf(page.File).Length == page.Bytes);
 
-    /// <summary>A checkpoint that was set aside counts until a snapshot reaches as far, because the operator may put its missing page back.</summary>
+    /// <summary>
+    /// Checks that no remaining checkpoint refers to a deleted page. A checkpoint that was set aside counts until a snapshot reaches the same index, because
+    /// the operator may put its missing page back.
+    /// </summary>
     private void JudgeDeletedPages()
     {
         IReadOnlyList<string> names = disk.Shown();
         long newest = names.Where(CheckpointFile.IsSnapshot).Select(CheckpointFile.IndexOf).Append(0).Max();
         foreach (string name in names.Where(name => CheckpointFile.IsSnapshot(name) || (CheckpointFile.IsSetAside(name) && CheckpointFile.IndexOf(name) > newest)))
         {
-            // The node cannot know which pages a damaged file names.
+            // The node cannot know which pages a corrupted file refers to.
             if (disk.FlipsOf(name).Count > 0) continue;
             if (CheckpointFile.Read(disk, name).Pages.Select(page => page.File).FirstOrDefault(_deletedPages.Contains) is { } deleted)
                 throw new ViolationException($"SPARE {node} keeps {name}, and has deleted its {deleted}");
@@ -74,7 +80,7 @@ internal sealed class SpareChecker(NodeId node, SimulatedDisk disk, long deadByt
         if (names.Where(CheckpointFile.IsSnapshot).ToArray() is not [var only] || names.Any(CheckpointFile.IsSetAside)) return;
         CheckpointFile newest = CheckpointFile.Read(disk, only);
 
-        // A checkpoint without pages is as whole as any snapshot.
+        // A checkpoint without pages is self-contained, like any snapshot.
         long freed = _deletedSnapshots.SelectMany(file => CheckpointFile.Read(file).Pages).Except(newest.Pages).Sum(page => page.Bytes)
             + _deletedSnapshots.Where(file => CheckpointFile.Read(file).Pages.Count == 0).Sum(file => file.Length);
         if (freed <= OlderBytesMax(newest, deadBytesMin))
