@@ -27,16 +27,16 @@ public sealed record Applied<TState, TCommand, TReply>(ApplyContext Context, TCo
     /// <summary>Gets the key of the timer that fired the command, or null if a client proposed it.</summary>
     public string? TimerKey { get; init; }
 
-    /// <summary>The timer or the result of a call that the entry has run or dropped; null: a client has sent the command.</summary>
+    /// <summary>The timer or external call result that the entry ran or dropped, or null if a client sent the command.</summary>
     internal KeptCommand? Kept { get; init; }
 
-    /// <summary>Null: the entry is no operator's order about a command that has thrown.</summary>
+    /// <summary>The operator's admin request about a command that threw an exception, or null if the entry is not such a request.</summary>
     internal ServiceCommand.Resolve? Order { get; init; }
 
-    /// <summary>It is a query and its result, and has no entry of its own.</summary>
+    /// <summary>Whether this describes a query and its result, which have no log entry of their own.</summary>
     internal bool IsQuery { get; init; }
 
-    /// <summary>What the service has called.</summary>
+    /// <summary>The simulated external system that the service calls.</summary>
     internal OutsideWorld? Outside { get; init; }
 
     /// <summary>Compares the context, command, reply and state with those of another instance. Events and timers are not compared.</summary>
@@ -46,7 +46,7 @@ public sealed record Applied<TState, TCommand, TReply>(ApplyContext Context, TCo
     /// <inheritdoc/>
     public override int GetHashCode() => (int)Context.Index;
 
-    /// <summary>The same entry in the application's types.</summary>
+    /// <summary>Returns a description of the same entry that uses the application's types.</summary>
     internal Applied<TOtherState, TOtherCommand, TOtherReply> As<TOtherState, TOtherCommand, TOtherReply>(TOtherCommand command, TOtherReply reply, TOtherState state) =>
         new(Context, command, reply, state) { Events = Events, StoredEvents = StoredEvents, Timers = Timers, TimerKey = TimerKey };
 }

@@ -5,13 +5,15 @@ namespace DEngine.Simulation.Machines;
 
 /// <summary>The state of a <see cref="CustomMachine"/>.</summary>
 /// <param name="Sum">A number that depends on every command.</param>
-/// <param name="IsTainted">A fault has made the state wrong, on this node or on the one that it was copied from. The model cannot predict such a state.</param>
+/// <param name="IsTainted">
+/// Whether a fault has made the state incorrect, on this node or on the one that it was copied from. The model cannot predict such a state.
+/// </param>
 internal record struct CustomState(ulong Sum, bool IsTainted = false);
 
 /// <summary>The base of the simulator's hand-written state machines. Any of them can be made durable: see <see cref="Durable.DurableMachine"/>.</summary>
 /// <param name="forms">The forms of the run.</param>
 /// <param name="initial">The state before the first command.</param>
-/// <param name="defaultPieceBytes">The size of a snapshot piece, unless the forms have another.</param>
+/// <param name="defaultPieceBytes">The size of a snapshot piece, unless the forms specify another size.</param>
 internal abstract class CustomMachine(MachineForms forms, CustomState initial, int defaultPieceBytes) : IStateMachine, IVariedMachine
 {
     private readonly StatePieces _pieces = new(forms, defaultPieceBytes);

@@ -1,14 +1,14 @@
 namespace DEngine.Simulation.Machines;
 
-/// <summary>Where a command or a query lands, seen from the deadline of a timer or a call that is pending.</summary>
+/// <summary>Specifies when a command or a query is applied, relative to the deadline of a pending timer or external call.</summary>
 internal enum DeadlineAim
 {
     None,
 
-    /// <summary>One millisecond before it.</summary>
+    /// <summary>One millisecond before the deadline.</summary>
     Before,
     At,
 
-    /// <summary>One millisecond after it, when the timer has not fired yet, or the call is not given up yet.</summary>
+    /// <summary>One millisecond after the deadline, when the timer has not fired yet or the call has not been timed out yet.</summary>
     After,
 }

@@ -4,7 +4,7 @@ using DEngine.Simulation.Invariants;
 
 namespace DEngine.Simulation.Machines;
 
-/// <summary>Checks that a node tells its watchers the same events, in the same order, as the reference replica has emitted for the same commands.</summary>
+/// <summary>Checks that a node delivers to its watchers the same events, in the same order, as the reference replica emitted for the same commands.</summary>
 internal sealed class EventChecker(NodeId node)
 {
     private readonly List<StateMachineEvent> _expected = [];
@@ -18,7 +18,7 @@ internal sealed class EventChecker(NodeId node)
 
     public void OnTold(StateMachineEvent emitted) => _told.Add(emitted);
 
-    /// <summary>The node's state was replaced, so the events that it held back do not come.</summary>
+    /// <summary>Forgets the pending events. When a node's state is replaced, the events that it held back are never delivered.</summary>
     public void Clear()
     {
         _expected.Clear();
@@ -26,7 +26,7 @@ internal sealed class EventChecker(NodeId node)
         _isSuspended = false;
     }
 
-    /// <summary>The node has published all commands that it has applied, so it has told their events.</summary>
+    /// <summary>Compares the events after the node has published all commands that it has applied, and has therefore delivered their events.</summary>
     public void OnPublished()
     {
         for (int i = 0; !_isSuspended && i < Math.Max(_expected.Count, _told.Count); i++)

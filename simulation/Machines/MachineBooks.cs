@@ -18,12 +18,14 @@ using DEngine.Simulation.Plans;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>
-/// Judges an own state machine. Every node must give the same replies as a <see cref="ReferenceReplica"/>, and hold the same state at the
-/// same index.
+/// Checks an application state machine. Every node must return the same replies as a <see cref="ReferenceReplica"/>, and hold the same state at the same index.
 /// </summary>
 internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, StepLimits limits = default, MachineForms forms = default)
 {
-    /// <summary>While clients work, timers and calls wait beyond so many. One that brings about the next at once would otherwise fill the run.</summary>
+    /// <summary>
+    /// The limit on fired timers and call results while clients are working, beyond which timers and calls are held back. Otherwise, one that immediately
+    /// triggers the next would fill the run.
+    /// </summary>
     private const int FiresAtFirst = 200, FiresPerCommand = 4;
 
     private readonly Dictionary<LogPosition, MachineStep> _steps = [];
@@ -32,14 +34,14 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     private readonly HashSet<long> _poisoned = [];
     private readonly Dictionary<LogPosition, ReadOnlyMemory<byte>> _firstReplies = [];
 
-    /// <summary>By the body of a command.</summary>
+    /// <summary>The timing of each command that is aimed at a deadline, keyed by the command's body.</summary>
     private readonly Dictionary<string, DeadlineAim> _aims = [];
     private EventKeyChecker _keys = new();
     private int _commands;
     private int _results;
     private bool? _mayWorkUnasked;
 
-    /// <summary>Entries that a leader has proposed for a timer.</summary>
+    /// <summary>The number of entries that a leader has proposed for a timer.</summary>
     public int Fires { get; private set; }
 
     public int JsonCommands => own == Warehouse.Own ? _commands : 0;
@@ -77,21 +79,24 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
 
     public EventReader Reader { get; } = new();
 
-    /// <summary>The cluster has begun with a backup of another.</summary>
+    /// <summary>Whether the cluster was started from a backup of another cluster.</summary>
     public bool IsRestored { get; private set; }
 
     public OutsideWorld Outside { get; private set; } = new(own);
 
-    /// <summary>The timers and calls that are pending on the branch on which the cluster goes on.</summary>
+    /// <summary>The timers and calls that are pending on the current branch.</summary>
     public ServiceData Data => _replicas.GetValueOrDefault(branches.Current)?.Data ?? ServiceData.Blank;
 
-    /// <summary>The next entry is told at least this time.</summary>
+    /// <summary>A lower bound on the time that the state machine will see for the next entry.</summary>
     public TimeSpan Time => branches.Current.LastIndex is > 0 and var last ? Clock.TimeOf(last + 1, branches.Current.EntryAt(last).Stamp.Time) : TimeSpan.Zero;
 
-    /// <summary>Whether leaders may fire timers, and make or give up calls. It depends on how often they have, until the end of the run sets it.</summary>
+    /// <summary>
+    /// Whether leaders may fire timers, and make or time out external calls. It depends on how often they have done so, until the end of the run sets it
+    /// explicitly.
+    /// </summary>
     public bool MayWorkUnasked { get => _mayWorkUnasked ?? Fires + _results < FiresAtFirst + (FiresPerCommand * _commands); set => _mayWorkUnasked = value; }
 
-    /// <summary>What the model has seen of the branch on which the cluster goes on, in order.</summary>
+    /// <summary>The steps that the model has seen on the current branch, in order.</summary>
     public IReadOnlyList<Applied<IStateMachine, byte[], byte[]>> Committed => _replicas.GetValueOrDefault(branches.Current)?.Applied ?? [];
 
     /// <summary>The highest version under which a command has been written.</summary>
@@ -115,7 +120,9 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         };
     }
 
-    /// <summary>Makes an empty state machine. Only the simulator's own service gets the run's limits, for an application's model does not know them.</summary>
+    /// <summary>
+    /// Creates an empty state machine. Only the simulator's built-in service gets the run's limits, because an application's model does not know them.
+    /// </summary>
     public IStateMachine Create(bool isOld = false)
     {
         IStateMachine machine = isOld ? own.CreateOld!() : own.Create();
@@ -129,7 +136,10 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
 
     public EventHistory EventsOf(CommittedStates branch) => _replicas.GetValueOrDefault(branch)?.Events ?? (own.IsService ? ReplicaOf(branch).Events : new EventHistory());
 
-    /// <summary>This cluster is restored from a backup of another. The entries keep their times, and handlers, reader and outside world remember all.</summary>
+    /// <summary>
+    /// Takes over the state of the cluster from whose backup this one is restored. Entries keep their times, and the handlers, the event reader and the
+    /// external system remember everything.
+    /// </summary>
     public void Inherit(MachineBooks old)
     {
         (Clock, _keys, Backlog, Outside) = (old.Clock, old._keys, old.Backlog, old.Outside.Copy());
@@ -138,7 +148,9 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         Reader.Inherit(old.Reader);
     }
 
-    /// <summary>Null: none. A cluster below feature level 0.4 refuses calls, so it gets few.</summary>
+    /// <summary>
+    /// Generates a client's next command, or returns null for no command. A cluster below feature level 0.4 rejects service calls, so it gets few of them.
+    /// </summary>
     public byte[]? DrawCommand(int client, Dice dice)
     {
         bool isRefused = own.IsService && branches.Current.LastIndex is > 0 and var last && branches.Current.EntryAt(last).Stamp.Level < FeatureLevel.Fourth;
@@ -146,10 +158,13 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         return ClientOf(client)?.Draw(dice, ReplicaOf(branches.Current).Machine) ?? own.MakeCommand(dice);
     }
 
-    /// <summary>The entry for a call. It comes from the network if the service exposes the command, and else from the embedding application.</summary>
+    /// <summary>
+    /// Builds the command for a service call. It is marked as coming from the network if the service exposes the message, and otherwise from the embedding
+    /// application.
+    /// </summary>
     /// <param name="text">See <see cref="CallText"/>.</param>
-    /// <param name="number">Differs for each call of the run.</param>
-    /// <param name="aim">Where it is to land.</param>
+    /// <param name="number">A number that is unique for each call of the run.</param>
+    /// <param name="aim">When the call should be applied, relative to a deadline.</param>
     public ServiceCommand.Call CallOf(byte[] text, ulong number, DeadlineAim aim = DeadlineAim.None)
     {
         ServiceCommand.Call call = CallText.Numbered(CallText.Read(text), number);
@@ -158,7 +173,10 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         return call;
     }
 
-    /// <summary>A node is about to apply an entry for the service. Only now is its time known, so only now can a skip bring it to a deadline exactly.</summary>
+    /// <summary>
+    /// Skips time so that an aimed call meets its deadline, just before a node applies the entry. The entry's time is known only now, so only now can a skip
+    /// hit the deadline exactly.
+    /// </summary>
     public void Aim(in ApplyContext context, byte[] body)
     {
         if (_aims.Count == 0 || !_aims.Remove(Encoding.Latin1.GetString(body), out DeadlineAim aim)) return;
@@ -169,7 +187,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     /// <param name="text">See <see cref="CallText"/>.</param>
     public bool IsQuery(byte[] text) => ServiceOf(branches.Current).Messages.Find(CallText.Read(text).Message) is QueryType;
 
-    /// <summary>The reference replica answers a client's query, unless the service has had no entry yet.</summary>
+    /// <summary>Runs a client's query on the reference replica, unless the service has had no entry yet.</summary>
     public void Query(int client, byte[] text, DeadlineAim aim)
     {
         ReferenceReplica replica = ReplicaOf(branches.Current);
@@ -179,8 +197,8 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         ClientOf(client)?.OnReply(text, reply);
     }
 
-    /// <summary>A client has the answer to a call. It must be the reference's reply, or say that the replica has halted.</summary>
-    /// <returns>The entry that has applied the call.</returns>
+    /// <summary>Checks a client's response to a service call. It must be the reference replica's reply, or say that the replica has halted.</summary>
+    /// <returns>The position of the entry that applied the call.</returns>
     public LogPosition OnCallAnswered(int client, byte[] command, ReadOnlySpan<byte> reply)
     {
         _ = ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named);
@@ -196,7 +214,10 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         throw new ViolationException($"OWN client {client} received the reply {given}, but no log entry with its command produced that reply");
     }
 
-    /// <summary>A client has been told that its command was applied. The reply is the reference's, since a node with another reply fails the run.</summary>
+    /// <summary>
+    /// Records that a client was told that its command was applied. The client gets the reference replica's reply, because a node with a different reply fails
+    /// the run.
+    /// </summary>
     public void OnAnswered(int client, LogPosition position)
     {
         if (ClientOf(client) is { } answered && ReplicaOf(branches.Of(position)).LastUpTo(position.Index) is { } step)
@@ -219,7 +240,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         };
     }
 
-    /// <summary>A node has come to a command, an entry for a service or a raise of the version, whether its replica runs or not.</summary>
+    /// <summary>Records that a node has reached a command, an entry for a service or a version upgrade, whether or not its replica is running.</summary>
     public void OnApplying(in MachineStep step, ReadOnlyMemory<byte> kept = default)
     {
         if (MayHalt && !_firstReplies.TryAdd(PositionOf(step.Context), kept))
@@ -229,7 +250,10 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         if (replica.LastIndex < step.Index && !replica.Take(step) && own.MayFail) _poisoned.Add(step.Index);
     }
 
-    /// <summary>Judges a node's reply, and gives the events that the node must tell. The failure is what the command has thrown on that node.</summary>
+    /// <summary>
+    /// Checks a node's reply, and returns the events that the node must deliver. <paramref name="failure"/> is the exception that the command threw on that
+    /// node, if any.
+    /// </summary>
     public IReadOnlyList<StateMachineEvent> OnApplied(NodeId node, in MachineStep step, ReadOnlyMemory<byte> kept, Exception? failure = null)
     {
         ReferenceStep reference = ReplicaOf(branches.Of(PositionOf(step.Context))).LastUpTo(step.Index)!;
@@ -246,7 +270,9 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
             failure);
     }
 
-    /// <summary>A node has published its state, or restored it. Which branch that is on, its store shows.</summary>
+    /// <summary>
+    /// Checks a state that a node has published or restored. It may match any branch, because the node's store already shows which branch the node is on.
+    /// </summary>
     public void OnPublished(NodeId node, long index, IStateMachine machine)
     {
         if (CustomMachine.In(machine) is { IsTainted: true }) return;
@@ -258,7 +284,10 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         }
     }
 
-    /// <summary>At the end: each command was applied once, and was told the term and time of its entry, and a service its caller.</summary>
+    /// <summary>
+    /// Checks at the end of a run that each command was applied once and received the term and time of its entry, and that a service also received the right
+    /// caller.
+    /// </summary>
     public void JudgeContexts()
     {
         Second?.JudgeContexts();
@@ -277,7 +306,10 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
 
     private static LogPosition PositionOf(ApplyContext context) => new(context.Term, context.Index);
 
-    /// <summary>A node adds the message of an exception to its name.</summary>
+    /// <summary>
+    /// Returns true if a node's reply matches the expected one. For a failure only the prefix is compared, because a node appends the exception's message to
+    /// its name.
+    /// </summary>
     private static bool IsServiceReply(ReadOnlySpan<byte> given, byte[] expected) =>
         ServiceReply.TryRead(expected) is { Status: ServiceStatus.Failed } ? given.StartsWith(expected) : given.SequenceEqual(expected);
 
@@ -289,7 +321,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         else if (step.Bytes.Span is [(byte)ServiceCommandKind.EndCall, ..]) _results++;
     }
 
-    /// <summary>Null: the workload does not look at the run.</summary>
+    /// <summary>Returns the state of a client, or null if the workload does not depend on the run's state or replies.</summary>
     private MachineClient? ClientOf(int client)
     {
         if (own.CreateClient is null) return null;
@@ -299,7 +331,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
 
     private ServiceCore ServiceOf(CommittedStates branch) => ((IServiceHolder)ReplicaOf(branch).Machine).Service;
 
-    /// <summary>That of a new branch begins with the commands that have survived.</summary>
+    /// <summary>Returns the reference replica of a branch. The replica of a new branch starts with the commands that survived.</summary>
     private ReferenceReplica ReplicaOf(CommittedStates branch)
     {
         if (_replicas.TryGetValue(branch, out ReferenceReplica? replica)) return replica;

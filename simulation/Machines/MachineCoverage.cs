@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Machines;
 /// </summary>
 public sealed class MachineCoverage
 {
-    /// <summary>Texts with names or ids in them would otherwise give a line for each command.</summary>
+    /// <summary>The limits on the number and length of kinds. Without them, texts that contain names or IDs would produce one line for each command.</summary>
     private const int KindsMax = 100, KindLengthMax = 60;
 
     private readonly SortedDictionary<string, int> _commands = new(StringComparer.Ordinal);
@@ -72,8 +72,8 @@ public sealed class MachineCoverage
         return text.ToString();
     }
 
-    /// <param name="committed">The commands of one run, in the order of the log.</param>
-    /// <param name="decode">Gives the application's own command and reply.</param>
+    /// <param name="committed">The commands of one run, in log order.</param>
+    /// <param name="decode">Returns the command and the reply in the application's types.</param>
     internal void AddRun(IReadOnlyList<Applied<IStateMachine, byte[], byte[]>> committed, Func<Applied<IStateMachine, byte[], byte[]>, Decoded> decode)
     {
         _runTimes.Add(committed.Count == 0 ? TimeSpan.Zero : committed[^1].Context.Time);
@@ -133,7 +133,7 @@ public sealed class MachineCoverage
         /// <summary>Gets whether the application's handler has run, which it has not for a command that was rejected as unreadable.</summary>
         public bool ReachedHandler { get; init; } = true;
 
-        /// <summary>Gets whether the simulator has sent the command, and not the workload. It is not counted.</summary>
+        /// <summary>Gets whether the simulator, and not the workload, sent the command. Such a command is not counted.</summary>
         public bool IsBuiltIn { get; init; }
     }
 }

@@ -9,7 +9,7 @@ internal enum WriteStyle
 {
     AllAtOnce,
 
-    /// <summary>Many small writes, each into a buffer of no requested size.</summary>
+    /// <summary>Many small writes, each into a buffer that is requested without a size hint.</summary>
     InParts,
 
     /// <summary>One write into memory that is larger than needed, and whose unused part is overwritten too.</summary>
@@ -24,7 +24,7 @@ internal readonly record struct MachineForms
 {
     private const int PartBytes = 5, SpareBytes = 300;
 
-    /// <summary>The size of a snapshot piece. Null: the state machine's own default.</summary>
+    /// <summary>The size of a snapshot piece, or null for the state machine's own default.</summary>
     public int? PieceBytes { get; init; }
 
     /// <summary>How many bytes a hand-written state machine adds to its snapshots.</summary>

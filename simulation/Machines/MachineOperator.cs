@@ -9,8 +9,8 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>
-/// Does what docs/guides/releases.md tells an operator: raises the version, skips a command that fails everywhere, and adopts a state. It adopts one only where no
-/// member could help, so a replica that fails to recover by itself is noticed.
+/// A simulated operator who follows docs/guides/releases.md: it raises the version, skips a command that fails on every node, and adopts a state. It adopts a
+/// state only if no member could help, so a replica that fails to recover by itself is noticed.
 /// </summary>
 internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, MachineBooks books)
 {
@@ -22,13 +22,16 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, Machin
 
     public string MachineName => books.Name;
 
-    /// <summary>Whether it has asked for a skip or an adoption.</summary>
+    /// <summary>Whether the operator has requested a skip or an adoption.</summary>
     public bool HasOverruled { get; private set; }
 
-    /// <summary>A raise is hardest on work in progress, so it waits a little for a pending call, or in a service without calls for a timer.</summary>
+    /// <summary>
+    /// Whether a version upgrade should wait for work to be in progress, where it is most likely to cause trouble. The operator waits briefly for a pending
+    /// call or, in a service without calls, for a timer.
+    /// </summary>
     private bool AwaitsWork => books.Own.IsService && !world.IsSettled && (books.Own.Answerers.IsEmpty ? books.Data.Timers.Count : books.Data.PendingCalls.Count) == 0;
 
-    /// <summary>What it tells the leader now; null: nothing.</summary>
+    /// <summary>Returns the admin command to send to the leader now, or null if there is none.</summary>
     public MachineControl? Decide(SimulatedNode leader)
     {
         TimeSpan now = world.Queue.Now;
@@ -36,7 +39,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, Machin
             return null;
         _nextAt = now + _pause;
 
-        // A member that is away may still be recorded as halted on an entry that has been skipped since.
+        // An unreachable member may still be recorded as halted on an entry that has since been skipped.
         bool NeedsSkip(MachineFault fault) =>
             fault.Kind == HaltKind.Command && books.IsPoison(fault.Index) && !record.Skipped.Contains(fault.Index) && fault.Index > record.Comparison.AgreedIndex;
         if (record.Halts.Values.FirstOrDefault(halt => NeedsSkip(halt.Fault)) is { } poisoned)
@@ -71,14 +74,17 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, Machin
             return null;
         }
 
-        // While faults last it also asks too early, which must be refused.
+        // While faults are injected, the operator also requests upgrades too early, and those must be rejected.
         return isDue || (!world.IsSettled && now.Ticks / _pause.Ticks % 4 == 0) ? new MachineControl.Raise(books.Name) : null;
     }
 
     /// <summary>Whether a node's state machines run, and the node has nothing more to find out or report about them.</summary>
     public static bool IsAtRest(SimulatedNode node) => node.CheckedReplicas.All(replica => IsAtRest(node, replica));
 
-    /// <summary>Replicas that serve, and have been compared since their last command, have one state, even if it is a wrong one that has won.</summary>
+    /// <summary>
+    /// Checks that the replicas which are serving, and have been compared since their last command, have the same state, even if an incorrect state won the
+    /// comparison.
+    /// </summary>
     public static void CompareReplicas(SimulatedWorld world)
     {
         IEnumerable<IGrouping<(string Name, long Index), (NodeId Id, CustomState State)>> groups =

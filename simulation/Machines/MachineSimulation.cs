@@ -45,7 +45,9 @@ public sealed class MachineSimulation
 {
     private const string WorkloadFailure = "CRASH the workload threw";
 
-    /// <summary>In half of the runs a fault strikes so often when a call has had its effect, or its outcome is on its way to the log.</summary>
+    /// <summary>
+    /// In half of the runs, the probability that a fault is injected when an external call has had its effect, or its outcome is on its way to the log.
+    /// </summary>
     private const double CallStrikeChance = 0.05;
 
     private static readonly TimeSpan TimeSkipLimit = TimeSpan.FromDays(1000);
@@ -403,7 +405,7 @@ public sealed class MachineSimulation
             if (Simulator.Run(plan, counting) is not { IsFailure: true } failure) continue;
             long looks = 0;
 
-            // A scenario has the commands and not the workload that drew them, so it cannot show the workload's own failure.
+            // A scenario contains the commands but not the workload that generated them, so it cannot reproduce a failure of the workload itself.
             bool isOfWorkload = failure.Reason.StartsWith(WorkloadFailure, StringComparison.Ordinal);
             string scenario = isOfWorkload ? "" : Shrinker.Shrink(plan, () => ++looks > 4L * ShrinkEffort, null).Scenario;
             using var page = new StringWriter();
@@ -464,7 +466,7 @@ public sealed class MachineSimulation
         {
             Scenario scenario = ScenarioParser.Read("scenario", text).With(MachineOwnedBy(instances));
 
-            // A cluster that is formed already begins at the first feature level, which refuses every call.
+            // A cluster that is already formed starts at the first feature level, which rejects every service call.
             if (_own.IsService) scenario.Plan = scenario.Plan with { IsForming = true };
             return scenario;
         }
@@ -474,15 +476,18 @@ public sealed class MachineSimulation
         }
     }
 
-    /// <summary>The seed's plan, in which most operations are proposals. A disk still runs full, but has no fixed size: the state may be of any.</summary>
+    /// <summary>
+    /// Returns the seed's plan, adjusted so that most operations are proposals. A disk can still become full, but has no fixed capacity, because the state may
+    /// have any size.
+    /// </summary>
     private RunPlan PlanOf(ulong seed, MachineInstances instances)
     {
         RunPlan plan = Swarm.Draw(seed, profile: default);
-        // A leader cannot size the counts, which are commands of the simulator's own.
+        // A leader cannot determine the size of counter updates, which are simulator-specific commands.
         plan = plan with { Node = plan.Node with { Memory = null } };
         WorkloadPlan load = plan.Workload.With(ClientFunction.Add, 2 * plan.Workload.TotalWeight) with { CounterCount = 1 };
 
-        // Only a new cluster of new programs is at the newest feature level from its first command on.
+        // Only a new cluster that runs the newest release is at the newest feature level from its first command.
         plan = plan with { IsForming = true, OldNodes = 0, Faults = plan.Faults with { Updates = Updates.None } };
         if (!_own.Answerers.IsEmpty && seed % 2 == 0) plan = plan with { Faults = plan.Faults.With(Moment.Call, CallStrikeChance) };
         return plan with { Machine = MachineOwnedBy(instances), Workload = load, Disk = plan.Disk with { CapacityBytes = long.MaxValue } };

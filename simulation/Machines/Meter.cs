@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Machines;
 
-/// <summary>What goes wrong in one process's <see cref="Meter"/>, once.</summary>
+/// <summary>Specifies a fault that occurs once in one process's <see cref="Meter"/>.</summary>
 internal enum Mishap
 {
     None,
@@ -16,8 +16,9 @@ internal enum Mishap
 }
 
 /// <summary>
-/// The swarm's state machine for releases and faults: one number that depends on every command. Version 2 has a new command, and mends the formula for the
-/// others. It changes its state before it throws, so only a rebuild makes it whole again. Below feature level 0.2 both versions behave alike.
+/// The simulator's state machine for testing releases and faults. Its state is one number that depends on every command. Version 2 adds a command, and corrects
+/// the formula for the others. It changes its state before it throws, so only a rebuild restores a correct state. Below feature level 0.2, both versions behave
+/// the same.
 /// </summary>
 internal sealed class Meter(int version, MachineForms forms = default) : CustomMachine(forms, new CustomState(1), defaultPieceBytes: 3), IVersionedStateMachine
 {
@@ -28,16 +29,18 @@ internal sealed class Meter(int version, MachineForms forms = default) : CustomM
     private Mishap _mishap;
     private int _commandsToMishap;
 
-    /// <summary>Nodes are updated and put back, and nothing else goes wrong with it.</summary>
+    /// <summary>The variant in which nodes are upgraded and rolled back, and the state machine has no other faults.</summary>
     public static OwnMachine Releases { get; } = new(() => new Meter(2), dice => [Draw(dice)], () => Judge) { CreateOld = () => new Meter(1) };
 
-    /// <summary>Also commands fail on every node, and single nodes have mishaps.</summary>
+    /// <summary>The variant in which, in addition, some commands fail on every node, and individual nodes have faults of their own.</summary>
     public static OwnMachine Faults { get; } = Releases with { MakeCommand = dice => [dice.Next(40) == 0 ? Poison : Draw(dice)], MayFail = true };
 
     public int Version => version;
 
-    /// <param name="random">Of this process.</param>
-    /// <param name="allDiffer">Every process goes wrong at a command of its own, so no majority agrees, and an operator has to adopt a state.</param>
+    /// <param name="random">The random stream of this process.</param>
+    /// <param name="allDiffer">
+    /// Whether every process diverges at a command that it picks independently, so that no majority agrees and an operator has to adopt a state.
+    /// </param>
     public void Arm(ref DeterministicRandom random, bool allDiffer) => (_mishap, _commandsToMishap) =
         (allDiffer ? Mishap.WrongReply : random.Chance(0.5) ? (Mishap)(1 + random.Next(4)) : Mishap.None, 1 + (int)random.Next(allDiffer ? 5 : 20));
 
@@ -47,7 +50,7 @@ internal sealed class Meter(int version, MachineForms forms = default) : CustomM
 
     public int VersionOf(ReadOnlySpan<byte> command) => command is [NewCommand] ? 2 : 1;
 
-    /// <summary>Below feature level 0.2 a fault would end the process, so there is none.</summary>
+    /// <summary>Returns true if the command fails on every node. No command does below feature level 0.2, where a fault would end the process.</summary>
     public static bool IsPoison(in ApplyContext context, ReadOnlySpan<byte> command) => command is [Poison] && context.Level >= FeatureLevel.Second;
 
     public override void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)

@@ -4,49 +4,54 @@ using DEngine.Simulation.Machines.Services;
 
 namespace DEngine.Simulation.Machines;
 
-/// <summary>A state machine that runs beside the store on every simulated node, what clients ask of it, and what is right.</summary>
-/// <param name="Create">Makes an empty one.</param>
-/// <param name="MakeCommand">Draws a command.</param>
-/// <param name="CreateModel">Makes the judge of one run.</param>
+/// <summary>
+/// Describes an application state machine that runs next to the store on every simulated node, the commands that clients send to it, and the model that checks
+/// it.
+/// </summary>
+/// <param name="Create">Creates an empty state machine.</param>
+/// <param name="MakeCommand">Generates a random command.</param>
+/// <param name="CreateModel">Creates the model that checks one run.</param>
 internal sealed record OwnMachine(Func<IStateMachine> Create, Func<Dice, byte[]> MakeCommand, Func<Action<Applied<IStateMachine, byte[], byte[]>>> CreateModel)
 {
     public const string Name = "own", PartnerName = "partner";
 
-    /// <summary>Makes a second service, which runs beside it and has no reference replica; null: there is none.</summary>
+    /// <summary>Creates a second service, which runs next to this one and has no reference replica. It is null if there is no second service.</summary>
     public Func<IStateMachine>? CreatePartner { get; init; }
 
     /// <summary>Owns the instances that the factories create, and is disposed of after each run. Null for the simulator's own state machines.</summary>
     public MachineInstances? Instances { get; init; }
 
-    /// <summary>Makes an empty one of the release before; null: all nodes run one release.</summary>
+    /// <summary>Creates an empty state machine of the previous release. It is null if all nodes run the same release.</summary>
     public Func<IStateMachine>? CreateOld { get; init; }
 
     /// <summary>Whether it is a service, whose commands are <see cref="Services.CallText"/>.</summary>
     public bool IsService { get; init; }
 
-    /// <summary>It may use all that the newest feature level has, so its cluster must be formed at that level.</summary>
+    /// <summary>Whether the state machine may use everything in the newest feature level, so that its cluster must be formed at that level.</summary>
     public bool NeedsNewCluster { get; init; }
 
-    /// <summary>Some of its runs change users and roles, so its calls may be refused.</summary>
+    /// <summary>Whether some of its runs change users and roles, so that its calls may be rejected.</summary>
     public bool MayRequireLogins { get; init; }
 
-    /// <summary>Its code has faults, so replicas may halt.</summary>
+    /// <summary>Whether its code has faults, so that replicas may halt.</summary>
     public bool MayFail { get; init; }
 
-    /// <summary>Makes a client that draws its commands in place of <see cref="MakeCommand"/>; null: commands depend on the dice alone.</summary>
+    /// <summary>
+    /// Creates a client that generates its commands in place of <see cref="MakeCommand"/>. It is null if commands depend only on random numbers.
+    /// </summary>
     public Func<MachineClient>? CreateClient { get; init; }
 
     /// <summary>The longest time that is skipped before a command; see <see cref="MachineClock"/>.</summary>
     public TimeSpan TimeSkipMax { get; init; }
 
-    /// <summary>How the outside world answers each type of call, by the name of its request.</summary>
+    /// <summary>How the simulated external system responds to each type of call, keyed by the name of its request.</summary>
     public ImmutableDictionary<string, Answerer> Answerers { get; init; } = ImmutableDictionary<string, Answerer>.Empty;
 
-    /// <summary>A command as one word of a scenario. JSON stays readable.</summary>
+    /// <summary>Encodes a command as a single word of a scenario. JSON stays readable.</summary>
     public static string Escape(byte[] command) =>
         command.Length == 0 ? "%" : string.Concat(command.Select((sign, i) => IsPlain((char)sign, i == command.Length - 1) ? $"{(char)sign}" : $"%{sign:X2}"));
 
-    /// <exception cref="FormatException">A per cent sign is followed by no hexadecimal number.</exception>
+    /// <exception cref="FormatException">A percent sign is not followed by a hexadecimal number.</exception>
     public static byte[] Unescape(string word)
     {
         List<byte> bytes = [];

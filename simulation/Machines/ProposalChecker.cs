@@ -14,10 +14,10 @@ internal sealed class Proposal(byte[] command, int earlierEntries)
 
     public int EarlierEntries => earlierEntries;
 
-    /// <summary>The only term in which it may enter the log, or 0 if it is not fenced.</summary>
+    /// <summary>The only term in which the proposal may enter the log, or 0 if it is not fenced.</summary>
     public long Fence { get; set; }
 
-    /// <summary>The caller has been told that it was certainly not applied.</summary>
+    /// <summary>Whether the caller has been told that the proposal was definitely not applied.</summary>
     public bool IsRejected { get; set; }
 
     public bool IsAcknowledged { get; set; }
@@ -39,7 +39,7 @@ internal sealed class ProposalChecker(CommittedBranches branches)
         return same.Proposals[^1];
     }
 
-    /// <summary>Records the reply that one node's session keeps for an entry. A halted replica's differs from the others'.</summary>
+    /// <summary>Records the reply that one node's session keeps for an entry. A halted replica's reply differs from the other replicas'.</summary>
     public void OnApplied(LogPosition position, ReadOnlySpan<byte> command, ReadOnlySpan<byte> reply)
     {
         if (!_byPosition.TryGetValue(position, out AppliedEntry? entry))
@@ -79,7 +79,9 @@ internal sealed class ProposalChecker(CommittedBranches branches)
 
     private static bool IsAllowed(Proposal proposal, AppliedEntry entry) => proposal.Fence == 0 || proposal.Fence == entry.Position.Term;
 
-    /// <summary>A fenced proposal is used first, because it is of no use in a later term.</summary>
+    /// <summary>
+    /// Matches each entry of a branch with a distinct proposal. A fenced proposal is used first, because it cannot match an entry of a later term.
+    /// </summary>
     private static void MatchEntries(SameCommand same, CommittedStates branch)
     {
         Dictionary<long, int> unusedByFence = [];

@@ -11,11 +11,11 @@ using DEngine.Simulation.Scenarios.Language;
 
 namespace DEngine.Simulation.Machines;
 
-/// <summary>A replica that takes each step once and is never restored. The model judges it, and the nodes are compared with it.</summary>
+/// <summary>A replica that applies each step once and is never restored from a snapshot. The model checks it, and the nodes are compared with it.</summary>
 internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<IStateMachine, byte[], byte[]>> model, EventKeyChecker keys, OutsideWorld outside)
     : IStateMachineObserver
 {
-    /// <summary>The failure of a step that halts every node.</summary>
+    /// <summary>The failure name of a step that halts every node.</summary>
     public const string Halted = "Halted";
 
     private const int ShownMax = 200;
@@ -55,17 +55,17 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
         return hash.Value();
     }
 
-    /// <summary>The last step up to an index; null: there was none.</summary>
+    /// <summary>Returns the last step at or before an index, or null if there is none.</summary>
     public ReferenceStep? LastUpTo(long index)
     {
         int last = _indexes.BinarySearch(index) is var found && found >= 0 ? found : ~found - 1;
         return last < 0 ? null : _steps[last];
     }
 
-    /// <summary>The step that has applied a call; null: none has. No two calls of a run have the same body.</summary>
+    /// <summary>Returns the step that applied a call, or null if there is none. No two calls of a run have the same body.</summary>
     public ReferenceStep? StepOfCall(ReadOnlySpan<byte> body) => _calls.GetValueOrDefault(Encoding.Latin1.GetString(body));
 
-    /// <returns>False: the step halts every node, until an operator skips it.</returns>
+    /// <returns>False if the step halts every node until an operator skips it.</returns>
     public bool Take(in MachineStep step)
     {
         if (step.IsBatch) return TakeBatch(step);
@@ -110,7 +110,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
             string what = command is not null ? $"command {Show(command)}, reply {ShowReply(step.Kind, reply.WrittenMemory)}"
                 : step.Kind == StepKind.Version ? $"the upgrade to version {step.Context.Version}" : "a timer or the result of an external call";
 
-            // A JSON state machine catches what its Apply throws. That exception, and not the model's complaint about it, shows the place.
+            // A JSON state machine catches what its Apply throws. That exception, and not the model's resulting error, shows where the failure occurred.
             throw new ViolationException(
                 $"MODEL check failed at log entry {step.Index} ({what}): {wrong.Message.ReplaceLineEndings(" ")}", events.Failure ?? wrong);
         }
@@ -119,9 +119,9 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
         return !hasHalted;
     }
 
-    /// <summary>Runs a query, and shows it to the model.</summary>
+    /// <summary>Runs a query, and passes it to the model.</summary>
     /// <param name="text">See <see cref="CallText"/>.</param>
-    /// <param name="context">Of the last step, with the time of the query.</param>
+    /// <param name="context">The context of the last step, with the time of the query.</param>
     /// <returns>A <see cref="ServiceReply"/>.</returns>
     public byte[] Query(byte[] text, ApplyContext context)
     {
@@ -165,7 +165,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
     {
     }
 
-    /// <summary>Applies and judges each command as if it had been proposed alone. A command that halts the nodes has the whole batch skipped.</summary>
+    /// <summary>Applies and checks each command as if it had been proposed alone. If a command halts the nodes, the whole batch is skipped.</summary>
     private bool TakeBatch(in MachineStep batch)
     {
         List<MachineStep> commands = [];

@@ -2,10 +2,10 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Simulation.Machines;
 
-/// <summary>What the <see cref="ReferenceReplica"/> has made of one entry. Every node must come to the same.</summary>
-/// <param name="Context">Of the entry.</param>
-/// <param name="Command">As the workload has drawn it; empty if it is no command.</param>
-/// <param name="Reply">As the state machine has written it.</param>
-/// <param name="Events">For the node's own watchers.</param>
-/// <param name="Digest">Of the state after the entry.</param>
+/// <summary>The <see cref="ReferenceReplica"/>'s result for one entry. Every node must produce the same result.</summary>
+/// <param name="Context">The entry's context.</param>
+/// <param name="Command">The command as the workload generated it, or empty if the entry is not a command.</param>
+/// <param name="Reply">The reply as the state machine wrote it.</param>
+/// <param name="Events">The events for the node's own watchers.</param>
+/// <param name="Digest">The digest of the state after the entry.</param>
 internal sealed record ReferenceStep(ApplyContext Context, byte[] Command, byte[] Reply, IReadOnlyList<StateMachineEvent> Events, ulong Digest);

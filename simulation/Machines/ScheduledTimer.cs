@@ -16,6 +16,6 @@ public sealed record ScheduledTimer(string Key, TimeSpan Due, object Command)
     public DateTimeOffset? Date => DateMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(DateMs);
 #pragma warning restore RS0030
 
-    /// <summary><see cref="Date"/> in milliseconds since 1970; 0: none.</summary>
+    /// <summary><see cref="Date"/> in milliseconds since 1970, or 0 if there is none.</summary>
     internal long DateMs { get; init; }
 }

@@ -5,7 +5,7 @@ namespace DEngine.Simulation.Machines;
 
 /// <summary>Captures and restores the state of a hand-written state machine, in the pieces that the run's <see cref="MachineForms"/> prescribe.</summary>
 /// <param name="forms">The forms of the run.</param>
-/// <param name="defaultPieceBytes">The size of a piece, unless the forms have another.</param>
+/// <param name="defaultPieceBytes">The size of a piece, unless the forms specify another size.</param>
 internal sealed class StatePieces(MachineForms forms, int defaultPieceBytes)
 {
     /// <summary>The padding is split into at most this many pieces, to keep a run fast.</summary>
@@ -46,7 +46,7 @@ internal sealed class StatePieces(MachineForms forms, int defaultPieceBytes)
     }
 
     /// <summary>Collects the pieces of a snapshot.</summary>
-    /// <param name="digestOf">Computes the state's digest from the bytes that have been read. Null: the state machine keeps no digest.</param>
+    /// <param name="digestOf">Computes the state's digest from the bytes that have been read. It is null if the state machine keeps no digest.</param>
     internal sealed class Reader(Func<byte[], ulong>? digestOf = null) : IStateRestore
     {
         public byte[] Bytes { get; private set; } = [];

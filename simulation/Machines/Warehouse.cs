@@ -4,7 +4,9 @@ using DEngine.Core.StateMachine.Named;
 
 namespace DEngine.Simulation.Machines;
 
-/// <summary>The swarm's JSON state machine: goods come and go. To take more than there is throws, which must leave the state as it was.</summary>
+/// <summary>
+/// The simulator's JSON state machine, which adds and removes goods. Removing more than is in stock throws an exception, which must leave the state unchanged.
+/// </summary>
 internal sealed class Warehouse : JsonStateMachine<Warehouse.Stock, Warehouse.Movement, int>, IVariedMachine
 {
     private const int RecentMax = 2;
@@ -29,7 +31,7 @@ internal sealed class Warehouse : JsonStateMachine<Warehouse.Stock, Warehouse.Mo
         return (new Stock(counts, [.. state.Recent.TakeLast(RecentMax - 1), new Booking(context.Index, context.Time, command)]), count);
     }
 
-    /// <summary>One command in ten is truncated, so the leader must reject it.</summary>
+    /// <summary>Generates a random command. One command in ten is truncated, so the leader must reject it.</summary>
     private static byte[] MakeCommand(Dice dice)
     {
         var movement = new Movement(dice.Next(4), dice.Next(7) - 3, dice.Pick(null, "größer \"als\" gedacht"));

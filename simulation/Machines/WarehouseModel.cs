@@ -7,14 +7,16 @@ using DEngine.Simulation.Invariants;
 
 namespace DEngine.Simulation.Machines;
 
-/// <summary>What a <see cref="Warehouse"/> must answer and hold, from the bytes of its commands. It uses nothing of the engine but CRC-32C.</summary>
+/// <summary>
+/// Computes the replies and state that a <see cref="Warehouse"/> must have, from the bytes of its commands. It uses none of the engine's code except CRC-32C.
+/// </summary>
 internal sealed class WarehouseModel
 {
     private readonly int[] _counts = new int[4];
     private long _lastBooked;
     private ulong? _digest;
 
-    /// <summary>A command is whole, and leaves out a parameter that has its default.</summary>
+    /// <summary>Checks that an encoded command has a valid checksum, and omits a parameter that has its default value.</summary>
     public static void JudgeEncoded(Warehouse.Movement movement, byte[] command)
     {
         if (!IsWhole(command) || (command.AsSpan().IndexOf("\"Note\""u8) < 0) != (movement.Note is null))

@@ -30,7 +30,7 @@ internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
     {
         (_store, _books, _watched) = (store, books, watched);
 
-        // Every other node has one more state machine, which is never used (U2).
+        // Every second node has an additional state machine, which is never used (U2).
         Set = new StateMachineSet(store, node.Value % 2 == 0 ? [.. machines, new NamedStateMachine("unused", new Ledger())] : machines);
         foreach (WatchedReplica replica in watched) replica.Set = Set;
     }
@@ -49,7 +49,7 @@ internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
         return new WatchedMachine(new NodeId(1), store, books, [.. machines, .. UncheckedPartnerOf(books)], []);
     }
 
-    /// <summary>Like <see cref="Unwatched"/>, for a tool that lacks the application's code, as the server's program does.</summary>
+    /// <summary>Like <see cref="Unwatched"/>, but for a tool that lacks the application's code, as the standalone server does.</summary>
     public static IStateMachine WithoutCode(IStateMachine store, MachineBooks books) =>
         new WatchedMachine(new NodeId(1), store, books, [new NamedStateMachine("other", new Ledger())], []);
 

@@ -17,7 +17,7 @@ internal sealed class WatchedReplica : IStateMachineObserver
     private readonly MachineBooks _books;
     private readonly IStateMachine _machine;
 
-    /// <summary>Null if the node runs the previous release, which may emit different events.</summary>
+    /// <summary>The event checker, or null if the node runs the previous release, which may emit different events.</summary>
     private readonly EventChecker? _events;
     private long _published;
 
@@ -83,7 +83,7 @@ internal sealed class WatchedReplica : IStateMachineObserver
         if (Version > before) Check(new MachineStep(StepKind.Version, shifted with { Version = Version }, Subject: before + 1), default, isFromReceipt: false);
     }
 
-    /// <summary>If an operator adopts files that do not match the log, the model cannot know their state.</summary>
+    /// <summary>Marks files that an operator adopts although they do not match the log, because the model cannot know their state.</summary>
     public void OnAdopting(NodeId adopted)
     {
         if (adopted != _node || _machine is not DurableMachine { Directory: { } directory } durable) return;

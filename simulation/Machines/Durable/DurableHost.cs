@@ -14,7 +14,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Machines.Durable;
 
-/// <summary>Gives one node's durable state machines their disk, injects faults there, and judges the halts.</summary>
+/// <summary>Provides the disk for one node's durable state machines, injects faults into it, and checks the halts.</summary>
 internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedNode node)
 {
     private readonly Draws _draws = new(plan.Seed);
@@ -66,7 +66,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
         else Disk.Files.PowerLoss(ref random, random.Chance(0.5) ? PowerLossPolicy.LoseEverything : PowerLossPolicy.Shuffle);
     }
 
-    /// <summary>Crashes and power losses alone never make a replica reject its files (U15).</summary>
+    /// <summary>Checks that a halt is justified. Crashes and power losses alone must never make a replica reject its files (U15).</summary>
     /// <param name="replica">A replica that has halted because of its files.</param>
     public void JudgeHalt(Replica replica)
     {
@@ -81,8 +81,8 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     }
 
     /// <summary>
-    /// Whether a halted replica's last good state is in files that even an adoption cannot use. Either they were harmed, or corruption has made the node fall
-    /// back to an older checkpoint, whose directory or receipt has been deleted since.
+    /// Returns true if a halted replica's last good state is in files that even an adoption cannot use. Either a fault was injected into them, or corruption
+    /// has made the node fall back to an older checkpoint, whose directory or receipt has since been deleted.
     /// </summary>
     public bool HasLostFiles(Replica replica) => IsOfFiles(replica.Fault) && replica.LastGoodState?.Header.Files is { } files
         && (Disk.Harmed.Contains(MachineDisk.NameOf(replica.Name, files.Directory)) || IsCheckpointOutdated(replica));

@@ -16,7 +16,7 @@ namespace DEngine.Simulation.Machines.Durable;
 /// <param name="firstDurableVersion">See <see cref="IDurableStateMachine.FirstDurableVersion"/>.</param>
 internal sealed class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDurableVersion) : IDurableStateMachine
 {
-    /// <summary>Begins the message of every injected failure.</summary>
+    /// <summary>The prefix of the message of every injected failure.</summary>
     public const string Injected = "Injected failure:";
 
     private const int HeaderBytes = sizeof(int) + sizeof(uint);
@@ -42,7 +42,7 @@ internal sealed class DurableMachine(CustomMachine inner, MachineDisk disk, int 
 
     public MachineDisk Disk => disk;
 
-    /// <summary>Null before the first restore or <see cref="Open"/>.</summary>
+    /// <summary>The directory in use, or null before the first restore or <see cref="Open"/>.</summary>
     public string? Directory => _directory;
 
     /// <summary>Called after each successful <see cref="Open"/>.</summary>

@@ -2,23 +2,31 @@ using DEngine.Simulation.Invariants;
 
 namespace DEngine.Simulation.Machines.Outages;
 
-/// <summary>However long a handler is away, the events of two services take bounded memory, and each parcel is applied once and in its turn (U14).</summary>
+/// <summary>
+/// Checks that, however long a handler is unavailable, the events of two services use bounded memory, and each parcel is applied once and in order (U14).
+/// </summary>
 internal sealed class BacklogChecker
 {
-    /// <summary>At least that of a parcel.</summary>
+    /// <summary>An upper bound on the size of one parcel.</summary>
     private const long ParcelBytes = 200;
 
-    /// <summary>Each service is held back at two bounds. One may pass all that it has on to the other, and still count it until its progress is in the log.</summary>
+    /// <summary>
+    /// The maximum total size of the stored events. Each service is throttled at twice its event limit. One service may forward all its events to the other,
+    /// and still count them until its progress is in the log.
+    /// </summary>
     private long _bytesMax = 6 * RelayService.EventBytesMax;
 
-    /// <summary>A leader learns from a handler's first command which service feeds which. Until then a feeder may fill its own two bounds again.</summary>
+    /// <summary>
+    /// Raises the allowance for a new leader, which learns only from a handler's first command which service feeds which. Until then, a feeding service may
+    /// fill twice its event limit again.
+    /// </summary>
     public void OnNewLeader() => _bytesMax += 2 * RelayService.EventBytesMax;
 
-    /// <summary>A leader judges by what it has applied, so each entry that is on its way may add a parcel.</summary>
+    /// <summary>Raises the allowance for unapplied entries. A leader decides based on what it has applied, so each entry in flight may add a parcel.</summary>
     public void Allow(long entries) => _bytesMax += entries * ParcelBytes;
 
-    /// <param name="bytes">Of the events of both services.</param>
-    /// <param name="tallies">Their states.</param>
+    /// <param name="bytes">The total size of the events of both services.</param>
+    /// <param name="tallies">The states of the two services.</param>
     public void Judge(long bytes, ReadOnlySpan<RelayService.Tally> tallies)
     {
         if (bytes > _bytesMax) throw new ViolationException($"OWN two services keep {bytes} bytes of events, and their bounds explain {_bytesMax} (U14)");

@@ -3,13 +3,15 @@ using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Machines.Outages;
 
-/// <summary>When the outside world is back, two services work their backlog off without an operator, while timers and callers go on (U14).</summary>
+/// <summary>
+/// Checks that once the external system is available again, two services clear their backlog without an operator, while timers and callers stay active (U14).
+/// </summary>
 internal static class BacklogJudge
 {
-    /// <summary>Waits until each service has taken the parcels that the other has emitted by now.</summary>
-    /// <param name="world">Its faults are over.</param>
-    /// <param name="patience">For each parcel.</param>
-    /// <returns>Empty: they have, or the run has no two services.</returns>
+    /// <summary>Waits until each service has applied the parcels that the other has emitted so far.</summary>
+    /// <param name="world">The simulated world, whose faults have ended.</param>
+    /// <param name="patience">The time allowed for each parcel.</param>
+    /// <returns>A description of the remaining backlog, or an empty string if it was cleared or the run does not have two services.</returns>
     public static string FindBacklog(SimulatedWorld world, TimeSpan patience)
     {
         if (world.Machine!.Own.CreatePartner is null) return "";

@@ -12,8 +12,9 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Machines.Outages;
 
 /// <summary>
-/// The application around the two <see cref="RelayService"/>s of one process. While its node leads, it runs their handlers and keeps the partner busy with
-/// orders, as clients do with the own service. One handler or both need the outside world, which is away for much of the run.
+/// Simulates the application that hosts the two <see cref="RelayService"/>s of one process. While its node is the leader, it runs their event handlers and
+/// keeps the partner service busy with orders, as clients do with the main service. One or both handlers need the external system, which is unavailable for
+/// much of the run.
 /// </summary>
 internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNode node, HostTenure? tenure, DeterministicRandom random)
 {
@@ -26,13 +27,13 @@ internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNod
 
     private MachineBooks Books => world.Machine!;
 
-    /// <summary>The own service of a node and its partner; null: they do not both run.</summary>
+    /// <summary>Returns a node's main service and its partner, or null unless both are running.</summary>
     public static Replica[]? PairOf(SimulatedNode node) =>
         node.OwnReplica is { Outage: null } own && node.Node!.Machines!.Set.Find(OwnMachine.PartnerName) is { Outage: null } partner ? [own, partner] : null;
 
     public static RelayService.Tally TallyOf(Replica replica) => ((RelayService)replica.Code!.Machine).State;
 
-    /// <summary>Before each pass of the node.</summary>
+    /// <summary>Runs the application. Call it before each pass of the node.</summary>
     public void Run()
     {
         Node running = node.Node!;
@@ -56,7 +57,10 @@ internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNod
         node.Submit(partner, CallText.Read(RelayService.OrderText));
     }
 
-    /// <summary>A handler sends each event that it is given, and again until the other service has it. A new leader repeats some, under the same keys.</summary>
+    /// <summary>
+    /// Runs one event handler. It sends each event that it receives, and retries until the other service has applied it. A new leader sends some events again,
+    /// with the same idempotency keys.
+    /// </summary>
     private void Run(Courier courier)
     {
         if (!node.IsUnderWay(courier.Report) && courier.Cursor.Progress is { } progress) courier.Report = node.Submit(courier.From, progress);
@@ -81,13 +85,13 @@ internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNod
     {
         public HandlerCursor Cursor { get; } = new(From.Code!.Service!, RelayService.Courier);
 
-        /// <summary>The event that it has sent last.</summary>
+        /// <summary>The event that the handler sent last.</summary>
         public StoredEvent? Sent { get; set; }
 
         /// <summary>The token of the command that carries <see cref="Sent"/>.</summary>
         public ulong Delivery { get; set; }
 
-        /// <summary>The token of the progress that it has submitted last.</summary>
+        /// <summary>The token of the handler's last progress report.</summary>
         public ulong Report { get; set; }
     }
 }

@@ -6,8 +6,8 @@ using DEngine.Simulation.Machines.Services;
 namespace DEngine.Simulation.Machines.Outages;
 
 /// <summary>
-/// One of two equal services that answer each other. Each order and each tick of a timer emits a parcel, which a handler sends to the other service. That one
-/// answers by a parcel of its own. The bound of events holds about three.
+/// One of two identical services that respond to each other. Each order and each timer tick emits a parcel, which an event handler sends to the other service.
+/// That service responds with a parcel of its own. The limit on stored events holds about three parcels.
 /// </summary>
 internal sealed class RelayService : ReplicatedService<RelayService.Tally>
 {
@@ -29,7 +29,7 @@ internal sealed class RelayService : ReplicatedService<RelayService.Tally>
         ((IServiceHolder)this).Service.Setup = new ServiceCommand.Configure(EventBytesMax, [Courier]);
     }
 
-    /// <summary>No time is skipped, because only the own state machine's clock can skip.</summary>
+    /// <summary>The definition of the two services. No time is skipped, because only the main state machine's clock can skip.</summary>
     public static OwnMachine Pair { get; } = new(() => new RelayService(), _ => OrderText, () => _ => { })
     {
         IsService = true,
@@ -39,7 +39,7 @@ internal sealed class RelayService : ReplicatedService<RelayService.Tally>
 
     public static byte[] OrderText => Codec.Encode(new Order());
 
-    /// <summary>The command by which a handler passes an event on, under the event's key.</summary>
+    /// <summary>Returns the command with which a handler forwards an event, using the event's position as the idempotency key.</summary>
     public static byte[] DeliveryOf(Parcel parcel, StoredEvent stored) => Codec.Encode(new Deliver(parcel), idempotencyKey: $"{stored.Position}");
 
     private static Tally Send(Tally tally, bool wantsAnswer, ApplyContext context)
@@ -61,9 +61,9 @@ internal sealed class RelayService : ReplicatedService<RelayService.Tally>
         return !parcel.WantsAnswer ? tally : tally.Sent == 0 ? Tick(tally, context) : Send(tally, wantsAnswer: false, context);
     }
 
-    /// <param name="Sent">Parcels that it has emitted.</param>
-    /// <param name="Taken">Parcels of the other service that it has applied.</param>
-    /// <param name="Stray">The number of a parcel that was applied again, or out of its turn; 0: none was.</param>
+    /// <param name="Sent">The number of parcels that this service has emitted.</param>
+    /// <param name="Taken">The number of the other service's parcels that this service has applied.</param>
+    /// <param name="Stray">The number of a parcel that was applied twice or out of order, or 0 if there is none.</param>
     internal sealed record Tally(long Sent, long Taken, long Stray);
 
     internal sealed record Order : ICommand<long>;

@@ -4,7 +4,7 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Simulation.Machines.Services;
 
-/// <summary>The model of the <see cref="AlarmService"/>. It tells each checker what a step means for that checker's promise.</summary>
+/// <summary>The model of the <see cref="AlarmService"/>. It passes to each checker the part of a step that concerns that checker's guarantee.</summary>
 internal sealed class AlarmModel(ServiceCodec codec)
 {
     private readonly TimerChecker _timers = new();

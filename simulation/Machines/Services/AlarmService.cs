@@ -7,18 +7,18 @@ using DEngine.Protocol.Services;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// The swarm's service: callers set and cancel alarms, leave notes and have the outside world called, and the state counts what has happened. Version 2 has a new
-/// command, a new handler, a new member of its answers, and a hook for the raise. Its bound holds only a few events, so a handler that lags holds callers up, and a
-/// reader that lags loses events.
+/// The simulator's built-in service. Callers set and cancel alarms, leave notes and trigger external calls, and the state counts what has happened. Version 2
+/// adds a command, an event handler, a member of its call responses, and a hook for the version upgrade. The limit on stored events holds only a few, so a
+/// lagging handler delays callers, and a lagging reader loses events.
 /// </summary>
 internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
 {
-    /// <summary>So many failed alarms fit into <see cref="FailedTimerBytesMax"/>, however long each is.</summary>
+    /// <summary>The number of failed alarms that fit into <see cref="FailedTimerBytesMax"/>, however long each one is.</summary>
     public const int FailedTimersMax = 2;
 
     private const long EventBytesMax = 2_000, FailedTimerBytesMax = 1_000;
 
-    /// <summary>After this a <see cref="Question"/> is given up.</summary>
+    /// <summary>The time after which a <see cref="Question"/> times out.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private static readonly ServiceCodec Codec = new(new AlarmService(version: 2));
@@ -44,16 +44,16 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
         ((IServiceHolder)this).Service.Setup = new ServiceCommand.Configure(EventBytesMax, version >= 2 ? handlers : handlers[..2]);
     }
 
-    /// <summary>What a command does after it has scheduled and emitted.</summary>
+    /// <summary>Specifies how a command fails after it has scheduled its timers and emitted its events.</summary>
     internal enum Trouble
     {
         None,
         Throws,
 
-        /// <summary>It halts every node, until an operator skips it.</summary>
+        /// <summary>The command halts every node until an operator skips it.</summary>
         Halts,
 
-        /// <summary>It throws in every other state, so a retry may succeed.</summary>
+        /// <summary>The command throws whenever the count is odd, so a retry may succeed.</summary>
         ThrowsAtTimes,
     }
 
@@ -62,7 +62,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
         Matter Matter { get; }
     }
 
-    /// <summary>All nodes run one release and none halts, so its backups are restored.</summary>
+    /// <summary>The variant in which all nodes run one release and none halts, so its backups are restored.</summary>
     public static OwnMachine Plain { get; } = new(() => new AlarmService(2), dice => Draw(dice, mayHalt: false), () => new AlarmModel(Codec).Judge)
     {
         IsService = true,
@@ -71,15 +71,20 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
         Answerers = new[] { nameof(Question), nameof(Errand) }.ToImmutableDictionary(name => name, _ => new Answerer(static (dice, _) => Answer(dice), KnowsKeys: false)),
     };
 
-    /// <summary>Nodes are updated and put back, commands and timers halt all nodes, and single nodes halt by a mishap.</summary>
+    /// <summary>
+    /// The variant in which nodes are upgraded and rolled back, commands and timers halt all nodes, and individual nodes halt because of a local fault.
+    /// </summary>
     public static OwnMachine Faults { get; } = Plain with { MakeCommand = dice => Draw(dice, mayHalt: true), CreateOld = () => new AlarmService(1), MayFail = true };
 
     public IStateMachine With(MachineForms forms) => new AlarmService(((IVersionedStateMachine)this).Version, forms);
 
-    /// <summary>A call that emits an event.</summary>
+    /// <summary>Returns a command that emits an event.</summary>
     public static byte[] NoteOf(int token) => Codec.Encode(new Note(token));
 
-    /// <summary>The call that a command or a result makes; null: none. A result may call again under the key that has just become free.</summary>
+    /// <summary>
+    /// Returns the external call that a command or a result makes, or null if it makes none. A result may start another call with the key that has just become
+    /// free.
+    /// </summary>
     public static IRequest? RequestOf(object? command) => command switch
     {
         Ask ask => ask.HasDeadline ? new Question(ask.Matter) : new Errand(ask.Matter),
@@ -87,7 +92,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
         _ => null,
     };
 
-    /// <summary>The simple commands that a command amounts to, in order.</summary>
+    /// <summary>Returns the simple commands that a command consists of, in order.</summary>
     public static IEnumerable<object> PartsOf(object? command) => command switch
     {
         null => [],
@@ -95,7 +100,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
         _ => [command],
     };
 
-    /// <summary>In some processes, one command halts this replica alone.</summary>
+    /// <summary>Randomly arranges, in some processes, for one command to halt only this replica.</summary>
     public void Arm(ref DeterministicRandom random) => _commandsToMishap = random.Chance(0.3) ? 1 + (int)random.Next(20) : 0;
 
     protected override long OnVersionRaised(long state, int previousVersion, ApplyContext context)
@@ -136,12 +141,12 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
             6 => NoteOf(token),
             < 11 => Codec.Encode(new Ask(new Matter($"c{dice.Next(8)}", alarm.Token, alarm.Repeats, alarm.Trouble), HasDeadline: dice.Next(2) == 0, DrawTrouble())),
 
-            // A caller repeats its key with the same note, and now and then by mistake with another.
+            // A caller reuses its idempotency key with the same note, and occasionally by mistake with a different one.
             _ => Codec.Encode(new Note(dice.Next(10) == 0 ? -1 : token), idempotencyKey: $"k{token}"),
         };
     }
 
-    /// <summary>Each attempt gets another answer, so one that reaches the wrong call is noticed.</summary>
+    /// <summary>Generates the response to an external call. Each attempt gets a different one, so a response that reaches the wrong call is noticed.</summary>
     private static Receipt Answer(Dice dice) =>
         dice.Next(6) == 0 ? throw new CallFailedException($"refusal {dice.Next(1_000_000)}") : new(dice.Next(1_000_000), Fee: dice.Pick(0, 0, 30));
 
@@ -174,7 +179,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
         return Call(count, request, request.Matter.Trouble, context);
     }
 
-    /// <returns>The state, and how many timers were cancelled.</returns>
+    /// <returns>The new state, and the number of timers that were canceled.</returns>
     private (long, int) DoAll(long count, Several several, ApplyContext context)
     {
         int cancelled = 0;
@@ -212,7 +217,9 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
         return count + 1;
     }
 
-    /// <summary>A service answers most exceptions. One that speaks of the installation halts it.</summary>
+    /// <summary>
+    /// Throws the requested failure, if any. A service turns most exceptions into a reply, but one that indicates a broken installation halts it.
+    /// </summary>
     private void Suffer(Trouble trouble, long count)
     {
         if (--_commandsToMishap == 0 || trouble == Trouble.Halts) throw new TypeLoadException("The alarm service is broken.");
@@ -225,13 +232,13 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
 
     internal sealed record Ask(Matter Matter, bool HasDeadline, Trouble Trouble = Trouble.None) : ICommand<long>;
 
-    /// <summary>A call with a deadline.</summary>
+    /// <summary>An external call with a deadline.</summary>
     internal sealed record Question(Matter Matter) : IRequest;
 
-    /// <summary>A call that is tried for ever.</summary>
+    /// <summary>An external call that is retried indefinitely.</summary>
     internal sealed record Errand(Matter Matter) : IRequest;
 
-    /// <summary>The log refuses a receipt with a fee until the version is raised.</summary>
+    /// <summary>The response to an external call. A receipt with a fee is rejected from the log until the version is raised.</summary>
     internal sealed record Receipt(int Number, int Fee = 0);
 
     internal static class FirstRelease
@@ -247,10 +254,10 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
 
     internal sealed record Note(int Token) : ICommand<long>;
 
-    /// <summary>Does all its parts, or none if it throws.</summary>
+    /// <summary>A command that performs all its parts, or none if it throws.</summary>
     internal sealed record Several(ImmutableArray<Part> Parts, Trouble Trouble = Trouble.None) : ICommand<int>;
 
-    /// <summary>Has one of these.</summary>
+    /// <summary>One part of a compound command. Exactly one of its properties is set.</summary>
     internal sealed record Part(SetAlarm? Set = null, Cancel? Cancel = null, Note? Note = null, Ask? Ask = null);
 
     internal sealed record Noted(int Token, int Lot) : IEvent;

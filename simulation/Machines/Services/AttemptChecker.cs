@@ -5,11 +5,11 @@ using DEngine.Simulation.Invariants;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// What the manual promises of one leader's attempts in one term (U12). A call that has an outcome is neither retried nor given up, and no attempt follows
-/// giving up. A retry waits for its pause, which doubles with each failure, and not for inherited calls. Among the inherited calls, and among the others, every
-/// second retry goes to the call that has been due longest.
+/// Checks the manual's guarantees for one leader's call attempts in one term (U12). A call that has an outcome is neither retried nor timed out, and no attempt
+/// follows a timeout. A retry waits for its pause, which doubles with each failure, but does not wait for inherited calls. Among the inherited calls, and among
+/// the others, at least every second retry goes to the call that has been due longest.
 /// </summary>
-/// <param name="term">In which the node leads.</param>
+/// <param name="term">The term that the node leads.</param>
 internal sealed class AttemptChecker(long term)
 {
     private readonly HashSet<CallId> _answered = [];
@@ -18,7 +18,7 @@ internal sealed class AttemptChecker(long term)
     private readonly List<(PendingCall Call, TimeSpan DueAt)> _waiting = [];
     private readonly Dictionary<CallId, TimeSpan> _lastPauses = [];
 
-    /// <summary>The groups of calls whose last retry passed over the call that was due longest.</summary>
+    /// <summary>The groups of calls whose last retry skipped the call that had been due longest.</summary>
     private readonly HashSet<(string Message, bool IsInherited)> _passedOver = [];
 
     /// <summary>For each type, the consecutive failures of calls that are not inherited.</summary>
@@ -26,7 +26,9 @@ internal sealed class AttemptChecker(long term)
 
     public long Term => term;
 
-    /// <summary>Returns the checker for a later tenure in the same term. Retries start over, but an outcome or a decision to give up still counts.</summary>
+    /// <summary>
+    /// Returns the checker for a later tenure in the same term. Retries start over, but an outcome or a decision to time out a call still counts.
+    /// </summary>
     public AttemptChecker ForNextTenure()
     {
         var next = new AttemptChecker(term);
@@ -39,7 +41,7 @@ internal sealed class AttemptChecker(long term)
 
     public void OnInherited(PendingCall call) => _inherited.Add(call.Id);
 
-    /// <summary>A call needs a repeat from an instant on.</summary>
+    /// <summary>Records that a call needs a retry from the time <paramref name="at"/>.</summary>
     public void OnDue(PendingCall call, TimeSpan at) => _waiting.Add((call, at));
 
     public void OnFailed(PendingCall call, RetryPauses pauses, TimeSpan now)
@@ -55,9 +57,9 @@ internal sealed class AttemptChecker(long term)
         _ownFailures.Remove(call.Message);
     }
 
-    /// <param name="call">Whose attempt begins.</param>
+    /// <param name="call">The call whose attempt begins.</param>
     /// <param name="pending">The calls that have not ended.</param>
-    /// <param name="isOverdue">Whether a call's time is over. Such a call is owed no turn.</param>
+    /// <param name="isOverdue">Returns whether a call's time limit has expired. Such a call need not be retried.</param>
     /// <param name="now">The current time.</param>
     public void OnAttempt(PendingCall call, PendingCalls pending, Func<PendingCall, bool> isOverdue, TimeSpan now)
     {
@@ -90,7 +92,7 @@ internal sealed class AttemptChecker(long term)
         }
     }
 
-    /// <summary>The leader proposes to give a call up by time.</summary>
+    /// <summary>Checks a leader's proposal to time out a call.</summary>
     public void OnGivenUp(CallId id)
     {
         if (_answered.Contains(id)) throw Wrong($"the call {id.Key} is given up by the leader that has its outcome");

@@ -7,8 +7,8 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// Checks the time limit of an external call against true time, which no outage stops (U12). A leader neither starts an attempt long after the limit nor gives
-/// the call up long before it. The check needs accurate clocks, so it is skipped in runs with a clock fault or a wrong wall clock.
+/// Checks the time limit of an external call against true time, which no outage stops (U12). A leader must neither start an attempt long after the limit nor
+/// time out the call long before it. The check needs accurate clocks, so it is skipped in runs with a clock fault or a wrong wall clock.
 /// </summary>
 internal sealed class CallAgeChecker(SimulatedWorld world, RunPlan plan, SimulatedNode node)
 {
@@ -34,7 +34,7 @@ internal sealed class CallAgeChecker(SimulatedWorld world, RunPlan plan, Simulat
             throw Wrong($"the call {call.Id.Key} is attempted {age.TotalMilliseconds:0} ms after it was made, and had {allowed.TotalMilliseconds:0} ms");
     }
 
-    /// <param name="call">The call that the leader proposes to give up.</param>
+    /// <param name="call">The call that the leader proposes to time out.</param>
     /// <param name="allowed">Its timeout, plus its grace period if it has one.</param>
     public void OnGivenUp(PendingCall call, TimeSpan allowed)
     {

@@ -7,15 +7,16 @@ using static DEngine.Simulation.Machines.Services.AlarmService;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// A call stays pending until the service gets its result, and the service gets one result. That is an outcome which the outside world has given for this very
-/// call, or "unknown" after its deadline (U12). The checker goes by the commands of the <see cref="AlarmService"/> alone. These do not show every date that
-/// a leader has seen, so a call that ends in a later term is left to <see cref="CallTimeChecker"/> and <see cref="CallAgeChecker"/>.
+/// Checks that an external call stays pending until the service gets its result, and that the service gets exactly one result. The result is an outcome that
+/// the external system returned for this very call, or "unknown" after its deadline (U12). The checker relies only on the commands of the
+/// <see cref="AlarmService"/>. These do not reveal every date that a leader has seen, so the timing of a call that ends in a later term is left to
+/// <see cref="CallTimeChecker"/> and <see cref="CallAgeChecker"/>.
 /// </summary>
 internal sealed class CallChecker
 {
     private readonly SortedDictionary<string, (CallId Id, TimeSpan MadeAt, long Term, object Request)> _pending = new(StringComparer.Ordinal);
 
-    /// <summary>The service gets the result of a pending call.</summary>
+    /// <summary>Checks the result that the service gets for a pending call.</summary>
     public void OnResult(TimeSpan time, long term, KeptCommand result, object request, OutsideWorld outside)
     {
         if (!_pending.Remove(result.Key, out (CallId Id, TimeSpan MadeAt, long Term, object Request) call) || !call.Request.Equals(request))
@@ -26,9 +27,9 @@ internal sealed class CallChecker
             throw Wrong($"the call {result.Key} of entry {call.Id.Index} gets an outcome that the outside world has not given for it");
     }
 
-    /// <param name="context">Of the entry.</param>
-    /// <param name="done">The command; null: it has thrown, or was dropped.</param>
-    /// <param name="shown">The calls that the service has afterwards.</param>
+    /// <param name="context">The entry's context.</param>
+    /// <param name="done">The command, or null if it threw an exception or was dropped.</param>
+    /// <param name="shown">The service's pending calls after the entry.</param>
     public void OnApplied(in ApplyContext context, object? done, IEnumerable<CallId> shown)
     {
         foreach (IRequest request in PartsOf(done).Select(RequestOf).OfType<IRequest>())

@@ -7,7 +7,8 @@ using DEngine.Protocol.Services;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// A call as a workload draws it and a scenario shows it: <c>Hold:{"Seat":7}</c>, or <c>Hold/KEY:{"Seat":7}</c> with an idempotency key.
+/// Converts a service call to and from the text that a workload generates and a scenario shows: <c>Hold:{"Seat":7}</c>, or <c>Hold/KEY:{"Seat":7}</c> with an
+/// idempotency key.
 /// </summary>
 internal static class CallText
 {
@@ -16,7 +17,10 @@ internal static class CallText
     public static byte[] Write(ServiceCommand.Call call) =>
         [.. Encoding.UTF8.GetBytes(call.IdempotencyKey.Length == 0 ? $"{call.Message}:" : $"{call.Message}/{call.IdempotencyKey}:"), .. call.Json.Span.TrimEnd(Blanks)];
 
-    /// <summary>The command of a timer or the request of a call, as callers send commands to its state machine. A JSON state machine's ends in a checksum.</summary>
+    /// <summary>
+    /// Encodes a timer's command or an external call's request in the form in which callers send commands to its state machine. A JSON state machine's command
+    /// ends in a checksum.
+    /// </summary>
     public static byte[] Write(KeptCommand timer)
     {
         if (timer.Message.Length > 0) return Write(new ServiceCommand.Call(timer.Message, "", timer.Json, IsRemote: false));
@@ -25,7 +29,7 @@ internal static class CallText
         return command;
     }
 
-    /// <summary>The reply to a timer's entry, in the form in which a JSON state machine answers its callers.</summary>
+    /// <summary>Converts the reply to a timer's entry to the form in which a JSON state machine replies to its callers.</summary>
     public static byte[] AsJsonMachineReply(byte[] reply)
     {
         ServiceReply read = ServiceReply.TryRead(reply)!.Value;
@@ -41,7 +45,8 @@ internal static class CallText
     }
 
     /// <summary>
-    /// Spells a number in white space behind the JSON. The service sees the same command, and the checkers can tell this call from an equal one of another client.
+    /// Encodes a number as white space after the JSON. The service sees the same command, and the checkers can distinguish this call from an identical one of
+    /// another client.
     /// </summary>
     public static ServiceCommand.Call Numbered(ServiceCommand.Call call, ulong number)
     {

@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
 /// Checks the time limit that the manual states for an external call (U12): its deadline, plus a grace period if it was made in an earlier term. The leader
-/// starts no attempt after that limit, and does not give the call up before it. This checker uses the leader's own clocks, and is exact.
+/// must start no attempt after that limit, and must not time out the call before it. This checker uses the leader's own clocks, and is exact.
 /// <see cref="CallAgeChecker"/> uses true time.
 /// </summary>
 /// <param name="Service">The leader's replica.</param>
@@ -26,7 +26,7 @@ internal readonly record struct CallTimeChecker(ServiceCore Service, long TermSt
             throw Wrong($"the call {call.Id.Key} is attempted at {TimeFor(call)}, although it had to end at {LimitOf(call)}");
     }
 
-    /// <summary>The leader proposes to give a call up by time.</summary>
+    /// <summary>Checks a leader's proposal to time out a call.</summary>
     public void OnGivenUp(CallId id)
     {
         if (Service.Applied.PendingCalls.Find(id) is not { } call) return;

@@ -5,11 +5,11 @@ using DEngine.Simulation.Invariants.Answers;
 
 namespace DEngine.Simulation.Machines.Services;
 
-/// <summary>A service gets only the entries that the model of users and roles allows (A1), and is told the name of their user.</summary>
+/// <summary>Checks that a service gets only the entries that the model of users and roles allows (A1), and receives the name of their user.</summary>
 internal static class CallerChecker
 {
-    /// <param name="context">With which a node has handed an entry to the service.</param>
-    /// <param name="model">What the model says of that entry.</param>
+    /// <param name="context">The context with which a node passed an entry to the service.</param>
+    /// <param name="model">The model's state after that entry.</param>
     public static void Judge(in ApplyContext context, CommittedState model)
     {
         if (AccessRefusal.In(model.Outcome.Reply) is not AccessVerdict.Allowed and var verdict)

@@ -4,23 +4,23 @@ using DEngine.Core.StateMachine.Services;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// Finds the skip that brings a command to a deadline. A mistake shows where the command is about the same thing as the timer or the call, so it takes the
-/// deadline that shares most words and numbers with the command, and of those the nearest.
+/// Finds the time skip that makes a command coincide with a deadline. A bug is most likely to show when the command concerns the same thing as the timer or the
+/// call, so this picks the deadline that shares the most words and numbers with the command, and among those the nearest.
 /// </summary>
 internal static class Deadlines
 {
-    /// <summary>Of the timers, and of the calls.</summary>
+    /// <summary>The maximum number of timers, and of calls, to consider.</summary>
     private const int CandidatesMax = 64;
 
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
     private static readonly char[] Separators = [.. "{}[]:,\"/-_ \t\r\n"];
 
-    /// <param name="service">As of the entry before.</param>
-    /// <param name="now">At which the command would land without a skip.</param>
-    /// <param name="json">The command.</param>
-    /// <param name="aim">Where it is to land.</param>
-    /// <param name="skipMax">Deadlines beyond this are out of reach.</param>
-    /// <returns>Zero: no deadline is in reach.</returns>
+    /// <param name="service">The service as of the previous entry.</param>
+    /// <param name="now">The time at which the command would be applied without a skip.</param>
+    /// <param name="json">The command's JSON.</param>
+    /// <param name="aim">When the command should be applied, relative to the deadline.</param>
+    /// <param name="skipMax">The longest allowed skip. Later deadlines are out of reach.</param>
+    /// <returns>The time to skip, or zero if no deadline is within reach.</returns>
     public static TimeSpan SkipFor(ServiceCore service, ServiceTime now, ReadOnlySpan<byte> json, DeadlineAim aim, TimeSpan skipMax)
     {
         if (aim == DeadlineAim.None) return TimeSpan.Zero;
@@ -36,7 +36,9 @@ internal static class Deadlines
 
     private static string[] WordsOf(string text) => text.Split(Separators, StringSplitOptions.RemoveEmptyEntries);
 
-    /// <summary>What follows elapsed time is due one millisecond after its deadline.</summary>
+    /// <summary>
+    /// Lists the pending deadlines with the time left until each. A timer or call that is based on elapsed time is due one millisecond after its deadline.
+    /// </summary>
     private static IEnumerable<(TimeSpan Left, string Key, byte[] Json)> Of(ServiceCore service, ServiceTime now)
     {
         foreach (PendingTimer timer in service.Applied.Timers.InOrderAt(now).Take(CandidatesMax))

@@ -4,22 +4,22 @@ using DEngine.Simulation.Invariants;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// A handler gets only committed events of its type, and none before it has handled all earlier ones (U11). It may get an event again. Like a real handler, this
-/// checker knows an event by its idempotency key.
+/// Checks that an event handler gets only committed events of its type, and none before it has handled all earlier ones (U11). It may get an event more than
+/// once. Like a real handler, this checker identifies an event by its idempotency key.
 /// </summary>
 internal sealed class DeliveryChecker
 {
     private readonly HashSet<(HandlerId Handler, EventPosition Event)> _handled = [];
 
-    /// <summary>Repeats do not count.</summary>
+    /// <summary>The number of handled events, not counting redeliveries.</summary>
     public int HandledCount => _handled.Count;
 
-    /// <summary>The handlers of a restored cluster have done what those of the old one did.</summary>
+    /// <summary>Takes over the handled events of the old cluster, because they remain handled in a restored cluster.</summary>
     public void Inherit(DeliveryChecker old) => _handled.UnionWith(old._handled);
 
-    /// <param name="handler">Is given an event.</param>
+    /// <param name="handler">The handler that receives an event.</param>
     /// <param name="given">The event.</param>
-    /// <param name="history">Of the branch that the handler's node is on.</param>
+    /// <param name="history">The event history of the branch that the handler's node is on.</param>
     public void OnGiven(HandlerId handler, StoredEvent given, EventHistory history)
     {
         if (given.Name != handler.Event || !history.Has(given))
@@ -30,7 +30,7 @@ internal sealed class DeliveryChecker
 
     public void OnHandled(HandlerId handler, StoredEvent handled) => _handled.Add((handler, handled.Position));
 
-    /// <summary>A handler that has not handled all of its events; null: there is none.</summary>
+    /// <summary>Returns a handler that has not handled all of its events, or null if there is none.</summary>
     public HandlerId? FindBehind(EventHistory history) =>
         history.Handlers.FirstOrDefault(handler => history.LastOwed(handler) is { } last && !_handled.Contains((handler, last.Position)));
 }

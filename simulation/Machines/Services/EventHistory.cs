@@ -3,19 +3,21 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Simulation.Machines.Services;
 
-/// <summary>All stored events of one branch of the log, also those that the state machine has dropped since, and where each handler has begun.</summary>
+/// <summary>
+/// Holds all stored events of one branch of the log, including those that the state machine has since dropped, and the point at which each handler started.
+/// </summary>
 internal sealed class EventHistory
 {
     private readonly List<StoredEvent> _events = [];
     private readonly List<(HandlerId Id, int EventsBefore)> _handlers = [];
 
-    /// <summary>The event with number 1 comes first.</summary>
+    /// <summary>All events in order, starting with event number 1.</summary>
     public IReadOnlyList<StoredEvent> All => _events;
 
     public IEnumerable<HandlerId> Handlers => _handlers.Select(handler => handler.Id);
 
-    /// <param name="log">After an entry.</param>
-    /// <param name="setup">The entry, if it adds handlers.</param>
+    /// <param name="log">The service's event log after an entry.</param>
+    /// <param name="setup">The entry if it adds handlers, or otherwise null.</param>
     public void OnApplied(EventLog log, ServiceCommand.Configure? setup)
     {
         _events.AddRange(log.After(_events.Count));
@@ -25,11 +27,13 @@ internal sealed class EventHistory
         }
     }
 
-    /// <summary>Whether this very event has happened on this branch. It is known by its entry and content, and not by the history that its position names.</summary>
+    /// <summary>
+    /// Returns true if this exact event occurred on this branch. The event is identified by its entry and content, not by the history that its position names.
+    /// </summary>
     public bool Has(StoredEvent stored) => _events.ElementAtOrDefault((int)stored.Position.Number - 1) is { } known
         && (known.Index, known.DateMs, known.Name) == (stored.Index, stored.DateMs, stored.Name) && known.Json.Span.SequenceEqual(stored.Json.Span);
 
-    /// <summary>The last event below a number that a handler must get; null: there is none.</summary>
+    /// <summary>Returns the last event numbered below <paramref name="below"/> that a handler must receive, or null if there is none.</summary>
     public StoredEvent? LastOwed(HandlerId handler, long below = long.MaxValue)
     {
         int first = _handlers.Find(known => known.Id == handler).EventsBefore;

@@ -5,7 +5,10 @@ using DEngine.Simulation.Invariants;
 
 namespace DEngine.Simulation.Machines.Services;
 
-/// <summary>The idempotency key of an event names no other event: not after an accepted loss, and not in a cluster that is restored from a backup (U11).</summary>
+/// <summary>
+/// Checks that an event's idempotency key never identifies another event, even after an accepted data loss or in a cluster that is restored from a backup
+/// (U11).
+/// </summary>
 internal sealed class EventKeyChecker
 {
     private readonly Dictionary<string, string> _events = [];

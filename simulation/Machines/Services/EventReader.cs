@@ -3,21 +3,23 @@ using DEngine.Simulation.Invariants;
 
 namespace DEngine.Simulation.Machines.Services;
 
-/// <summary>A reader that goes on from its position at any node. It meets no gap and no repeat, unless it is told that it cannot go on (U11).</summary>
+/// <summary>
+/// An event reader that resumes from its position at any node. It checks that it sees no gap and no duplicate, unless it is told that it cannot continue (U11).
+/// </summary>
 internal sealed class EventReader
 {
-    /// <summary>The event at <see cref="Position"/>; null: it is before the first.</summary>
+    /// <summary>The event at <see cref="Position"/>, or null if the reader is before the first event.</summary>
     private StoredEvent? _last;
 
     public EventPosition Position { get; private set; }
 
-    /// <summary>One type of event is not exposed to this reader.</summary>
+    /// <summary>Returns true if the reader can see events of this type. One type of event is not exposed to it.</summary>
     public static bool IsVisible(string name) => name != nameof(AlarmService.Raised);
 
     public void Inherit(EventReader old) => (Position, _last) = (old.Position, old._last);
 
-    /// <param name="page">What a node has answered for <see cref="Position"/>.</param>
-    /// <param name="history">Of the branch that the node is on.</param>
+    /// <param name="page">A node's response to a read from <see cref="Position"/>.</param>
+    /// <param name="history">The event history of the branch that the node is on.</param>
     public void OnPage(EventPage page, EventHistory history)
     {
         bool isOnBranch = _last is null || history.Has(_last);

@@ -5,15 +5,15 @@ using static DEngine.Simulation.Machines.Services.AlarmService;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// A timer or a result that throws is kept until an operator retries or drops it, which happens once. A failed timer also goes when its key is set or cancelled,
-/// and the oldest goes, and is counted, when there is no room (U13).
+/// Checks that a timer or a call result that throws is kept until an operator retries or drops it, which happens only once. A failed timer is also removed when
+/// its key is set or canceled. When there is no space left, the oldest failed timer is removed and counted (U13).
 /// </summary>
 internal sealed class FailureChecker
 {
     private readonly List<(long Index, bool IsTimer, string Key, object Command)> _kept = [];
     private long _dropped;
 
-    /// <summary>An operator's order runs or drops the command that has thrown at an index.</summary>
+    /// <summary>Checks an operator's admin request that retries or drops the command that threw at <paramref name="index"/>.</summary>
     public void OnResolved(long index, object command)
     {
         if (_kept.RemoveAll(kept => kept.Index == index && kept.Command.Equals(command)) == 0) throw Wrong($"an order finds {command} of entry {index}, which is not kept");
@@ -27,8 +27,8 @@ internal sealed class FailureChecker
         _dropped++;
     }
 
-    /// <param name="done">The command; null: it has thrown, or was dropped.</param>
-    /// <param name="shown">What the service has afterwards.</param>
+    /// <param name="done">The command, or null if it threw an exception or was dropped.</param>
+    /// <param name="shown">The service's data after the entry.</param>
     public void OnApplied(object? done, ServiceData shown)
     {
         foreach (object part in PartsOf(done))

@@ -20,7 +20,10 @@ internal sealed class HostTenure(SimulatedWorld world, RunPlan plan, SimulatedNo
     private long _term;
     private TimeSpan _expiresAt;
 
-    /// <summary>When the services have stopped, and when the host stops waiting for their work. Null: the node is not waiting for them.</summary>
+    /// <summary>
+    /// The time at which the services finish stopping, and the time at which the host stops waiting for their work. It is null if the node is not waiting for
+    /// them.
+    /// </summary>
     private (TimeSpan DoneAt, TimeSpan TimeoutAt)? _stop;
 
     /// <summary>Whether the services may start new work.</summary>
@@ -33,7 +36,7 @@ internal sealed class HostTenure(SimulatedWorld world, RunPlan plan, SimulatedNo
     public bool HasStopped => !IsActive && _stop is null;
 
     /// <summary>Called before each pass of the node.</summary>
-    /// <param name="mayRun">False: the host is stopping, or its handlers are held.</param>
+    /// <param name="mayRun">False if the host is stopping, or its handlers are on hold.</param>
     /// <param name="isIdle">Whether no external call is in progress.</param>
     public void Update(bool mayRun, bool isIdle)
     {

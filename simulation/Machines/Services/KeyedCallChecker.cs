@@ -5,24 +5,25 @@ using DEngine.Simulation.Invariants;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// A command with an idempotency key is applied once. A repeat gets the first reply, and another command with that key is refused. A key is forgotten only
-/// when it is old, or when it has its least age and younger keys need its room. Among several owners the largest gives way, so older keys of others count too.
+/// Checks that a command with an idempotency key is applied once. A retry gets the first reply, and a different command with that key is rejected. A key may be
+/// forgotten only when it is older than the maximum age, or when it has reached the minimum age and younger keys need its space. With several owners, the
+/// largest one loses keys, so the older keys of other owners count too.
 /// </summary>
 internal sealed class KeyedCallChecker
 {
-    /// <summary>No key of the simulator's service takes more with its reply.</summary>
+    /// <summary>An upper bound on the size of one key of the simulator's service, including its reply.</summary>
     private const int KeyBytesMax = 320;
 
     private readonly Dictionary<string, (MachineCoverage.Decoded Step, TimeSpan Time, long Number)> _first = [];
     private readonly HashSet<string?> _owners = [];
     private long _applied;
 
-    /// <param name="key">Of the call.</param>
-    /// <param name="step">Its command, and what came of it.</param>
-    /// <param name="hasEmitted">Shows that the handler has run, because each command with a key emits an event.</param>
-    /// <param name="time">Of its entry.</param>
-    /// <param name="bounds">Of the service.</param>
-    /// <param name="owner">The user who has sent it; null: none.</param>
+    /// <param name="key">The call's idempotency key.</param>
+    /// <param name="step">The call's command and its result.</param>
+    /// <param name="hasEmitted">Whether the command emitted an event. This shows that the handler ran, because each command with a key emits an event.</param>
+    /// <param name="time">The time of the call's entry.</param>
+    /// <param name="bounds">The service's limits on idempotency keys.</param>
+    /// <param name="owner">The user who sent the call, or null if there is none.</param>
     public void OnApplied(string key, MachineCoverage.Decoded step, bool hasEmitted, TimeSpan time, IdempotencyBounds bounds, string? owner = null)
     {
         key = owner is null ? key : $"{owner}/{key}";

@@ -5,16 +5,18 @@ using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Machines.Services;
 
-/// <summary>The stretch of a run in which the outside world is away. It ends with the faults at the latest, and a restored cluster has none.</summary>
+/// <summary>
+/// The period of a run in which the external system is unavailable. It ends at the latest when the faults end, and a restored cluster has no outage.
+/// </summary>
 internal readonly record struct OutsideOutage(TimeSpan From, TimeSpan Until)
 {
-    /// <param name="plan">Of the run.</param>
-    /// <param name="chance">That it has an outage at all.</param>
+    /// <param name="plan">The plan of the run.</param>
+    /// <param name="chance">The probability that the run has an outage at all.</param>
     public static OutsideOutage Draw(RunPlan plan, double chance)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Outside);
 
-        // Faults last 30 to 120 election timeouts. A scenario does not say how long, and must have the same outage.
+        // Faults last 30 to 120 election timeouts. A scenario does not specify that duration, and must still have the same outage.
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMin, from = timeout * random.Between(5, 20);
         return random.Chance(chance) ? new(from, from + (timeout * random.Between(20, 70))) : default;
     }

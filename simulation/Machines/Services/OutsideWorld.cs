@@ -8,25 +8,25 @@ using DEngine.Simulation.Invariants;
 
 namespace DEngine.Simulation.Machines.Services;
 
-/// <summary>The other systems that a service calls. They keep what they have done and said, whatever the cluster loses.</summary>
+/// <summary>Simulates the external systems that a service calls. They remember their effects and responses, whatever the cluster loses.</summary>
 internal sealed class OutsideWorld(OwnMachine own)
 {
     private ImmutableDictionary<(string Message, string Key), ServiceCommand.EndCall> _first = ImmutableDictionary<(string, string), ServiceCommand.EndCall>.Empty;
     private ImmutableHashSet<(CallId Id, CallOutcome Outcome, string Body)> _given = [];
 
-    /// <summary>The oldest first.</summary>
+    /// <summary>The effects so far, oldest first.</summary>
     public ImmutableList<CallEffect> Effects { get; private set; } = [];
 
     private MessageTable NewestMessages => field ??= ((IServiceHolder)own.Create()).Service.Messages;
 
-    /// <summary>Each restored cluster is a future of its own, in which the other restored clusters have called nothing.</summary>
+    /// <summary>Returns an independent copy for a restored cluster, which must not see the calls of other restored clusters.</summary>
     public OutsideWorld Copy() => new(own) { _first = _first, _given = _given, Effects = Effects };
 
-    /// <summary>A request arrives.</summary>
-    /// <param name="service">Of the node that asks. It may be of the release before, whose types are other classes.</param>
-    /// <param name="type">Of the call in that service.</param>
-    /// <param name="call">With the request.</param>
-    /// <param name="dice">For the answer.</param>
+    /// <summary>Handles a request, and returns its outcome.</summary>
+    /// <param name="service">The service on the calling node. It may be of the previous release, whose types are different classes.</param>
+    /// <param name="type">The type of the call in that service.</param>
+    /// <param name="call">The call, which contains the request.</param>
+    /// <param name="dice">The source of randomness for the response.</param>
     public ServiceCommand.EndCall Ask(ServiceCore service, CallType type, PendingCall call, Dice dice)
     {
         Answerer answerer = own.Answerers[type.Name];
@@ -39,7 +39,7 @@ internal sealed class OutsideWorld(OwnMachine own)
 
         if (end.Outcome == CallOutcome.Answered && type.Answer!.Type != newest.Answer!.Type)
         {
-            // An older handler reads the same answer, and passes over the members that it does not know.
+            // An older handler reads the same response, and ignores the members that it does not know.
             byte[] sent = newest.Answer.WritePlain(newest.Answer.Read(end.Body.Span));
             end = type.Answered(call, JsonSerializer.Deserialize(sent, JsonOptions.Plain(service.Json).GetTypeInfo(type.Answer.Type)));
         }

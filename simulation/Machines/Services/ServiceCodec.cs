@@ -3,12 +3,12 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Simulation.Machines.Services;
 
-/// <summary>Turns the commands of a service into <see cref="CallText"/>, and commands and replies back into the application's types.</summary>
+/// <summary>Converts a service's commands to <see cref="CallText"/>, and converts commands and replies back to the application's types.</summary>
 internal sealed class ServiceCodec(IServiceHolder holder)
 {
     private readonly MessageTable _messages = holder.Service.Messages;
 
-    /// <exception cref="ArgumentException">No caller could send it.</exception>
+    /// <exception cref="ArgumentException">The object is not a command or a query that a caller could send.</exception>
     public byte[] Encode(object command, string idempotencyKey = "")
     {
         ArgumentNullException.ThrowIfNull(command);
@@ -19,7 +19,7 @@ internal sealed class ServiceCodec(IServiceHolder holder)
                 + "A workload may return only types that were registered with AddCommand or AddQuery.");
     }
 
-    /// <summary>Null: it is a timer, or a call that has no answer.</summary>
+    /// <summary>Returns the response to an external call, or null for a timer or for a call that has no response.</summary>
     public object? AnswerIn(KeptCommand? kept) => kept is { Outcome: CallOutcome.Answered } ? _messages.Find(kept.Message)!.Answer!.Read(kept.Body.Span) : null;
 
     /// <param name="command">See <see cref="CallText"/>.</param>

@@ -8,22 +8,27 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Machines.Services;
 
-/// <summary>Once the cluster is calm, every timer that is due fires (U10), every call ends (U12), and every handler gets all its events (U11).</summary>
+/// <summary>
+/// Checks that once the faults have ended, every timer that is due fires (U10), every external call ends (U12), and every event handler gets all its events
+/// (U11).
+/// </summary>
 internal static class ServiceJudge
 {
-    /// <summary>A timer or a result may bring about another, so time is skipped more than once.</summary>
+    /// <summary>The number of times that time is skipped. A timer or a call result may cause another, so once is not enough.</summary>
     private const int Turns = 3;
 
-    /// <summary>Between the numbers of the operations that a client draws.</summary>
+    /// <summary>The first operation number to use, which lies between the numbers of the operations that a client generates.</summary>
     private const long FirstOperation = 1_900_000;
 
-    /// <summary>The longest pause of a <see cref="SimulatedHost"/>'s handler that has failed.</summary>
+    /// <summary>The longest pause of a <see cref="SimulatedHost"/>'s handler after a failure.</summary>
     private static readonly TimeSpan HandlerPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Gives the pending timers and calls their turn. Afterwards they wait, so that the cluster comes to rest even if a timer sets itself again for ever.</summary>
-    /// <param name="world">Its faults are over.</param>
-    /// <param name="patience">For each step of progress.</param>
-    /// <returns>What is left undone; empty: nothing.</returns>
+    /// <summary>
+    /// Lets the pending timers and calls run. Afterwards they are held back, so that the cluster becomes idle even if a timer reschedules itself forever.
+    /// </summary>
+    /// <param name="world">The simulated world, whose faults have ended.</param>
+    /// <param name="patience">The time allowed for each step of progress.</param>
+    /// <returns>A description of what was left undone, or an empty string if there is nothing.</returns>
     public static string FindUndone(SimulatedWorld world, TimeSpan patience)
     {
         if (world.Machine is not { } books) return "";
@@ -38,7 +43,7 @@ internal static class ServiceJudge
 
         books.MayWorkUnasked = false;
 
-        // The last parcels bring about answers.
+        // The last parcels cause further parcels in response.
         for (int turn = 0; turn < Turns; turn++)
         {
             if (BacklogJudge.FindBacklog(world, patience) is { Length: > 0 } rest) return rest;
@@ -55,7 +60,7 @@ internal static class ServiceJudge
     }
 
     /// <summary>Waits for the calls that are pending now.</summary>
-    /// <returns>Empty: all have ended.</returns>
+    /// <returns>A description of a call that does not end, or an empty string if all have ended.</returns>
     public static string FindEndlessCall(SimulatedWorld world, TimeSpan patience)
     {
         MachineBooks books = world.Machine!;
@@ -70,7 +75,10 @@ internal static class ServiceJudge
         return "";
     }
 
-    /// <summary>An answer with a new member rightly waits for as long as a member that is out of reach has the release before.</summary>
+    /// <summary>
+    /// Returns true if a call is legitimately waiting for an upgrade. A response with a new field must wait for as long as an unreachable cluster member runs
+    /// the previous release.
+    /// </summary>
     private static bool AwaitsUpdate(SimulatedWorld world, PendingCall call)
     {
         if (world.LeaderOr(-1) is not (>= 0 and var position) || world.Nodes[position] is not { Node: { } leader, OwnReplica.Code: { } code }) return false;
@@ -79,7 +87,10 @@ internal static class ServiceJudge
             && (leader.Machines!.Set.Registry.CodeOf(node.Id, OwnMachine.Name)?.Version ?? 0) < code.Version);
     }
 
-    /// <summary>Timers wait for handlers that are far behind (U14), so a handled event counts as progress. A date that steps back makes a timer wait again.</summary>
+    /// <summary>
+    /// Waits for the due timers to fire, and describes one that does not. Timers wait for handlers that are far behind (U14), so a handled event counts as
+    /// progress. If the date steps back, a timer waits again.
+    /// </summary>
     private static string FindLateTimer(SimulatedWorld world, TimeSpan patience)
     {
         MachineBooks books = world.Machine!;
@@ -96,7 +107,9 @@ internal static class ServiceJudge
         return "";
     }
 
-    /// <summary>The date is the one that the leader would give its next entry; without a leader there is none.</summary>
+    /// <summary>
+    /// Returns the service's current time. The date is the one that the leader would give its next entry, and there is none without a leader.
+    /// </summary>
     private static ServiceTime TimeOf(SimulatedWorld world)
     {
         MachineBooks books = world.Machine!;
@@ -105,7 +118,9 @@ internal static class ServiceJudge
         return leader.Node!.ServiceTimeAt(leader.Now).Add(books.Clock.SkippedBefore(leader.Node.AppliedIndex + 1)) with { Elapsed = books.Time };
     }
 
-    /// <summary>A client's addition carries the skip, so the shrinker can write it into a scenario.</summary>
+    /// <summary>
+    /// Skips time to the last timer within reach. The skip is attached to a client's addition, so that the shrinker can write it into a scenario.
+    /// </summary>
     private static void SkipToLastTimer(SimulatedWorld world, int turn, TimeSpan patience)
     {
         MachineBooks books = world.Machine!;

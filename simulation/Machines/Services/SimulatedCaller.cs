@@ -9,15 +9,15 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// Makes a service's calls in one process, by the <see cref="CallQueue"/> of production. While faults last, requests and answers are slow, get lost and arrive
-/// twice. An attempt outlives its call and its leader's term, so outcomes also come late. With a <see cref="HostTenure"/>, each tenure has its own queue, and
-/// the end of a tenure cancels its attempts, as in production.
+/// Makes a service's external calls in one process, using the production <see cref="CallQueue"/>. While faults are injected, requests and responses are
+/// delayed, lost and duplicated. An attempt can outlive its call and its leader's term, so outcomes also arrive late. With a <see cref="HostTenure"/>, each
+/// tenure has its own queue, and the end of a tenure cancels its attempts, as in production.
 /// </summary>
 internal sealed class SimulatedCaller
 {
     private const double OutageChance = 0.3, LossChance = 0.12, SlowChance = 0.15, RepeatChance = 0.15, CancelChance = 0.7;
 
-    /// <summary>So often a node that no longer leads proposes an outcome.</summary>
+    /// <summary>The maximum number of times that a node which is no longer the leader proposes an outcome.</summary>
     private const int FollowerProposalsMax = 2;
 
     /// <summary>The number of consecutive failures after which the manual lets a leader throttle retries.</summary>
@@ -37,7 +37,7 @@ internal sealed class SimulatedCaller
     private AttemptChecker _checker = new(term: 0);
     private DeterministicRandom _random;
 
-    /// <summary>The <see cref="HostTenure.Count"/> of the tenure that the queues belong to. Zero: they are closed, or last a whole term.</summary>
+    /// <summary>The <see cref="HostTenure.Count"/> of the tenure that the queues belong to, or zero if they are closed or last for a whole term.</summary>
     private int _queuesTenure;
 
     /// <summary>An outcome that is in the log, and will be proposed once more.</summary>
@@ -67,14 +67,14 @@ internal sealed class SimulatedCaller
     /// <summary>Whether an attempt of this process has returned an outcome for a call.</summary>
     public bool HasOutcome(CallId id) => _answered.Contains(id);
 
-    /// <summary>The leader proposes to give a call up by time.</summary>
+    /// <summary>Checks a leader's proposal to time out a call.</summary>
     public void OnGivenUp(CallId id)
     {
         if (_checker.Term == _node.Node!.Raft.Term) _checker.OnGivenUp(id);
         if (_service.Applied.PendingCalls.Find(id) is { } call) Ages.OnGivenUp(call, Times.AllowedTimeOf(call));
     }
 
-    /// <summary>Before each pass of the node.</summary>
+    /// <summary>Advances the current attempts and starts new ones. Call it before each pass of the node.</summary>
     public void Run()
     {
         if (_tenure is { IsActive: false }) _attempts.ForEach(Cancel);
@@ -135,7 +135,7 @@ internal sealed class SimulatedCaller
         _queuesTenure = 0;
     }
 
-    /// <summary>Some handlers ignore the cancellation, and their attempts run to the end.</summary>
+    /// <summary>Cancels an attempt. Some handlers ignore the cancellation, and their attempts run to the end.</summary>
     private void Cancel(Attempt attempt)
     {
         if (attempt.IsCancelled || attempt.Tried.Stage != CallStage.Asking) return;
@@ -172,7 +172,7 @@ internal sealed class SimulatedCaller
         _world.OnMoment(_node, Moment.Call);
     }
 
-    /// <returns>Whether the attempt is over.</returns>
+    /// <returns>True if the attempt has finished.</returns>
     private bool Advance(Attempt attempt) => attempt.Tried.Stage == CallStage.Asking ? AwaitOutside(attempt) : AwaitLog(attempt);
 
     private bool AwaitOutside(Attempt attempt)
@@ -203,7 +203,10 @@ internal sealed class SimulatedCaller
         return true;
     }
 
-    /// <summary>An outcome counts as refused if its call is still pending after a while, and the node has answered its proposal.</summary>
+    /// <summary>
+    /// Waits for an outcome to reach the log, and returns true when the attempt has finished. The outcome counts as rejected if its call is still pending after
+    /// a while, and the node has responded to its proposal.
+    /// </summary>
     private bool AwaitLog(Attempt attempt)
     {
         (CallQueue queue, TriedCall tried) = (attempt.Queue, attempt.Tried);
@@ -233,7 +236,7 @@ internal sealed class SimulatedCaller
         _world.OnMoment(_node, Moment.Call);
     }
 
-    /// <summary>An attempt, or an offer of a refused outcome. Its queue and its checker are those of the term in which it began.</summary>
+    /// <summary>An attempt, or a new offer of a rejected outcome. Its queue and its checker are those of the term in which it began.</summary>
     private sealed record Attempt(CallType Type, CallQueue Queue, AttemptChecker Checker, TriedCall Tried)
     {
         public TimeSpan EndsAt { get; set; }
@@ -242,13 +245,13 @@ internal sealed class SimulatedCaller
 
         public bool Returns { get; set; }
 
-        /// <summary>Whether its tenure ended while it was waiting for the outside world.</summary>
+        /// <summary>Whether the attempt's tenure ended while it was waiting for the external system.</summary>
         public bool IsCancelled { get; set; }
 
-        /// <summary>Null: the request has not reached the outside world.</summary>
+        /// <summary>The external system's outcome, or null if the request has not reached it.</summary>
         public ServiceCommand.EndCall? End { get; set; }
 
-        /// <summary>Of the outcome.</summary>
+        /// <summary>The number of times that the outcome has been proposed.</summary>
         public int Proposals { get; set; }
 
         public TimeSpan ProposedAt { get; set; }

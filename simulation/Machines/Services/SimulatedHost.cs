@@ -9,30 +9,33 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// The application around the <see cref="AlarmService"/> of one process. It serves the run's reader, and while its node leads it runs the handlers, each by the
-/// <see cref="HandlerCursor"/> of production. A handler takes from one pass to the next, and fails at times. An operator retries and drops what has thrown.
-/// With a <see cref="HostTenure"/>, handlers get events only during a tenure, and keep their cursors from one to the next, as in production.
+/// Simulates the application that hosts the <see cref="AlarmService"/> of one process. It serves the run's event reader and, while its node is the leader, runs
+/// the event handlers, each with the production <see cref="HandlerCursor"/>. Handling an event takes from one pass to the next, and sometimes fails. An
+/// operator retries and drops commands that have thrown. With a <see cref="HostTenure"/>, handlers get events only during a tenure, and keep their cursors from
+/// one tenure to the next, as in production.
 /// </summary>
 internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, ServiceCore service, HostTenure? tenure, DeterministicRandom random)
 {
     private const double ReadChance = 0.03, FailureChance = 0.15;
 
-    /// <summary>The pause doubles with each failure, and must not outlast a run.</summary>
+    /// <summary>The maximum number of consecutive failures of a handler. The pause doubles with each failure, and must not outlast a run.</summary>
     private const int FailuresInARowMax = 3;
 
     private DeterministicRandom _random = random;
     private Handler[] _handlers = [];
     private long _term;
 
-    /// <summary>In some terms the operator is so slow that failed timers pass their bound.</summary>
+    /// <summary>
+    /// The probability in each pass that the operator resolves a failure. In some terms, the operator is so slow that failed timers exceed their limit.
+    /// </summary>
     private double _resolveChance;
 
-    /// <summary>The operator's last order, which may be sent again.</summary>
+    /// <summary>The operator's last admin request, which may be sent again.</summary>
     private ServiceCommand.Resolve? _order;
 
     private MachineBooks Books => world.Machine!;
 
-    /// <summary>Before each pass of the node.</summary>
+    /// <summary>Runs the application. Call it before each pass of the node.</summary>
     public void Run()
     {
         Node running = node.Node!;
@@ -79,7 +82,7 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
         handler.Given = next;
     }
 
-    /// <summary>A handler may complete its event although it has been cancelled.</summary>
+    /// <summary>Cancels a handler, which may still complete its current event.</summary>
     private void Cancel(Handler handler)
     {
         if (handler.Given is not null && _random.Chance(0.5)) Finish(handler);
@@ -103,10 +106,10 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
 
     private sealed record Handler(HandlerId Id, HandlerCursor Cursor)
     {
-        /// <summary>The event that it is busy with.</summary>
+        /// <summary>The event that the handler is processing.</summary>
         public StoredEvent? Given { get; set; }
 
-        /// <summary>The token of the progress that it has submitted last.</summary>
+        /// <summary>The token of the handler's last progress report.</summary>
         public ulong Report { get; set; }
     }
 }

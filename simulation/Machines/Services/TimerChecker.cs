@@ -5,17 +5,17 @@ using static DEngine.Simulation.Machines.Services.AlarmService;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// A timer fires once and never before its time or date, and not after it was replaced or cancelled. A command that fails sets none, and a timer that fails is used up (U10).
-/// The checker goes by the commands of the <see cref="AlarmService"/> alone.
+/// Checks that a timer fires once, never before its time or date, and not after it was replaced or canceled. A command that fails sets no timer, and a timer
+/// that fails is consumed (U10). The checker relies only on the commands of the <see cref="AlarmService"/>.
 /// </summary>
 internal sealed class TimerChecker
 {
     private readonly Dictionary<string, ScheduledTimer> _pending = [];
 
-    /// <param name="time">Of the entry.</param>
-    /// <param name="firedKey">Null: no pending timer has fired.</param>
-    /// <param name="step">The command, and what came of it.</param>
-    /// <param name="shown">The timers that the service has afterwards.</param>
+    /// <param name="time">The time of the entry.</param>
+    /// <param name="firedKey">The key of the timer that fired, or null if no pending timer fired.</param>
+    /// <param name="step">The command and its result.</param>
+    /// <param name="shown">The service's pending timers after the entry.</param>
     public void OnApplied(ServiceTime time, string? firedKey, MachineCoverage.Decoded step, IReadOnlyList<ScheduledTimer> shown)
     {
         if (firedKey is not null)

@@ -3,7 +3,9 @@ using DEngine.Core.StateMachine.Services;
 
 namespace DEngine.Simulation.Machines.Services;
 
-/// <summary>Pending timers for a model. A command is decoded only when it is looked at, because most models look at few.</summary>
+/// <summary>
+/// The list of pending timers that a model sees. A timer's command is decoded only when it is accessed, because most models access few of them.
+/// </summary>
 internal sealed class TimerList(TimerSet timers, ServiceCore service, ServiceTime now) : IReadOnlyList<ScheduledTimer>
 {
     public int Count => timers.Count;
