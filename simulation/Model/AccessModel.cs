@@ -6,24 +6,24 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Simulation.Model;
 
 /// <summary>
-/// Users and roles as flat lists, and what they allow when an entry's turn comes: a right that an earlier entry has withdrawn is never used. Of the engine it uses
-/// only the encoding of commands and replies.
+/// Models users and roles as flat lists, and decides what they allow at the time an entry is applied. A permission that an earlier entry has revoked is never
+/// used. The only engine code that it uses is the encoding of commands and replies.
 /// </summary>
 internal sealed class AccessModel
 {
     private const string Root = "root";
 
-    /// <summary>Above every key, whose characters are bytes.</summary>
+    /// <summary>An upper bound that sorts after every key, because each character of a key is a byte.</summary>
     private const string NoEnd = "\uFFFF";
 
     private readonly HashSet<string> _roles = [];
     private readonly HashSet<(string User, string Role)> _granted = [];
     private readonly Dictionary<(string Role, string Start, string End, bool IsKey), KeyAccess> _permissions = [];
 
-    /// <summary>The message is in upper case, or empty for all.</summary>
+    /// <summary>The permissions on services. The message name is in upper case, or empty for all messages.</summary>
     private readonly Dictionary<(string Role, string Service, string Message), ServiceAccess> _services = [];
 
-    /// <summary>By user: the index of the entry that made it or last set its password.</summary>
+    /// <summary>For each user, the index of the entry that created the user or last set its password.</summary>
     public Dictionary<string, long> Logins { get; } = [];
 
     public bool IsEnabled
@@ -36,18 +36,18 @@ internal sealed class AccessModel
 
     public bool WasEverDisabled { get; private set; }
 
-    /// <summary>The logins that have the role root; null: anyone may administer.</summary>
+    /// <summary>The <see cref="Logins"/> values of the users that have the root role, or null if anyone may administer.</summary>
     public long[]? Administrators { get; private set; }
 
-    /// <summary>The users that have had it.</summary>
+    /// <summary>The users that have ever had the root role.</summary>
     public SortedSet<string> EverAdministrators { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The user of the last command; null: it had none.</summary>
+    /// <summary>The user who sent the last command, or null if it had no user.</summary>
     public string? Caller { get; private set; }
 
     public bool May(string user, KeyRange keys, KeyAccess access) => Has(user, Root) || Covers(user, keys, access);
 
-    /// <summary>For one kind of access. An empty message stands for any.</summary>
+    /// <summary>Returns true if a user has one kind of access to a service. An empty message stands for any message.</summary>
     public bool May(string user, string service, ServiceAccess access, string message) => Has(user, Root) || _services.Any(given =>
         Has(user, given.Key.Role) && given.Key.Service == service && given.Value.HasFlag(access)
         && (message.Length == 0 || given.Key.Message.Length == 0 || given.Key.Message.Equals(message, StringComparison.OrdinalIgnoreCase)));
@@ -56,10 +56,13 @@ internal sealed class AccessModel
 
     public bool HasRole(string role) => _roles.Contains(role);
 
-    /// <summary>Whether a command needs a caller, and names none.</summary>
+    /// <summary>Returns true if a command requires a caller, but names none.</summary>
     public bool LacksCaller(ReadOnlySpan<byte> command) => IsEnabled && !CallerMark.IsIn(command) && !IsOfNode(command);
 
-    /// <summary>The reply to a command that is refused or changes users and roles; null: it is the store's. Takes the caller off the command.</summary>
+    /// <summary>
+    /// Removes the caller mark from a command, and authorizes it. Returns the reply if the command is rejected or changes users and roles, or null if it is
+    /// left to the store.
+    /// </summary>
     public byte[]? Apply(ModelState store, ref ReadOnlySpan<byte> command)
     {
         CallerMark caller = CallerMark.Take(ref command);
@@ -83,14 +86,17 @@ internal sealed class AccessModel
 
     private static bool IsOfNode(ReadOnlySpan<byte> command) => command is [9, ..] or [0xFF, 0xFF, 0xFF, 0xFF, ..] || ServiceBodyOf(command) is [not 1, ..];
 
-    /// <summary>What follows the name in an entry for a service, beginning with its kind; empty for any other command. Kind 1 is a remote call.</summary>
+    /// <summary>
+    /// Returns the bytes that follow the name in an entry for a service, starting with its kind, or an empty span for any other command. Kind 1 is a remote
+    /// call.
+    /// </summary>
     private static ReadOnlySpan<byte> ServiceBodyOf(ReadOnlySpan<byte> command) =>
         command is [12, 0xFF, 0xFF, 0xFF, 0xFF, var length, .. var rest] && rest.Length > length ? rest[length..] : [];
 
     private static (string Start, string End) BoundsOf(KeyRange keys) => (
         StoreModel.Text(keys.Start.Span), keys.IsSingleKey ? $"{StoreModel.Text(keys.Start.Span)}\0" : keys.End.IsEmpty ? NoEnd : StoreModel.Text(keys.End.Span));
 
-    /// <summary>Every use of keys that a transaction names, whichever branches run.</summary>
+    /// <summary>Returns every access to keys that a transaction names, regardless of which branches run.</summary>
     private static IEnumerable<(KeyRange Keys, KeyAccess Access)> UsesOf(TxnOperation operation, ModelState store) => operation switch
     {
         PutOperation put => UsesOf(put.Options.Lease, store).Append((put.Key, put.Options.WithPrevious ? KeyAccess.ReadWrite : KeyAccess.Write)),
@@ -120,7 +126,10 @@ internal sealed class AccessModel
         return uses is not null && uses.All(use => Covers(user, use.Keys, use.Access & KeyAccess.Read) && Covers(user, use.Keys, use.Access & KeyAccess.Write));
     }
 
-    /// <summary>Steps from the range's start to the end of any permission that has it, until it is past the range.</summary>
+    /// <summary>
+    /// Returns true if a user's permissions cover a range. It moves from the start of the range to the end of any permission that contains the current point,
+    /// until it is past the range.
+    /// </summary>
     private bool Covers(string user, KeyRange keys, KeyAccess access)
     {
         if (access == KeyAccess.None) return true;

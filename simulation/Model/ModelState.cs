@@ -5,7 +5,7 @@ using DEngine.Protocol.Quotas;
 
 namespace DEngine.Simulation.Model;
 
-/// <summary>A key with all that is known of it. Texts have one character for each byte, so their ordinal order is that of the bytes.</summary>
+/// <summary>A key with its value and metadata. Strings have one character for each byte, so their ordinal order is that of the bytes.</summary>
 internal sealed record ModelRecord(string Key, string Value, long Created, long Modified, long Version, long Lease = 0)
 {
     public override string ToString() =>
@@ -19,14 +19,14 @@ internal sealed record ModelEvent(ModelRecord Record, ModelRecord? Previous)
     public bool IsDeletion => Record.Version == 0;
 }
 
-/// <summary>A lease of keys. <c>Granted</c> and <c>Renewed</c> are indexes of entries; an implicit lease was made by a put with a time to live.</summary>
+/// <summary>A key lease. <c>Granted</c> and <c>Renewed</c> are entry indexes. An implicit lease was created by a put with a time to live.</summary>
 internal sealed record ModelLease(long Id, long TimeToLiveMs, long DeadlineMs, bool IsImplicit, long Granted, long Renewed)
 {
-    /// <summary>Empty: none.</summary>
+    /// <summary>The owner of the lease, or an empty string if it has none.</summary>
     public string Owner { get; init; } = "";
 }
 
-/// <summary>One limit of a user or a prefix. <c>SetAt</c> is the index of the entry that has last changed its quota.</summary>
+/// <summary>One limit of a user or a prefix. <c>SetAt</c> is the index of the entry that last changed its quota.</summary>
 internal sealed record ModelLimit(QuotaKind Kind, string Name, string Resource, long Most, long SetAt)
 {
     public const string Rate = "rate", Leases = "leases", Bytes = "bytes", Keys = "keys";
@@ -46,7 +46,7 @@ internal sealed record ModelLimit(QuotaKind Kind, string Name, string Resource, 
     public override string ToString() => $"{Most} {Resource} of {Kind} '{Name}'";
 }
 
-/// <summary>The whole store after one entry. History is a list of these.</summary>
+/// <summary>The whole store after one entry. The store's history is a list of these states.</summary>
 internal sealed record ModelState
 {
     public long Index { get; init; }
@@ -57,10 +57,10 @@ internal sealed record ModelState
 
     public ImmutableList<ModelLimit> Limits { get; init; } = [];
 
-    /// <summary>Of the last change.</summary>
+    /// <summary>The revision of the last change.</summary>
     public long Revision { get; init; }
 
-    /// <summary>0: the cluster is below feature level 0.2.</summary>
+    /// <summary>The oldest readable revision, or 0 if the cluster is below feature level 0.2.</summary>
     public long CompactRevision { get; init; }
 
     public long QuotaBytes { get; init; }
@@ -68,13 +68,13 @@ internal sealed record ModelState
     /// <summary>The time that has counted against leases.</summary>
     public long ClockMs { get; init; }
 
-    /// <summary>What this entry has changed, in order.</summary>
+    /// <summary>The changes that this entry made, in order.</summary>
     public ImmutableList<ModelEvent> Events { get; init; } = [];
 
-    /// <summary>The leases whose time this entry has found to be over.</summary>
+    /// <summary>The leases that this entry found to be expired.</summary>
     public IReadOnlyList<ModelLease> Expired { get; init; } = [];
 
-    /// <summary>If this entry is a transaction: what each operation answers.</summary>
+    /// <summary>The response of each operation, if this entry is a transaction.</summary>
     public IReadOnlyList<string> Responses { get; init; } = [];
 
     public bool HasHistory => CompactRevision > 0;
@@ -87,7 +87,7 @@ internal sealed record ModelState
         ? key == Text(keys.Start)
         : string.CompareOrdinal(key, Text(keys.Start)) >= 0 && (keys.End.IsEmpty || string.CompareOrdinal(key, Text(keys.End)) < 0);
 
-    /// <summary>Pages are compared as texts.</summary>
+    /// <summary>Formats a page of records as text, which is the form in which pages are compared.</summary>
     public static string Page(IEnumerable<ModelRecord> records, bool more = false, long? count = null) =>
         $"[{string.Join(", ", records)}]{(more ? " and more" : "")}{(count is null ? "" : $" of {count}")}";
 
@@ -118,7 +118,7 @@ internal sealed record ModelState
 
     public ModelState End(long lease) => Delete(KeysOf(lease)) with { Leases = Leases.Remove(lease) };
 
-    /// <summary>A change without a limit deletes its quota, and any other leaves the limits that it does not name.</summary>
+    /// <summary>Applies a quota change. A change that names no limit deletes the quota, and any other change keeps the limits that it does not name.</summary>
     public ModelState Change(Quota change)
     {
         ModelLimit[] named = [.. ModelLimit.Of(change, Index)];
@@ -127,7 +127,7 @@ internal sealed record ModelState
         return this with { Limits = Limits.RemoveRange(old).AddRange(named).AddRange(kept.Select(limit => limit with { SetAt = Index })) };
     }
 
-    /// <summary>Whether a revision can be read from this state; 0 is the present.</summary>
+    /// <summary>Returns the status of reading a revision from this state. Revision 0 means the current state.</summary>
     public StoreStatus StatusOf(long revision) =>
         revision == 0 ? StoreStatus.Ok
         : !HasHistory ? StoreStatus.UpgradeRequired
@@ -135,7 +135,7 @@ internal sealed record ModelState
         : revision < CompactRevision ? StoreStatus.Compacted
         : StoreStatus.Ok;
 
-    /// <summary>Filters, then the order, then the limit. The count is of the whole range.</summary>
+    /// <summary>Reads a range by applying the filters, then the sort order, and then the limit. The count covers the whole range.</summary>
     public string Read(KeyRange keys, RangeOptions options)
     {
         static bool IsWithin(long number, long min, long max) => number >= min && (max == 0 || number <= max);

@@ -1,8 +1,8 @@
 namespace DEngine.Simulation.Model;
 
-/// <summary>What must become of an entry.</summary>
-/// <param name="Status">The name of its status.</param>
-/// <param name="Reply">What its client is told.</param>
+/// <summary>The expected outcome of an entry.</summary>
+/// <param name="Status">The name of the entry's status.</param>
+/// <param name="Reply">The reply that the entry's client receives.</param>
 internal sealed record ModelOutcome(string Status, byte[] Reply)
 {
     public const string Applied = "Applied";
@@ -10,7 +10,7 @@ internal sealed record ModelOutcome(string Status, byte[] Reply)
     public override string ToString() => $"{Status} {Convert.ToHexString(Reply)}";
 }
 
-/// <summary>What sessions must do (thesis §6.3), as a list in order of use. It uses nothing of the engine.</summary>
+/// <summary>Models client sessions (thesis §6.3) as a list in order of last use. It uses none of the engine's code.</summary>
 internal sealed class SessionModel(StoreModel store, int sessionsMax, int window)
 {
     private const int HeaderBytes = 24;
@@ -20,7 +20,7 @@ internal sealed class SessionModel(StoreModel store, int sessionsMax, int window
 
     public int Count => _byUse.Count;
 
-    /// <summary>The engine may choose any identity that it has not given before.</summary>
+    /// <summary>Opens a session. The engine may choose any ID that it has not assigned before.</summary>
     public ModelOutcome Open(long index, ReadOnlySpan<byte> chosen)
     {
         if (chosen.Length != sizeof(ulong) || !_given.Add(BitConverter.ToUInt64(chosen))) return new("a new identity", []);
@@ -40,7 +40,7 @@ internal sealed class SessionModel(StoreModel store, int sessionsMax, int window
         Session? session = _byUse.Find(known => known.Id == id);
         if (session is not null && store.Access.LacksCaller(command.Span))
         {
-            // It may be a stranger's, and leaves the session as it is.
+            // The command may come from an unauthenticated client, so it leaves the session unchanged.
             return sequence >= session.First && session.Done.TryGetValue(sequence, out Done? before) && before.Command.Span.SequenceEqual(command.Span)
                 ? new("Duplicate", before.Reply)
                 : new("Malformed", store.Apply(index, command.Span));

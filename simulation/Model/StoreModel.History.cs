@@ -7,13 +7,13 @@ using DEngine.Protocol.Quotas;
 
 namespace DEngine.Simulation.Model;
 
-/// <content>Feature level 0.2: history, transactions and leases. Of the engine it uses only the encoding of commands and replies.</content>
+/// <content>Models feature level 0.2: history, transactions and leases. The only engine code that it uses is the encoding of commands and replies.</content>
 internal sealed partial class StoreModel
 {
-    /// <summary>A longer time between two commands counts as so much against leases.</summary>
+    /// <summary>The most time, in milliseconds, that counts against leases between two commands.</summary>
     private const long ClockStepMsMax = 3000;
 
-    /// <summary>An entry ends no further lease after so many leases and keys.</summary>
+    /// <summary>An entry expires no further lease once it has removed this many leases and keys.</summary>
     private const int ExpiriesMax = 200;
 
     private readonly List<ModelState> _past = [];
@@ -21,12 +21,12 @@ internal sealed partial class StoreModel
     private byte[] _chosen = [];
     private FeatureLevel _level;
 
-    /// <summary>Of the run.</summary>
+    /// <summary>The step limits of the run.</summary>
     public StepLimits Limits { get; init; }
 
-    /// <summary>An entry of any kind comes next.</summary>
+    /// <summary>Starts processing the next entry, which may be of any kind.</summary>
     /// <param name="entry">The entry.</param>
-    /// <param name="reply">The engine's, from which the model takes the ids of new leases and nothing else.</param>
+    /// <param name="reply">The engine's reply, from which the model takes only the IDs of new leases.</param>
     public void Begin(in Entry entry, ReadOnlySpan<byte> reply)
     {
         _past.Add(State);
@@ -36,7 +36,7 @@ internal sealed partial class StoreModel
         if (!State.HasHistory && entry.Stamp.Level >= FeatureLevel.Second) State = State with { Revision = entry.Index, CompactRevision = entry.Index };
     }
 
-    /// <summary>Only the time between two commands of one leader counts against leases.</summary>
+    /// <summary>Advances the lease clock. Only the time between two commands of the same leader counts against leases.</summary>
     private void CountTime()
     {
         if (_stamp.Term == _counted.Term) State = State with { ClockMs = State.ClockMs + Math.Min(_stamp.TimeMs - _counted.TimeMs, ClockStepMsMax) };
@@ -96,7 +96,7 @@ internal sealed partial class StoreModel
         }
     }
 
-    /// <summary>The earliest first, each with all its keys, until the entry has ended its share.</summary>
+    /// <summary>Ends the expired leases, earliest first and each with all its keys, until the entry reaches its limit.</summary>
     private void EndExpiredLeases()
     {
         List<ModelLease> ended = [];
@@ -112,11 +112,13 @@ internal sealed partial class StoreModel
 
     private void CompactTo(long revision) => State = State with { CompactRevision = Math.Max(State.CompactRevision, Math.Min(revision, State.Revision)) };
 
-    /// <summary>The engine may choose any positive id that no lease has.</summary>
+    /// <summary>
+    /// Returns the lease ID that the engine chose at a step, or -1 if it is invalid. The engine may choose any positive ID that no lease has.
+    /// </summary>
     private long NewLease(int step) =>
         StoreReply.TryRead(_chosen) is { Status: StoreStatus.Ok } reply && reply.Numbers.ElementAtOrDefault(step) is > 0 and var id && !State.Leases.ContainsKey(id) ? id : -1;
 
-    /// <summary>The lease that was made for a key ends when no key has it any more.</summary>
+    /// <summary>Ends each implicit lease, which was created for a key, once no key is attached to it.</summary>
     private void EndUnusedLeases()
     {
         foreach (ModelLease lease in State.Leases.Values.Where(lease => lease.IsImplicit && State.KeysOf(lease.Id).Length == 0)) State = State.End(lease.Id);

@@ -7,7 +7,7 @@ using DEngine.Protocol.Quotas;
 
 namespace DEngine.Simulation.Model;
 
-/// <summary>What the key-value store must do, written from the layouts of its commands. It shares no logic with the engine.</summary>
+/// <summary>Models the key-value store, based only on the layouts of its commands. It shares no logic with the engine.</summary>
 internal sealed partial class StoreModel
 {
     private const byte Put = 1, Delete = 2, Swap = 3, LastOfStore = 9, Append = 0xA0, Add = 0xA1;
@@ -69,7 +69,7 @@ internal sealed partial class StoreModel
 
     private static byte[] Reply(byte status, bool succeeded, long index) => [status, succeeded ? (byte)1 : (byte)0, .. BitConverter.GetBytes(index)];
 
-    /// <summary>The length of the key comes first.</summary>
+    /// <summary>Splits a command into its key and the remaining bytes. The command starts with the length of the key.</summary>
     private static bool TrySplit(ReadOnlySpan<byte> bytes, int keyOffset, out string key, out string rest)
     {
         int length = bytes.Length < keyOffset ? 0 : BitConverter.ToInt32(bytes);

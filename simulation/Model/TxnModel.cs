@@ -2,11 +2,11 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Simulation.Model;
 
-/// <summary>What a transaction must do: its operations run one by one on a copy of the store, which is thrown away if one is refused.</summary>
-/// <param name="before">What the conditions see.</param>
+/// <summary>Models a transaction. Its operations run one by one on a copy of the store, which is discarded if one of them is rejected.</summary>
+/// <param name="before">The state that the conditions see.</param>
 /// <param name="newest">The newest state that can be read by its revision.</param>
-/// <param name="past">The state at a revision.</param>
-/// <param name="newLease">The id that the engine has chosen at a step.</param>
+/// <param name="past">Returns the state at a revision.</param>
+/// <param name="newLease">Returns the lease ID that the engine chose at a step.</param>
 internal sealed class TxnModel(ModelState before, ModelState newest, Func<long, ModelState> past, Func<int, long> newLease)
 {
     private readonly ModelState _before = before;
@@ -14,18 +14,18 @@ internal sealed class TxnModel(ModelState before, ModelState newest, Func<long, 
 
     public ModelState State { get; private set; } = before;
 
-    /// <summary>The first reason for which nothing is done.</summary>
+    /// <summary>The first reason for rejecting the transaction, or null if there is none.</summary>
     public (StoreStatus Status, long Detail)? Refusal { get; private set; }
 
-    /// <summary>For each operation that ran: a put's new lease, a delete's count, 1 if a nested transaction succeeded.</summary>
+    /// <summary>One number for each operation that ran: a put's new lease, a delete's count, or 1 if a nested transaction succeeded.</summary>
     public List<long> Numbers { get; } = [];
 
-    /// <summary>For each operation that ran: its entries.</summary>
+    /// <summary>The records that each executed operation returned, formatted as text.</summary>
     public List<string> Pages { get; } = [];
 
     public IReadOnlyList<string> Responses => [.. Pages.Zip(Numbers, (page, number) => $"{page} {number}")];
 
-    /// <returns>Whether its conditions hold.</returns>
+    /// <returns>True if the transaction's conditions hold.</returns>
     public bool Run(Txn transaction)
     {
         bool succeeded = Choose(transaction);
