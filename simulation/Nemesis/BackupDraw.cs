@@ -7,7 +7,9 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>When an operator takes a backup, and of which node. Where directories get mixed up, a backup may be restored into the running cluster.</summary>
+/// <summary>
+/// Randomly decides when an operator takes a backup, and of which node. In runs that mix up directories, a backup may be restored into the running cluster.
+/// </summary>
 internal sealed class BackupDraw(RunPlan plan, SimulatedWorld world)
 {
     private const double Share = 0.15;
@@ -20,7 +22,10 @@ internal sealed class BackupDraw(RunPlan plan, SimulatedWorld world)
 
     private bool MixesDirectories => plan.Faults.WeightOf(FaultKind.Directory) > 0;
 
-    /// <summary>A restore is what makes a service repeat a call under another key.</summary>
+    /// <summary>
+    /// Whether the service makes external calls and has only one release. Such runs take backups, because a restore is what makes a service repeat a call with
+    /// another key.
+    /// </summary>
     private bool CallsOutside => plan.Machine is { Answerers.IsEmpty: false, CreateOld: null };
 
     public void Begin()
@@ -31,7 +36,7 @@ internal sealed class BackupDraw(RunPlan plan, SimulatedWorld world)
         ScheduleNext(ref random);
     }
 
-    /// <summary>A directory that has just lost something is saved before a start has seen it.</summary>
+    /// <summary>Sometimes backs up a directory that has just lost data, before a startup has seen it.</summary>
     public void AfterFault()
     {
         if (_leftAfterFaults == 0) return;

@@ -7,10 +7,10 @@ using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>When clients restart, and which. By numbers of their own, so that the other draws of a seed stay as they are.</summary>
+/// <summary>Randomly decides when clients restart, and which ones. It uses its own random stream, so that the seed's other decisions are unaffected.</summary>
 internal sealed class ClientRestartDraw(RunPlan plan, SimulatedWorld world)
 {
-    /// <summary>In place of a node: the restart is due by the clock.</summary>
+    /// <summary>Passed in place of a node when the restart was scheduled by time, and not by a moment at a node.</summary>
     private const int AnyTime = -1;
 
     private readonly Draws _draws = new(plan.Seed);
@@ -25,7 +25,9 @@ internal sealed class ClientRestartDraw(RunPlan plan, SimulatedWorld world)
         Schedule(random.Between(new TimeSpan(1), plan.Faults.Interval * 2 / plan.Faults.ClientRestarts), AnyTime);
     }
 
-    /// <summary>At these moments the fate of an operation has just been decided, or has become uncertain, and its client does not know yet.</summary>
+    /// <summary>
+    /// May schedule a restart at a moment when an operation's outcome has just been decided or has become uncertain, and its client does not know yet.
+    /// </summary>
     public void OnMoment(Moment moment, int node)
     {
         double probability = plan.Faults.ClientRestarts * moment switch
@@ -39,7 +41,7 @@ internal sealed class ClientRestartDraw(RunPlan plan, SimulatedWorld world)
         if (random.Chance(probability)) Schedule(new TimeSpan(1), node);
     }
 
-    /// <summary>Mostly a client that waits for the node of the moment, or else for any node.</summary>
+    /// <summary>Restarts a client. It usually prefers one that is waiting for the given node, or else for any node.</summary>
     public void OnDue(int node)
     {
         if (world.IsSettled) return;

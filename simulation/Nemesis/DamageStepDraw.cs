@@ -7,18 +7,18 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>Draws damage by role, of a node that the others can do without.</summary>
+/// <summary>Generates corruption that targets a place by its role in the files, on a node that the others can do without.</summary>
 internal sealed class DamageStepDraw(RunPlan plan, SimulatedWorld world)
 {
     private static readonly DiskOperationKind[] OfNames =
         [DiskOperationKind.Create, DiskOperationKind.Rename, DiskOperationKind.Delete, DiskOperationKind.SyncDirectory];
 
-    /// <summary>The process ends between two operations on the names of its directory.</summary>
+    /// <summary>Returns a step that ends the process between two operations on the file names in its directory.</summary>
     public static DiskFaultStep CrashAtName(int node, TimeSpan down, ref DeterministicRandom random) => new(
         node, random.Chance(0.5) ? DiskFaultKind.CrashBefore : DiskFaultKind.CrashAfter, OfNames[random.Next(OfNames.Length)],
         (int)random.Between(1, 3), 0, down);
 
-    /// <summary>One place or several; then the scrub finds it, or a start, which may end half-way.</summary>
+    /// <summary>Corrupts one or more places. The scrub then finds the corruption, or a startup does, and that startup may be interrupted.</summary>
     public void Perform(int node, ref DeterministicRandom random)
     {
         TimeSpan down = random.Between(TimeSpan.FromMilliseconds(1), plan.Node.Raft.ElectionTimeoutMin / 3);
@@ -37,7 +37,7 @@ internal sealed class DamageStepDraw(RunPlan plan, SimulatedWorld world)
 
         if (plan.Disk.Flush is null && random.Chance(0.1))
         {
-            // With the power goes the copy's word that the last entry was durable.
+            // The power loss also destroys the vote copy's record that the last entry was durable.
             world.Perform(new DamageStep(node, PlaceRole.Entry, 0, Harm.Bit));
             world.Perform(new CrashStep(node, Unsynced.Lost, down));
             return;
@@ -45,7 +45,7 @@ internal sealed class DamageStepDraw(RunPlan plan, SimulatedWorld world)
 
         if (world.Nodes[node].Node is not null && random.Chance(0.05))
         {
-            // One of its two copies. Only a start reads the file, and mends it.
+            // Corrupt one of the two copies in the identity file. Only a startup reads that file and repairs it.
             int offset = (512 * (int)random.Next(2)) + (int)random.Next(random.Chance(0.5) ? 32 : 496);
             world.Perform(new NamedDamageStep(node, null, offset, (int)random.Next(17), IsIdentity: true));
             world.Perform(new CrashStep(node, Unsynced.Stays, down));

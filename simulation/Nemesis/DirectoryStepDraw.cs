@@ -9,12 +9,12 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Nemesis;
 
 /// <summary>
-/// What people do to whole directories, from a stream of its own; and what they do when they have found out. Never so much that no quorum of present
-/// directories is left.
+/// Generates operator mistakes with whole data directories, and the corrections that follow, from its own random stream. It always leaves a quorum of
+/// up-to-date directories.
 /// </summary>
 internal sealed class DirectoryStepDraw(RunPlan plan, SimulatedWorld world)
 {
-    /// <summary>How many changes of the disk it takes to begin a life of a directory.</summary>
+    /// <summary>The number of disk changes needed to begin a new incarnation of a directory.</summary>
     private const int ChangesOfIdentity = 7;
 
     private long _drawn;
@@ -35,7 +35,7 @@ internal sealed class DirectoryStepDraw(RunPlan plan, SimulatedWorld world)
         {
             world.Perform(new RollbackStep(imaged.Position, drawDown(ref random), IsPartial: random.Chance(0.25)));
 
-            // Another start before the other nodes have heard of it: by the number of its starts the directory seems to have gone on.
+            // Restart again before the other nodes have heard from it, so that the directory's startup count makes it look up to date.
             if (random.Chance(0.5))
             {
                 int changes = ChangesOfIdentity + (int)random.Between(1, 4);
@@ -45,7 +45,7 @@ internal sealed class DirectoryStepDraw(RunPlan plan, SimulatedWorld world)
             return;
         }
 
-        // All voters are needed to form a cluster: until then each of them has to be able to start.
+        // Forming a cluster requires all voters, so until then each of them must be able to start.
         bool isFormed = world.Checker.CommittedMembership is not null;
         switch (random.Next(8))
         {
@@ -60,14 +60,14 @@ internal sealed class DirectoryStepDraw(RunPlan plan, SimulatedWorld world)
                 world.Perform(new EstrangeStep(node, (int)random.Between(1, random.Chance(0.5) ? 5 : 60), term, drawDown(ref random)));
                 break;
             default:
-                // What it does in its next life is to be missing from the image.
+                // Take a copy now, so that what the node does in its next incarnation is missing from it.
                 world.Perform(new ImageStep(node));
                 if (random.Chance(0.7)) world.Perform(new CrashStep(node, Unsynced.Stays, drawDown(ref random)));
                 break;
         }
     }
 
-    /// <summary>A node whose directory may be put back to an image; null: there is none.</summary>
+    /// <summary>Returns a node whose directory may be rolled back to an earlier copy, or null if there is none.</summary>
     private SimulatedNode? FindImage()
     {
         foreach (SimulatedNode node in world.Nodes)
@@ -78,7 +78,7 @@ internal sealed class DirectoryStepDraw(RunPlan plan, SimulatedWorld world)
         return null;
     }
 
-    /// <summary>It starts again and again, gets its own directory back, or is emptied.</summary>
+    /// <summary>Handles a node that has the wrong directory: it is restarted yet again, gets its own directory back, or is wiped.</summary>
     private void PutRight(SimulatedNode node, PartLossDraw.DownDraw drawDown, ref DeterministicRandom random)
     {
         SimulatedNode owner = world.Nodes[node.Truth.Owner];

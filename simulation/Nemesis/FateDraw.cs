@@ -5,10 +5,10 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>Draws what becomes of single frames.</summary>
+/// <summary>Randomly decides what happens to individual frames.</summary>
 internal static class FateDraw
 {
-    /// <summary>Of a message that fares worse than others, how many come twice, and how many late.</summary>
+    /// <summary>For the message kind that is targeted by faults, the fraction of frames that are duplicated, and the fraction that are delayed.</summary>
     private const double OfHarried = 0.35;
 
     public static FrameFate Draw(NetworkPlan plan, MessageKind? kind, ref DeterministicRandom random)
@@ -24,7 +24,8 @@ internal static class FateDraw
     }
 
     /// <summary>
-    /// Half of the copies come soon after the original, the others when the world has moved on. Links that keep their order know no late ones.
+    /// Returns the delay of a duplicate. Half of the duplicates arrive soon after the original, and the others much later. Links that preserve order have no
+    /// late duplicates.
     /// </summary>
     private static TimeSpan DrawExtra(NetworkPlan plan, ref DeterministicRandom random) =>
         random.Chance(0.5) || plan.KeepsOrder

@@ -7,7 +7,8 @@ using DEngine.Simulation.World;
 namespace DEngine.Simulation.Nemesis;
 
 /// <summary>
-/// Draws what a faulty machine says and to which node, from a stream of its own. One machine at a time: what is safe then is safe among all the others.
+/// Randomly decides which message a faulty node forges and to which node, from its own random stream. Only one node is faulty at a time, so that the guarantees
+/// must hold among all the others.
 /// </summary>
 internal sealed class ForgeryDraw(RunPlan plan, SimulatedWorld world)
 {
@@ -20,7 +21,7 @@ internal sealed class ForgeryDraw(RunPlan plan, SimulatedWorld world)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Forgery, ++_drawn);
 
-        // What a leader says goes furthest.
+        // A leader's messages have the most effect.
         if (_drawn == 1 || random.Chance(0.1)) _liar = (int)random.Next(plan.NodeCount);
         if (random.Chance(0.3)) _liar = world.LeaderOr(_liar);
         for (int tries = 12; tries > 0; tries--)

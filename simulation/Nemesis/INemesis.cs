@@ -3,15 +3,15 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>Decides what goes wrong in a run: the swarm, or a script. Every decision is keyed by its subject and ordinal.</summary>
+/// <summary>Decides which faults occur in a run, either at random (the swarm) or from a script. Every decision is keyed by its subject and ordinal.</summary>
 internal interface INemesis
 {
-    /// <summary>What becomes of a frame that no cut loses.</summary>
+    /// <summary>Returns what happens to a frame that is not dropped by a cut link.</summary>
     FrameFate FateOf(in FrameName frame);
 
-    /// <summary>What befalls a node in the very pass that makes it the leader of a term; null: nothing.</summary>
+    /// <summary>Returns the crash to inject in the pass that makes a node the leader of a term, or null if there is none.</summary>
     CrashNewLeaderStep? OnNewLeader(int node, long term);
 
-    /// <summary>A moment has come at a node.</summary>
+    /// <summary>Called when a node reaches a moment at which a fault may be injected.</summary>
     void OnMoment(Moment moment, int node);
 }

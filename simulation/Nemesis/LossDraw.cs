@@ -7,25 +7,34 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>Asks before a loss whether the committed entries survive it, and draws the orders of an operator who gives up a node that is only away.</summary>
+/// <summary>
+/// Checks before injecting a data loss whether the committed entries would survive it. It also generates the admin requests of an operator who gives up on a
+/// node that is only temporarily unreachable.
+/// </summary>
 internal sealed class LossDraw(RunPlan plan, SimulatedWorld world)
 {
-    /// <summary>Share of the runs in which power fails and orders are given without asking.</summary>
+    /// <summary>The fraction of runs in which power losses and admin requests are injected without checking that the committed entries survive.</summary>
     private const double Reckless = 0.2;
 
     private readonly bool _isReckless = new Draws(plan.Seed).Of(Concern.Loss).Chance(Reckless);
 
-    /// <summary>The last server that has all committed entries loses its power, and none of them.</summary>
+    /// <summary>
+    /// Returns what a power loss does to a node's unsynced writes. In a run that acknowledges entries before syncing them, the writes are kept if the node is
+    /// the last one that stores all committed entries, unless the run is reckless.
+    /// </summary>
     public Unsynced Survivable(int node, Unsynced unsynced) =>
         plan.Disk.Flush is null || _isReckless || world.IsKeptBy(other => other.Position != node) ? unsynced : Unsynced.Kept;
 
     /// <summary>
-    /// Damage by position strikes several disks at once, so that their gaps have to be filled from each other. Not where nodes are gone for good, or have no
-    /// data: there the others must be able to do without this one.
+    /// Returns true if a node may be corrupted. Corruption by position affects several disks at once, so that they have to repair their gaps from each other.
+    /// In runs where nodes are permanently lost or store no data, however, the other nodes must be able to do without this one.
     /// </summary>
     public bool MayDamage(int node) => !(plan.Faults.LosesNodes || plan.Witnesses > 0) || world.CanDoWithout(node);
 
-    /// <summary>A node is away for long, and so many of the others lose power that they elect no leader. If that is so, the order is given.</summary>
+    /// <summary>
+    /// Makes a node unreachable for a long time, while so many of the others lose power that they cannot elect a leader. If nodes are already stuck like that,
+    /// it requests that they accept the loss instead.
+    /// </summary>
     public void GiveUp(int node, ref DeterministicRandom random)
     {
         SimulatedNode[] nodes = world.Nodes.ToArray();
@@ -49,7 +58,7 @@ internal sealed class LossDraw(RunPlan plan, SimulatedWorld world)
         {
             0 => new CrashStep(node, Unsynced.Stays, away),
 
-            // What a pause has put off comes when it ends, and that must be before the cluster is judged at rest.
+            // The events that a pause has delayed arrive when it ends, which must happen before the cluster is checked at rest.
             1 => new PauseStep(node, away * 0.4),
             _ => new CutStep(Shapes.Isolate(plan.NodeCount, node), away),
         });
@@ -60,7 +69,7 @@ internal sealed class LossDraw(RunPlan plan, SimulatedWorld world)
         }
     }
 
-    /// <summary>Those that are there elect no leader, and could with the order.</summary>
+    /// <summary>Returns true if the reachable nodes cannot elect a leader, but could after accepting the loss.</summary>
     private bool IsOrderDue(SimulatedNode ordered)
     {
         bool IsThere(SimulatedNode node) => !world.IsAway(node, ordered) && !node.IsGivenUp;

@@ -8,12 +8,12 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Nemesis;
 
 /// <summary>
-/// What an operator does about the members: replaces nodes that were wiped, lets nodes join and leave, promotes and demotes. The operator asks the leader, or
-/// any node. And what goes wrong just then.
+/// Generates an operator's membership changes: replacing nodes that were wiped, adding and removing nodes, and promoting and demoting them. The operator asks
+/// either the leader or a random node. It also generates the faults that occur during such a change.
 /// </summary>
 internal sealed class MembershipStepDraw(RunPlan plan, SimulatedWorld world)
 {
-    /// <summary>Asks the leader, or any node. Null: the node is down, or there is nothing to change.</summary>
+    /// <summary>Returns a membership request for the leader or a random node, or null if that node is down or there is nothing to change.</summary>
     public Step? Draw(ref DeterministicRandom random)
     {
         if (DrawReplaced(ref random) is { } replaced) return replaced;
@@ -22,7 +22,7 @@ internal sealed class MembershipStepDraw(RunPlan plan, SimulatedWorld world)
         return Draw(random.Chance(0.8) ? world.LeaderOr(any) : any, ref random);
     }
 
-    /// <summary>Asks a node. Null: it is not there to be asked, or nothing comes to mind.</summary>
+    /// <summary>Returns a membership request for the given node, or null if the node is down or no sensible change was generated.</summary>
     public MembershipStep? Draw(int asked, ref DeterministicRandom random)
     {
         if (world.Nodes[asked].Node is not { } node) return null;
@@ -36,7 +36,9 @@ internal sealed class MembershipStepDraw(RunPlan plan, SimulatedWorld world)
         return changes.Count > 0 && world.IsSensible(members, changes) ? new MembershipStep(asked, changes) : null;
     }
 
-    /// <summary>What befalls a leader that has just begun a change; null: what may befall any node at any moment.</summary>
+    /// <summary>
+    /// Returns a fault for a leader that has just begun a membership change, or null to use the general faults that can affect any node at any moment.
+    /// </summary>
     public Step? DrawStrike(int leader, TimeSpan duration, ref DeterministicRandom random)
     {
         int nodes = plan.NodeCount;
@@ -47,7 +49,7 @@ internal sealed class MembershipStepDraw(RunPlan plan, SimulatedWorld world)
             case 1:
                 return new CutStep(Shapes.Isolate(nodes, leader, bridge: (int)random.Next(nodes)), duration);
             case 2 when world.Nodes[leader].Node is { Raft.Membership: var members }:
-                // The voters hear of each other only.
+                // The voters can communicate only with each other.
                 return new CutStep(Shapes.Between(nodes, i => members.Find(world.Nodes[i].Id) is { IsVoter: true }), duration);
             case 3:
                 return Draw((int)random.Next(nodes), ref random);
@@ -58,7 +60,10 @@ internal sealed class MembershipStepDraw(RunPlan plan, SimulatedWorld world)
         }
     }
 
-    /// <summary>Mostly what a sensible operator orders; else anything about any node, which the leader must refuse or find done.</summary>
+    /// <summary>
+    /// Generates an admin request. It is usually a sensible one, and otherwise an arbitrary request about any node, which the leader must reject or find
+    /// already done.
+    /// </summary>
     private OrderStep DrawOrder(int asked, ref DeterministicRandom random)
     {
         TimeSpan patience = random.Between(plan.Node.Raft.HeartbeatInterval, plan.Node.Raft.ElectionTimeoutMax * (random.Chance(0.3) ? 1 : 10));
@@ -74,7 +79,9 @@ internal sealed class MembershipStepDraw(RunPlan plan, SimulatedWorld world)
         return new OrderStep(asked, verb, verb == OrderVerb.Transfer && random.Chance(0.3) ? [] : [about], patience);
     }
 
-    /// <summary>A node whose disk was wiped, if there is one; now and then one that needs no replacement. Some operators soon give up.</summary>
+    /// <summary>
+    /// Returns a request to replace a node whose disk was wiped, or occasionally one that needs no replacement. Some operators give up quickly.
+    /// </summary>
     private ReplaceStep? DrawReplaced(ref DeterministicRandom random)
     {
         int? position = null;
@@ -86,7 +93,7 @@ internal sealed class MembershipStepDraw(RunPlan plan, SimulatedWorld world)
 
         if (position is null && random.Chance(0.1)) position = (int)random.Next(world.Nodes.Length);
 
-        // A directory that is not the node's own is emptied first.
+        // A directory that is not the node's own is wiped first.
         if (position is not { } replaced || !world.Nodes[replaced].HasOwnDirectory) return null;
         TimeSpan patience = random.Chance(0.3) ? plan.Node.Raft.HeartbeatInterval * 4 : plan.Node.Raft.ElectionTimeoutMax * 20;
         return new ReplaceStep(replaced, random.Between(plan.Node.Raft.HeartbeatInterval, patience));
@@ -94,7 +101,7 @@ internal sealed class MembershipStepDraw(RunPlan plan, SimulatedWorld world)
 
     private MemberChange? DrawOne(Membership members, int asked, ref DeterministicRandom random)
     {
-        // The node that is asked may be the one that is to go.
+        // The node that is asked may itself be the one to be removed.
         int position = random.Chance(0.2) ? asked : (int)random.Next(world.Nodes.Length);
         MembershipRole? role = members.Find(world.Nodes[position].Id)?.Role;
 
@@ -103,7 +110,7 @@ internal sealed class MembershipStepDraw(RunPlan plan, SimulatedWorld world)
         if (role is null) return new MemberChange(position, MembershipTarget.Learner);
         if (role == MembershipRole.Learner) return new MemberChange(position, random.Chance(0.9) ? MembershipTarget.Voter : MembershipTarget.Removed);
 
-        // Rather more members than fewer, or there is soon nothing left to go wrong.
+        // Prefer more members to fewer, or there will soon be too few for anything to go wrong.
         if (members.Voters.Length <= plan.Faults.VotersMin || random.Chance(0.4)) return null;
         return new MemberChange(position, random.Chance(0.5) ? MembershipTarget.Removed : MembershipTarget.Learner);
     }

@@ -7,18 +7,18 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>Draws which part of a directory is lost or becomes garbage, from a stream of its own.</summary>
+/// <summary>Randomly decides which part of a data directory is lost or overwritten with garbage, from its own random stream.</summary>
 internal sealed class PartLossDraw(RunPlan plan, SimulatedWorld world)
 {
-    /// <summary>Of the disk operations of an opening that finds something missing, about so many write.</summary>
+    /// <summary>The approximate number of disk writes in a startup that finds something missing.</summary>
     private const int WritesOfOpening = 40;
 
     private long _drawn;
 
-    /// <summary>Draws for how long the process is down.</summary>
+    /// <summary>Returns a random duration for which the process is down.</summary>
     public delegate TimeSpan DownDraw(ref DeterministicRandom random);
 
-    /// <summary>Loses a part; the process that finds it missing may end in the middle of that.</summary>
+    /// <summary>Makes a node lose part of its directory. The process that finds the part missing may crash while it handles that.</summary>
     public void Perform(int node, DownDraw drawDown)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.PartLoss, ++_drawn);
@@ -30,7 +30,7 @@ internal sealed class PartLossDraw(RunPlan plan, SimulatedWorld world)
             < 26 => (DirectoryPart.LongRecord, (int)random.Next(1 << 20)),
             < 30 => (DirectoryPart.NewestSnapshot, random.Chance(0.5) ? 0 : (int)random.Between(1, 200)),
 
-            // With these the node does not start any more.
+            // After these losses, the node can no longer start.
             30 => (DirectoryPart.HardState, random.Chance(0.5) ? 0 : (int)random.Between(1, 1024)),
             _ => (DirectoryPart.AllSegments, 0),
         };

@@ -8,12 +8,12 @@ using DEngine.Simulation.World;
 namespace DEngine.Simulation.Nemesis;
 
 /// <summary>
-/// Callers' threads at the nodes: when they read, at which step of a pass, and what goes on meanwhile. By numbers of their own, so that nothing else of a seed
-/// changes with them.
+/// Generates reads by callers' threads at the nodes: when they read, at which step of a pass, and what happens in the meantime. It uses its own random stream,
+/// so that the seed's other decisions are unaffected.
 /// </summary>
 internal sealed class ReaderDraw
 {
-    /// <summary>In so many runs there are no such readers.</summary>
+    /// <summary>The fraction of runs that have no such readers.</summary>
     private const double Without = 0.25;
 
     private readonly RunPlan _plan;
@@ -36,7 +36,7 @@ internal sealed class ReaderDraw
         _storms = random.Chance(0.2) ? 0.01 : 0;
     }
 
-    /// <summary>Whether there are any.</summary>
+    /// <summary>Whether this run has such readers.</summary>
     public bool IsOn { get; }
 
     public void ScheduleNext()
@@ -45,7 +45,7 @@ internal sealed class ReaderDraw
         _world.Queue.FirstAfter(random.Between(new TimeSpan(1), _interval * 2), new SimulationEvent(EventKind.ThreadReads));
     }
 
-    /// <summary>The next one.</summary>
+    /// <summary>Generates the next read.</summary>
     public Step Draw()
     {
         DeterministicRandom random = _draws.Of(Concern.Readers, 2, _ordinal);

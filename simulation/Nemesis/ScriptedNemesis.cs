@@ -4,7 +4,7 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>Decides what a script says, and nothing else. Its timed steps are performed by the caller that drives the world.</summary>
+/// <summary>Injects only the faults that a script specifies. The script's timed steps are performed by the caller that drives the simulation.</summary>
 internal sealed class ScriptedNemesis(RunScript script) : INemesis
 {
     public FrameFate FateOf(in FrameName frame) => script.Fates.GetValueOrDefault(frame);
@@ -21,6 +21,6 @@ internal sealed class ScriptedNemesis(RunScript script) : INemesis
 
     public void OnMoment(Moment moment, int node)
     {
-        // What strikes there is a step of the script.
+        // A fault at such a moment is an ordinary step of the script.
     }
 }

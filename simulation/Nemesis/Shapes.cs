@@ -3,27 +3,27 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>Sets of links, by shape.</summary>
+/// <summary>Builds sets of network links in common shapes.</summary>
 internal static class Shapes
 {
-    /// <summary>Every link between two sides.</summary>
+    /// <summary>Returns every link between two sides.</summary>
     public static List<Link> Between(int nodes, Func<int, bool> isOnOneSide) =>
         Where(nodes, (from, to) => isOnOneSide(from) != isOnOneSide(to));
 
-    /// <summary>Every link of one node, but those with <paramref name="bridge"/>, if there is one.</summary>
+    /// <summary>Returns every link of one node, except those with <paramref name="bridge"/>, if there is one.</summary>
     public static List<Link> Isolate(int nodes, int node, int bridge = -1) =>
         Where(nodes, (from, to) => (from == node && to != bridge) || (to == node && from != bridge));
 
-    /// <summary>What two nodes would say to each other; nothing if they are the same.</summary>
+    /// <summary>Returns the links in both directions between two nodes, or no links if they are the same node.</summary>
     public static List<Link> OneLink(int one, int other) => one == other ? [] : [new Link(one, other), new Link(other, one)];
 
-    /// <summary>Everything that a node would receive.</summary>
+    /// <summary>Returns every link to a node.</summary>
     public static List<Link> Deafen(int nodes, int node) => Where(nodes, (_, to) => to == node);
 
-    /// <summary>Everything that a node would send, but to <paramref name="bridge"/>, if there is one.</summary>
+    /// <summary>Returns every link from a node, except the one to <paramref name="bridge"/>, if there is one.</summary>
     public static List<Link> Silence(int nodes, int node, int bridge = -1) => Where(nodes, (from, to) => from == node && to != bridge);
 
-    /// <summary>Each link on the toss of a coin.</summary>
+    /// <summary>Returns a random set that includes each link with the probability <paramref name="share"/>.</summary>
     public static List<Link> AtRandom(int nodes, double share, ref DeterministicRandom random)
     {
         var links = new List<Link>();

@@ -11,7 +11,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>Turns a kind of fault into steps: which nodes it befalls, how hard and for how long; and performs them.</summary>
+/// <summary>Turns a kind of fault into steps, and performs them. It randomly decides which nodes are affected, how severely and for how long.</summary>
 internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
 {
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(1);
@@ -40,12 +40,12 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 DrawStop(PickFull(node, ref random), ref random);
                 break;
             case FaultKind.PowerLoss:
-                // A name that could not be synced may be seen, and go with the power.
+                // A file name whose directory sync failed may be visible now, and disappear with the power loss.
                 if (_unnamed is { } unnamed && random.Chance(0.7)) (node, _unnamed) = (unnamed, null);
                 world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), DrawDown(ref random)));
                 break;
             case FaultKind.PowerLossOfAll:
-                // Power is back everywhere at the same time, or machines are switched on one after the other.
+                // Either power returns everywhere at the same time, or the machines are switched on one after another.
                 bool isTogether = random.Chance(0.3);
                 for (int i = 0; i < plan.NodeCount; i++)
                     world.Perform(new CrashStep(i, DrawUnsynced(i, ref random), isTogether ? duration : DrawDown(ref random)));
@@ -60,7 +60,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 world.Perform(new TransferStep(node, random.Chance(0.5) ? -1 : (int)random.Next(plan.NodeCount)));
                 break;
             case FaultKind.WrongEffect:
-                // A second node at fault might be as many as the rest.
+                // Only one node diverges in a run, because two might be as many as the remaining nodes.
                 if (world.CanDoWithout(_wrong ?? node)) world.Perform(new WrongEffectStep(_wrong ??= node));
                 break;
             case FaultKind.Membership:
@@ -94,42 +94,44 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
         }
     }
 
-    /// <summary>What befalls a node at a moment that matters: it ends, is alone or stands still; or what was wrong is mended, or the past is back.</summary>
+    /// <summary>
+    /// Injects a fault at a node at a critical moment. The node crashes, is isolated or is paused, or the network heals, or old messages are replayed.
+    /// </summary>
     public void DrawStrike(Moment moment, int node, ref DeterministicRandom random)
     {
         TimeSpan duration = DrawDuration(ref random);
         switch (moment)
         {
             case Moment.Campaign when random.Chance(0.35):
-                // Trouble that is over just when the others have drawn their conclusions.
+                // End the fault just when the other nodes have reacted to it.
                 world.Perform(new HealStep());
                 return;
             case Moment.Campaign when random.Chance(0.5) && !plan.Faults.SparesProcesses:
-                // A node that is asked for its vote has just started again.
+                // A node that is asked for its vote has just restarted.
                 world.Perform(new CrashStep((int)random.Next(plan.NodeCount), Unsynced.Stays, DrawDown(ref random)));
                 return;
             case Moment.HandOver when random.Chance(0.4):
-                // It does not hear which node has taken over.
+                // The node does not learn which node has taken over.
                 world.Perform(new CutStep(Shapes.Isolate(plan.NodeCount, node), duration));
                 return;
             case Moment.Start when random.Chance(0.5) && !plan.Faults.SparesProcesses:
-                // It ends again at one of the first things that it writes.
+                // The node crashes again at one of its first writes.
                 DrawOfDisk(FaultKind.CrashAtDisk, node, DrawDown(ref random), ref random);
                 return;
             case Moment.Start when random.Chance(0.5):
-                // Answers to what its former life had asked for.
+                // Replay responses to the requests of the node's previous incarnation.
                 MessageKind answer = random.Chance(0.5) ? MessageKind.ReadIndexResponse : MessageKind.ForwardedResult;
                 world.Perform(new EchoStep(node, (int)random.Between(1, Echoes.OfKindKept), (int)random.Between(1, 8), answer));
                 return;
             case Moment.Conflict when plan.Disk.Flush is not null && !plan.Faults.SparesProcesses && random.Chance(0.6):
-                // What it had before is synced, and what it has acknowledged since is not.
+                // The node's earlier entries are synced, but those that it has acknowledged since are not.
                 world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), random.Between(Shortest, plan.Node.Raft.ElectionTimeoutMin / 3)));
                 return;
             case Moment.Sending when MayRot(node) && random.Chance(0.7):
                 world.Perform(DrawRot(node, inSnapshots: true, ref random));
                 return;
             case Moment.Lacking when random.Chance(0.8):
-                // The present leader, which may just have been told, hears what that node had said before it started again.
+                // The current leader, which may have just been notified of the loss, receives what that node had sent before it restarted.
                 world.Perform(DrawPast(world.LeaderOr(node), MessageKind.AppendAccepted, ref random));
                 return;
             case Moment.Recovered or Moment.Follows or Moment.Restored when random.Chance(0.7):
@@ -150,11 +152,11 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 return;
             case Moment.Halt:
             case Moment.ArchiveJob or Moment.Timer or Moment.Call when random.Chance(0.3):
-                // Its successor does the same work, and the old leader lives to finish its own.
+                // The successor does the same work, while the old leader keeps running and finishes its own.
                 world.Perform(new TransferStep(node, -1));
                 return;
             case Moment.ReadIndex when random.Chance(0.5):
-                // Leader and asker stay together, and the others go on without them.
+                // The leader and the requesting node stay connected, and the other nodes continue without them.
                 int leader = world.LeaderOr(node);
                 world.Perform(new CutStep(Shapes.Between(plan.NodeCount, i => i == node || i == leader), duration));
                 world.Perform(DrawPast(leader, MessageKind.ReadIndexRequest, ref random));
@@ -172,7 +174,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
         }
     }
 
-    /// <summary>The old pages are still needed, and the new one is not durable yet.</summary>
+    /// <summary>Injects a fault during a page cleaning, when the old pages are still needed and the new one is not durable yet.</summary>
     private void DrawInCleaning(int node, TimeSpan duration, ref DeterministicRandom random)
     {
         ReadOnlySpan<FaultKind> kinds = [FaultKind.CrashAtName, FaultKind.CrashAtDisk, FaultKind.DiskFull, FaultKind.SyncError];
@@ -181,7 +183,10 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
         else DrawOfDisk(kinds[(int)random.Next(kinds.Length)], node, duration, ref random);
     }
 
-    /// <summary>What the client has left behind is with the node that it asked, or with the leader; or a copy of it gets there only now.</summary>
+    /// <summary>
+    /// Injects a fault that affects a request which a client has abandoned. The request is at the node that the client asked or at the leader, or a copy of it
+    /// arrives only now.
+    /// </summary>
     private void DrawBehindClient(int asked, TimeSpan duration, ref DeterministicRandom random)
     {
         int leader = world.LeaderOr(asked);
@@ -212,7 +217,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 Draw(FaultKind.Stall, ref random);
                 break;
             case 8:
-                // What was cut comes back just now.
+                // The cut links are restored at this very moment.
                 world.Perform(new HealStep());
                 break;
             case 9:
@@ -232,7 +237,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
 
     public EchoStep DrawEcho(int node, ref DeterministicRandom random)
     {
-        // Rare, and of all messages the one that overrides the others.
+        // TimeoutNow is rare, and it is the one message that overrides all others.
         if (plan.Faults.WeightOf(FaultKind.Transfer) > 0 && random.Chance(0.25))
             return new EchoStep(node, (int)random.Between(1, 3), 1, MessageKind.TimeoutNow);
         if (random.Chance(0.5))
@@ -245,7 +250,9 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
         return new EchoStep(node, back, (int)random.Between(1, Math.Min(back, 24)));
     }
 
-    /// <summary>All that is kept of one kind of message comes again, of a favourite one for the most part; or all that is kept of any kind.</summary>
+    /// <summary>
+    /// Returns a step that replays all retained messages of one kind, usually <paramref name="favourite"/>, or all retained messages of any kind.
+    /// </summary>
     public static EchoStep DrawPast(int node, MessageKind favourite, ref DeterministicRandom random)
     {
         if (random.Chance(0.2)) return new EchoStep(node, Echoes.FramesKept, Echoes.FramesKept);
@@ -255,7 +262,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
 
     private void DrawStop(int node, ref DeterministicRandom random)
     {
-        // Longer than a stop waits for its disk: something is still to be written then.
+        // Hang the disk for longer than a shutdown waits for it, so that something is still unwritten at the end.
         if (random.Chance(0.2)) world.Perform(new DiskHangStep(node, plan.Node.Raft.ElectionTimeoutMin * random.Between(7, 10), DiskPart.Log));
         _successors.BeforeStop(node);
         world.Perform(new StopStep(node, DrawDown(ref random)));
@@ -277,7 +284,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 if (plan.Faults.HangsWhenAlone > 0 && random.Chance(plan.Faults.HangsWhenAlone))
                     world.Perform(new DiskHangStep(node, duration + DrawDuration(ref random), DiskPart.Log));
 
-                // Its log is to reach beyond the snapshot that it gets when it is back.
+                // Make its log extend beyond the snapshot that it receives when it is reconnected.
                 if (plan.Faults.Moments[(int)Moment.Received] > 0 && world.Nodes[node].IsLeader)
                     world.Perform(new ProposeStep(node, (int)random.Between(20, 150)));
                 break;
@@ -299,7 +306,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 }, duration));
                 break;
             default:
-                // Swizzle: each link is held for a time of its own, so that they come free in another order.
+                // Swizzle: each link is blocked for a different duration, so that the links are released in a different order.
                 foreach (Link link in Shapes.AtRandom(nodes, 0.5, ref random))
                     world.Perform(new ClogStep([link], DrawDuration(ref random)));
                 break;
@@ -346,7 +353,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 world.Perform(new DiskFaultStep(node, DiskFaultKind.IoError, null, count, 0, duration));
                 break;
             case FaultKind.SyncError:
-                // That of a directory comes with every file: the next one, or the one after it.
+                // A directory sync happens with every new file, so fail the next one or the one after it.
                 bool isOfName = random.Chance(0.3);
                 if (isOfName) _unnamed = node;
                 DiskOperationKind sync = isOfName ? DiskOperationKind.SyncDirectory : DiskOperationKind.Sync;
@@ -364,14 +371,14 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
         }
     }
 
-    /// <summary>Several in a row, so that a drop comes while older entries still wait for room.</summary>
+    /// <summary>Rejects several consecutive writes, so that a request to drop entries arrives while older entries are still waiting for space.</summary>
     private void RefuseWrites(int node, TimeSpan duration, ref DeterministicRandom random)
     {
         for (long left = random.Between(1, 5); left > 0; left--)
             world.Perform(new DiskFaultStep(node, DiskFaultKind.Full, DiskOperationKind.Write, 1, (int)random.Next(1 << 20), duration));
     }
 
-    /// <summary>Some damage is found by a start, and more comes while it is being put right.</summary>
+    /// <summary>Restarts a corrupted node, so that a startup finds some corruption, and more is added while it is being repaired.</summary>
     private void RotAgain(int node, ref DeterministicRandom random)
     {
         bool seeksGaps = plan.Faults.RotsAtEnd > 0;
@@ -385,7 +392,9 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
     private bool MayRot(int node) =>
         plan.Faults.WeightOf(FaultKind.BitRot) > 0 && (plan.Faults.RotsEverywhere || node == plan.Faults.RottingNode) && _losses.MayDamage(node);
 
-    /// <summary>Snapshots come first among what is on a disk, and the end of the log last (<see cref="DiskFaults.Locate"/>).</summary>
+    /// <summary>
+    /// Generates a corruption. In the order of a disk's contents, the snapshots come first and the end of the log comes last (<see cref="DiskFaults.Locate"/>).
+    /// </summary>
     private NodeStep DrawRot(int node, bool inSnapshots, ref DeterministicRandom random)
     {
         if (world.Nodes[node] is { Node: not null, Pages: { } pages } && pages.LocateValue(0) is not null && random.Chance(0.7))
@@ -400,7 +409,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
         return new BitRotStep(node, where, random.Chance(0.5) ? 0 : (int)random.Between(2, 600));
     }
 
-    /// <summary>No room, for a while; or for one write, part of which has been written when it is refused.</summary>
+    /// <summary>Makes a disk full, either for a while or for one write, part of which has already been written when it is rejected.</summary>
     private void DrawOfRoom(int node, int count, TimeSpan duration, ref DeterministicRandom random)
     {
         long room = random.Next(3) switch
@@ -411,7 +420,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
         };
         if (random.Chance(0.5))
         {
-            // A new name needs room in the directory.
+            // A new file name needs space in the directory.
             int kept = (int)random.Next(1 << 20);
             DiskOperationKind refused = random.Chance(0.7) ? DiskOperationKind.Write : random.Chance(0.7) ? DiskOperationKind.Rename : DiskOperationKind.Create;
             world.Perform(new DiskFaultStep(node, DiskFaultKind.Full, refused, count, kept, duration));
@@ -424,14 +433,17 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
             return;
         }
 
-        // What is being written is refused, and the node is stopped: there is no room before it has to have ended.
+        // Reject the write in progress and stop the node. No space becomes free before the node must have exited.
         node = PickWriting(ref random);
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax;
         world.Perform(new DiskFullStep(node, random.Next(200), duration + (timeout * 8) + (plan.Disk.LatencyMax * 100)));
         world.Queue.FirstAfter(random.Between(new TimeSpan(1), timeout), new SimulationEvent(EventKind.FullStops, Number: node));
     }
 
-    /// <summary>Of all lengths; more of those in which a process is hardly missed, and of those after which elections just begin.</summary>
+    /// <summary>
+    /// Returns a random duration. Any length is possible, but it favors durations so short that a process is hardly missed, and those after which elections are
+    /// just beginning.
+    /// </summary>
     private TimeSpan DrawDuration(ref DeterministicRandom random)
     {
         RaftOptions raft = plan.Node.Raft;
@@ -452,7 +464,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
         return random.Chance(plan.Faults.LeaderBias) ? world.LeaderOr(any) : any;
     }
 
-    /// <summary>A machine whose disk is at work, if one is soon found: to the others a loss of power is an end of the process.</summary>
+    /// <summary>Picks a node whose disk is busy, if one is found within a few tries. For any other node, a power loss is the same as a process crash.</summary>
     private int PickWriting(ref DeterministicRandom random)
     {
         int node = PickNode(ref random);
@@ -460,7 +472,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
         return node;
     }
 
-    /// <summary>A node whose disk has no room, if there is one, more often than another.</summary>
+    /// <summary>Usually picks a node whose disk is full, if there is one, and otherwise <paramref name="node"/>.</summary>
     private int PickFull(int node, ref DeterministicRandom random)
     {
         if (random.Chance(0.3)) return node;
@@ -472,7 +484,10 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
         return node;
     }
 
-    /// <summary>As often torn as not: a log that survives that survives the rest.</summary>
+    /// <summary>
+    /// Randomly decides what a power loss does to unsynced writes. They are torn half of the time, because a log that survives that survives the other cases
+    /// too.
+    /// </summary>
     private Unsynced DrawUnsynced(int node, ref DeterministicRandom random) =>
         _losses.Survivable(node, random.Chance(0.5) ? Unsynced.Shuffled : Unsynced.Lost + (byte)random.Next(2));
 }

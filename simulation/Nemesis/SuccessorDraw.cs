@@ -7,7 +7,10 @@ using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>Just before a leader is stopped, the follower that would take over goes down: only the connection knows that yet.</summary>
+/// <summary>
+/// Sometimes crashes the follower that would take over, just before a leader is stopped. At that point, only the connection's state reveals that the follower
+/// is down.
+/// </summary>
 internal sealed class SuccessorDraw(RunPlan plan, SimulatedWorld world)
 {
     private long _drawn;

@@ -7,7 +7,7 @@ using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>Draws what goes wrong, as the plan of the seed wants it.</summary>
+/// <summary>Generates random faults according to the seed's plan.</summary>
 internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesis
 {
     private readonly Draws _draws = new(plan.Seed);
@@ -31,7 +31,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         DeterministicRandom random = _draws.Of(Concern.FrameFate, frame.Subject, frame.Ordinal);
         FrameFate fate = FateDraw.Draw(plan.Network, frame.Kind, ref random);
 
-        // Clients and nodes talk over connections that have not broken: nothing is doubled or damaged there.
+        // Clients and nodes communicate over intact connections, on which nothing is duplicated or corrupted.
         return frame.Kind is null && fate.Kind != FateKind.Lost ? FrameFate.Arrives : fate;
     }
 
@@ -41,17 +41,17 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         if (world.IsSettled || IsSpared || !random.Chance(plan.Faults.MishapOfNewLeader)) return null;
         if (random.Chance(0.3) && !plan.Faults.SparesProcesses)
         {
-            // In the very pass that made it leader: its first entry is on its disk, and with some of the others or none.
+            // Crash in the pass that made the node the leader. Its first entry is on its own disk, and has reached some of the other nodes or none.
             return new CrashNewLeaderStep(node, term, random.Between(1, plan.NodeCount + 2), DrawDuration(ref random));
         }
 
-        // One tick at least: what is done to the world happens between events.
+        // Wait at least one tick, because faults are injected between events.
         TimeSpan delay = random.Chance(0.5) ? new TimeSpan(1) : random.Between(new TimeSpan(1), plan.Network.DelayMax * 4);
         world.Queue.FirstAfter(delay, new SimulationEvent(EventKind.Mishap, Number: node, From: (int)term));
         return null;
     }
 
-    /// <summary>Begins: the first fault is on its way, and the first reader.</summary>
+    /// <summary>Starts the nemesis by scheduling the first fault, the first reader and the other random activities.</summary>
     public void Begin()
     {
         ScheduleNext();
@@ -61,7 +61,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         if (_readers.IsOn) _readers.ScheduleNext();
     }
 
-    /// <summary>A thread of a caller's reads.</summary>
+    /// <summary>Performs a read from a caller's thread.</summary>
     public void OnThreadReads()
     {
         if (world.IsSettled) return;
@@ -70,7 +70,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         world.Perform(read);
     }
 
-    /// <summary>What a full disk has refused waits while the node stops.</summary>
+    /// <summary>Stops a node whose disk is full, so that the rejected writes are still waiting during the shutdown.</summary>
     public void OnFullStops(int node)
     {
         if (world.IsSettled || world.Nodes[node].Node is not { IsStorageFull: true }) return;
@@ -78,7 +78,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         world.Perform(new StopStep(node, DrawDuration(ref random)));
     }
 
-    /// <summary>The next fault is due.</summary>
+    /// <summary>Injects the next scheduled fault.</summary>
     public void OnFault()
     {
         if (world.IsSettled) return;
@@ -90,14 +90,14 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         DrawSuspicions();
     }
 
-    /// <summary>Something befalls a node that was elected a moment ago.</summary>
+    /// <summary>Injects a fault at a node that was elected a moment ago.</summary>
     public void OnMishap(int node, long term)
     {
         if (world.IsSettled) return;
         DeterministicRandom random = _draws.Of(Concern.NewLeader, node, -term);
         if (plan.Faults.EchoesOfNewLeader > 0 && random.Chance(plan.Faults.EchoesOfNewLeader))
         {
-            // At most one node hears the new leader, so that the others do not correct what it believes of them.
+            // At most one node hears from the new leader, so that the others do not correct what it believes about them.
             int bridge = (int)random.Next(plan.NodeCount);
             if (random.Chance(0.7)) world.Perform(new CutStep(Shapes.Silence(plan.NodeCount, node, bridge), DrawDuration(ref random)));
             world.Perform(StepDraw.DrawPast(node, MessageKind.AppendAccepted, ref random));
@@ -124,9 +124,8 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         DeterministicRandom random = _draws.Of(Concern.Moment, subject, ++_moments[(int)moment, node]);
         if (!random.Chance(probability)) return;
 
-        // One tick at least: what is done to the world happens between events.
-        // Nothing is under way yet at a process that has just started. And a node that acknowledges before it syncs is to acknowledge first what takes the
-        // place of its entries.
+        // Wait at least one tick, because faults are injected between events. Some moments wait longer: a process that has just started has nothing in progress
+        // yet, and a node that acknowledges before it syncs should first acknowledge the entries that replace its own.
         bool isLater = moment is Moment.Start or Moment.Lacking || (moment == Moment.Conflict && plan.Disk.Flush is not null);
         TimeSpan longest = moment is Moment.Start or Moment.Lacking ? plan.Node.Raft.ElectionTimeoutMin : plan.Network.DelayMax * (isLater ? 6 : 2);
         TimeSpan delay = !isLater && random.Chance(0.6) ? new TimeSpan(1) : random.Between(new TimeSpan(1), longest);
@@ -134,7 +133,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         world.Queue.FirstAfter(delay, new SimulationEvent(EventKind.Strike, From: _struck.Count, Number: node));
     }
 
-    /// <summary>A fault strikes a node at a moment that was chosen for it.</summary>
+    /// <summary>Injects a fault at a node at the moment that was chosen for it.</summary>
     public void OnStrike(int node, int ordinal)
     {
         if (world.IsSettled) return;
@@ -142,7 +141,10 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         _steps.DrawStrike(_struck[ordinal - 1], node, ref random);
     }
 
-    /// <summary>Drawn with another fault, because a false suspicion can do harm only where the leader is not heard and still holds its lease.</summary>
+    /// <summary>
+    /// Makes followers falsely suspect their leader. This accompanies another fault, because a false suspicion can do harm only when the leader is not heard
+    /// from and still holds its lease.
+    /// </summary>
     private void DrawSuspicions()
     {
         DeterministicRandom random = _draws.Of(Concern.Suspicion, 0, _faults);

@@ -8,14 +8,19 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>When an operator updates which node, puts one back, rolls the release of a service out, or asks for the newest feature level.</summary>
+/// <summary>
+/// Randomly decides when an operator upgrades a node, rolls one back, rolls out a new release of a service, or requests the newest feature level.
+/// </summary>
 internal sealed class UpdateDraw(RunPlan plan, SimulatedWorld world)
 {
     private const int TurnsPerRun = 24;
 
     private readonly Draws _draws = new(plan.Seed);
 
-    /// <summary>Faults alone seldom restart every node while clients work, and then the version would be raised with nothing in progress, or never.</summary>
+    /// <summary>
+    /// Whether the operator restarts nodes to roll out the service's new release. Faults alone rarely restart every node while clients are working, so the
+    /// version would be raised with nothing in progress, or never.
+    /// </summary>
     private readonly bool _rollsOut =
         plan is { Machine: { IsService: true, CreateOld: not null }, Faults.SparesProcesses: false } && new Draws(plan.Seed).Of(Concern.Rollout).Chance(0.7);
 
@@ -52,7 +57,7 @@ internal sealed class UpdateDraw(RunPlan plan, SimulatedWorld world)
         else if (world.LeaderOr(-1) is >= 0 and var leader && world.Members.Level < FeatureLevel.Newest) Upgrade(leader, isRolling, ref random);
     }
 
-    /// <summary>A node that restarts usually gets the new release.</summary>
+    /// <summary>Usually restarts a node that runs the old release. A node that restarts usually gets the new release.</summary>
     private void RollOut()
     {
         DeterministicRandom random = _draws.Of(Concern.Rollout, 1, _turns);
@@ -60,7 +65,10 @@ internal sealed class UpdateDraw(RunPlan plan, SimulatedWorld world)
         if (old is not null && random.Chance(0.7)) Restart(old.Position, ref random);
     }
 
-    /// <summary>Nodes that go back just then have not got the entry, and the leader still takes them for new.</summary>
+    /// <summary>
+    /// Requests the newest feature level, and may roll nodes back immediately. Those nodes do not have the entry yet, and the leader still considers them
+    /// upgraded.
+    /// </summary>
     private void Upgrade(int leader, bool isRolling, ref DeterministicRandom random)
     {
         world.Perform(new UpgradeStep(leader));
@@ -69,7 +77,7 @@ internal sealed class UpdateDraw(RunPlan plan, SimulatedWorld world)
         while (isRolling && random.Chance(0.85)) PutBack(ref random);
     }
 
-    /// <summary>A node that stops gracefully would receive the new level first, and then refuse to start.</summary>
+    /// <summary>Crashes a follower and rolls it back. A node that stops gracefully would receive the new level first, and then fail to start.</summary>
     private void CrashAndPutBack()
     {
         SimulatedNode? follower = Array.Find(world.Nodes.ToArray(), node => node is { Node: not null, IsLeader: false } && world.Members.IsMember(node.Id));
