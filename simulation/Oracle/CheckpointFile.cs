@@ -3,9 +3,11 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Oracle;
 
-/// <summary>What a snapshot's file says of pages, read by docs/internals/snapshot-format.md and without the bits that have turned over.</summary>
-/// <param name="FirstRevision">Of the oldest change that it keeps; 0: it is a whole snapshot.</param>
-/// <param name="Pages">A whole snapshot names none.</param>
+/// <summary>
+/// The page information in a snapshot file. It is parsed according to docs/internals/snapshot-format.md, after undoing any injected bit flips.
+/// </summary>
+/// <param name="FirstRevision">The revision of the oldest change that the checkpoint keeps, or 0 if the file is a full snapshot.</param>
+/// <param name="Pages">The pages that the checkpoint refers to. The list is empty for a full snapshot.</param>
 internal sealed record CheckpointFile(long FirstRevision, List<NamedPage> Pages)
 {
     private const int HeaderBytes = 36, ChunkHeaderBytes = 12, PagesSection = 8;
@@ -18,14 +20,14 @@ internal sealed record CheckpointFile(long FirstRevision, List<NamedPage> Pages)
 
     public static bool IsPage(string file) => file.EndsWith(".page", StringComparison.Ordinal);
 
-    /// <summary>The last entry of a snapshot, by the name of its file.</summary>
+    /// <summary>Returns the index of a snapshot's last entry, which is parsed from the file name.</summary>
     public static long IndexOf(string file) => Convert.ToInt64(file.Split('-')[1], 16);
 
     public static CheckpointFile Read(SimulatedDisk disk, string name) => Read(disk.InodeOf(name));
 
     public static CheckpointFile Read(SimulatedInode file)
     {
-        // A whole snapshot may be large, and its first chunk tells it from a checkpoint.
+        // A full snapshot may be large, and the first chunk is enough to distinguish it from a checkpoint.
         byte[] bytes = Front(file, HeaderBytes + ChunkHeaderBytes);
         if (HasPagesAt(bytes, HeaderBytes)) bytes = Front(file, file.Length);
         (long firstRevision, List<NamedPage> pages) = (0, []);
@@ -62,7 +64,7 @@ internal sealed record CheckpointFile(long FirstRevision, List<NamedPage> Pages)
     }
 }
 
-/// <summary>A page as a checkpoint names it. Its file ends with its summary.</summary>
+/// <summary>A checkpoint's reference to a page. The page file ends with the page's summary.</summary>
 internal readonly record struct NamedPage(long Number, long SummaryOffset, long SummaryLength)
 {
     public string File => string.Create(CultureInfo.InvariantCulture, $"snapshot-{Number:x16}.page");

@@ -2,7 +2,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Oracle;
 
-/// <summary>What a part of a file is for. Those of the log's records have the numbers of docs/internals/wal-format.md.</summary>
+/// <summary>The purpose of a region of a file. The roles of log records have the numbers that docs/internals/wal-format.md gives them.</summary>
 internal enum PlaceRole : byte
 {
     Header,
@@ -20,19 +20,21 @@ internal enum PlaceRole : byte
     SnapshotEnd,
 }
 
-/// <summary>Bytes of a file under one checksum.</summary>
-/// <param name="File">Its present name.</param>
-/// <param name="Offset">Of the first byte.</param>
-/// <param name="Length">Bytes.</param>
-/// <param name="Role">What they are for.</param>
-/// <param name="Position">The fields term and index, as they were written.</param>
-/// <param name="WrongBits">How many bits are not as they were written.</param>
+/// <summary>A region of a file that is covered by one checksum.</summary>
+/// <param name="File">The current name of the file.</param>
+/// <param name="Offset">The offset of the region's first byte.</param>
+/// <param name="Length">The length in bytes.</param>
+/// <param name="Role">The purpose of the region.</param>
+/// <param name="Position">The term and index fields, as they were written.</param>
+/// <param name="WrongBits">The number of bits that differ from what was written.</param>
 internal sealed record DiskPlace(string File, int Offset, int Length, PlaceRole Role, LogPosition Position, int WrongBits)
 {
-    /// <summary>Of a place of the log: a number that orders all of them.</summary>
+    /// <summary>For a region of the log, an address that orders it among all the log's regions.</summary>
     public long Address { get; init; }
 
-    /// <summary>The place before it cannot be read, so nothing says where it begins, nor what it is chained to.</summary>
+    /// <summary>
+    /// Whether the preceding region is unreadable, so that a reader knows neither where this region begins nor which checksum it is chained to.
+    /// </summary>
     public bool FollowsLoss { get; init; }
 
     public bool HoldsEntry => Role is PlaceRole.Entry or PlaceRole.Restart or PlaceRole.Fill;

@@ -5,8 +5,9 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Oracle;
 
 /// <summary>
-/// What was written to a directory, and what damage has made of it. The disk knows every bit that has turned over, so this reads the files without them, by
-/// docs/internals/wal-format.md and docs/internals/snapshot-format.md. It asks nothing of the storage that is judged by it.
+/// Describes what was written to a data directory, and how it has been corrupted since. The simulated disk knows every flipped bit, so this class undoes the
+/// flips and parses the files according to docs/internals/wal-format.md and docs/internals/snapshot-format.md. It does not rely on the storage code that it is
+/// used to check.
 /// </summary>
 internal sealed class DiskTruth
 {
@@ -55,36 +56,43 @@ internal sealed class DiskTruth
     /// <summary>The copies of term and vote.</summary>
     public List<DiskPlace> Copies { get; } = [];
 
-    /// <summary>The places of each, oldest first. One that is cut short has none of an end.</summary>
+    /// <summary>The regions of each snapshot, oldest snapshot first. A truncated snapshot has no end region.</summary>
     public List<List<DiskPlace>> Snapshots { get; } = [];
 
-    /// <summary>Some record says that everything before this address had been synced: damage there cannot be taken for a torn write.</summary>
+    /// <summary>
+    /// The address before which, according to some intact record, everything had been synced. Corruption before it cannot be mistaken for a torn write.
+    /// </summary>
     public long WitnessedBefore { get; private set; }
 
     /// <summary>
-    /// The log ends, in a recycled segment, with a record of several sectors that is one bit away from whole and has no witness. A torn write leaves old bytes
-    /// there, so no reader can tell it from damage.
+    /// Whether the log ends in a recycled segment, with a multi-sector record that is one bit away from valid and that no later record shows to be synced. A
+    /// torn write leaves old bytes in such a segment, so no reader can distinguish it from corruption.
     /// </summary>
     public bool EndsInDoubt { get; private set; }
 
-    /// <summary>From the last whole record to the last byte of its segment that is not zero.</summary>
+    /// <summary>The number of bytes from the end of the last complete record through the last nonzero byte of the segment.</summary>
     public int BytesBehindEnd { get; }
 
-    /// <summary>Both copies in the file <c>identity</c> are hit.</summary>
+    /// <summary>Whether both copies in the <c>identity</c> file are corrupted.</summary>
     public bool IsIdentityLost { get; }
 
-    /// <summary>The last segment has been used before.</summary>
+    /// <summary>Whether the last segment is recycled.</summary>
     public bool EndsInRecycled { get; }
 
-    /// <summary>Null: the copy of term and vote is not as it was written.</summary>
+    /// <summary>The copy of the term and vote, or null if it is missing, corrupted or torn.</summary>
     public VoteCopy? Copy { get; }
 
-    /// <summary>One half of a place of the copy is hit, and the other is hit too, or torn by a refused write. It may have said that the log went further.</summary>
+    /// <summary>
+    /// Whether one half of a sector of the vote copy is corrupted, and the other half is also corrupted or was torn by a failed write. That sector may have
+    /// recorded that the log extended further.
+    /// </summary>
     public bool IsReachLost { get; private set; }
 
     public IEnumerable<DiskPlace> Places => Log.Concat(Copies).Concat(Snapshots.SelectMany(places => places));
 
-    /// <summary>Places of segments that the log has dropped. The file of one stays until the next start where the directory had no room for a name.</summary>
+    /// <summary>
+    /// The regions in segments that the log has dropped. A dropped segment's file remains until the next startup if the directory had no space for a file name.
+    /// </summary>
     public IEnumerable<DiskPlace> Dropped
     {
         get
@@ -94,15 +102,21 @@ internal sealed class DiskTruth
         }
     }
 
-    /// <summary>Where the newest snapshot ends that a start must be able to read; the origin: there is none.</summary>
+    /// <summary>The last position of the newest snapshot that a startup must be able to read, or the default position if there is no such snapshot.</summary>
     public LogPosition ReadableSnapshot => Snapshots.FindLast(IsReadable)?[0].Position ?? default;
 
-    /// <summary>Without the copy, which says how far the log was durable, a torn end cannot be told from a damaged one.</summary>
+    /// <summary>
+    /// Whether the log is corrupted beyond repair. That includes bytes after the log's end while the vote copy is corrupted: the copy records how far the log
+    /// was durable, and without it a torn end is indistinguishable from a corrupted one.
+    /// </summary>
     public bool IsLogHurt => Log.Exists(IsBeyondRepair) || (BytesBehindEnd > 0 && IsCopyHurt);
 
     public bool IsLifeHurt => Log.Exists(place => place.Role == PlaceRole.Life && IsBeyondRepair(place));
 
-    /// <summary>A state can be made of it: a snapshot can be read, or the first entry of a log that has never rested on one.</summary>
+    /// <summary>
+    /// Whether a state can be built from the directory: either a snapshot is readable, or the log has never been based on a snapshot and its first entry is
+    /// readable.
+    /// </summary>
     public bool HasBeginning => ReadableSnapshot.Index > 0
         || (Log.FindLast(ChangesBeginning) is { Role: PlaceRole.Entry } first && !IsBeyondRepair(first));
 
@@ -110,7 +124,10 @@ internal sealed class DiskTruth
 
     public bool IsCopyHurt => Copies.Exists(IsBeyondRepair);
 
-    /// <summary>No repair is promised: there is for one bit in a header, a short record or a short chunk.</summary>
+    /// <summary>
+    /// Returns whether the region's corruption exceeds what the storage guarantees to repair, which is one flipped bit in a header, a short record or a short
+    /// chunk.
+    /// </summary>
     public bool IsBeyondRepair(DiskPlace place) => place.WrongBits > place.Role switch
     {
         PlaceRole.Header => 1,
@@ -119,12 +136,12 @@ internal sealed class DiskTruth
         _ => place.Length <= _mendBytesMax && !place.FollowsLoss ? 1 : 0,
     };
 
-    /// <summary>Whether it is the kind of record by which the log <see cref="EndsInDoubt"/>.</summary>
+    /// <summary>Returns whether the region is a possibly torn record that makes <see cref="EndsInDoubt"/> true.</summary>
     public bool IsInDoubt(DiskPlace place) => EndsInDoubt && MayBeTorn(place);
 
     /// <summary>
-    /// Whether a record of the entry proves itself anywhere. <see cref="Log"/> ends at a place that is not as it was written although no bit of it has turned
-    /// over, as where a start has ended while it marked that place as lost.
+    /// Returns whether any segment contains a record of the entry with a valid checksum. Such a record may be missing from <see cref="Log"/>, which ends at a
+    /// region that is invalid without having any flipped bit. That happens, for example, if a startup was interrupted while it marked the region as lost.
     /// </summary>
     public bool HasRecordOf(LogPosition entry)
     {
@@ -179,7 +196,7 @@ internal sealed class DiskTruth
         if (Log is not [.., var last] || last.File != name || (file.U32(56) & 1) == 0) return false;
         if (Log.Exists(MayBeTorn)) return true;
 
-        // What lies behind the last whole record, with each of its bits turned over. Most is told from a record by the mark.
+        // Try flipping each bit of the bytes after the last complete record. Checking the record marker first rules out most non-records.
         (int at, long address) = (last.Offset + last.Length, last.Address + last.Length);
         if (at + RecordHeaderBytes > file.Bytes.Length) return false;
         if (BitOperations.PopCount((file.U32(at + 12) >> 16) ^ 0x57A1 ^ (ushort)(address >> 32)) > 1) return false;
@@ -200,11 +217,11 @@ internal sealed class DiskTruth
         _segments.Add((file, address));
         if (file.Bytes.Length < SectorBytes) return;
 
-        // A header says where the segment before it ends.
+        // A segment header records where the previous segment ends.
         if (file.I64(48) is > 0 and var end) Log.RemoveAll(place => place.Address >= address - (1L << 32) + end);
         Log.Add(file.Place(0, SectorBytes, PlaceRole.Header, default) with { Address = address });
 
-        // A header that was made anew may not know what a first record is chained to that is yet to be marked as lost.
+        // A rebuilt header may not have the checksum that the first record is chained to, if that record has yet to be marked as lost.
         bool isGuess = (file.U32(56) & 2) != 0 && file.Bytes.Length >= SectorBytes + RecordHeaderBytes;
         uint chain = file.U32(isGuess ? SectorBytes + 4 : 44);
         for (int at = SectorBytes; at + RecordHeaderBytes <= file.Bytes.Length; at += Log[^1].Length)
@@ -232,7 +249,7 @@ internal sealed class DiskTruth
         }
     }
 
-    /// <summary>A file as it would be without damage.</summary>
+    /// <summary>A file's contents as they would be without corruption.</summary>
     private sealed class WrittenFile
     {
         private readonly string _name;

@@ -3,7 +3,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Oracle;
 
-/// <summary>The pages that a directory's checkpoints name.</summary>
+/// <summary>The pages that the checkpoints in a data directory refer to.</summary>
 internal sealed class NamedPages
 {
     private readonly SimulatedDisk _disk;
@@ -19,10 +19,10 @@ internal sealed class NamedPages
 
     public IEnumerable<long> All => _named.Values.SelectMany(pages => pages).Select(page => page.Number);
 
-    /// <summary>Whether a start can read the summaries of all pages that a snapshot names.</summary>
+    /// <summary>Returns whether a startup can read the summaries of all the pages that a snapshot refers to.</summary>
     public bool AreReadable(string snapshot) => _readable.Contains(snapshot);
 
-    /// <summary>One flipped bit is put right.</summary>
+    /// <summary>Returns whether the page's summary is readable. A single flipped bit can be repaired.</summary>
     private bool IsReadable(NamedPage page) => _disk.Shown().Contains(page.File) && _disk.LengthOf(page.File) >= page.Bytes
         && _disk.FlipsOf(page.File).Where(flip => flip.Key >= page.SummaryOffset).Sum(flip => BitOperations.PopCount(flip.Value)) <= 1;
 }

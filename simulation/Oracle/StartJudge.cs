@@ -5,7 +5,10 @@ using DEngine.Simulation.Invariants;
 
 namespace DEngine.Simulation.Oracle;
 
-/// <summary>Harm that a directory no longer shows: a part of it is gone, or a start that did not come to its end has begun to put it aside.</summary>
+/// <summary>
+/// Damage that is no longer visible in a data directory, because part of the directory is gone or because an interrupted startup began to set the corrupted
+/// data aside.
+/// </summary>
 [Flags]
 internal enum PastHarm : byte
 {
@@ -14,7 +17,7 @@ internal enum PastHarm : byte
     Snapshot = 2,
     Copy = 4,
 
-    /// <summary>Files without which a start is refused.</summary>
+    /// <summary>Files that are required for startup.</summary>
     Files = 8,
 
     /// <summary>See <see cref="DiskTruth.EndsInDoubt"/>.</summary>
@@ -23,36 +26,44 @@ internal enum PastHarm : byte
     /// <summary>See <see cref="DiskTruth.IsReachLost"/>.</summary>
     Reach = 32,
 
-    /// <summary>Of the log, a record that names a run of the machine or a clean stop.</summary>
+    /// <summary>A log record that identifies a boot of the machine or a clean shutdown.</summary>
     Life = 64,
 }
 
-/// <summary>What one start must give back, may claim, must repair, and when it may be refused: by the damage that there really is.</summary>
-/// <param name="node">Whose.</param>
-/// <param name="before">The directory as the start finds it.</param>
-/// <param name="past">Since the last start that came to its end.</param>
+/// <summary>
+/// Checks one startup against the actual corruption: what it must recover, what it may report as lost, what it must repair, and when it may fail.
+/// </summary>
+/// <param name="node">The node that is starting.</param>
+/// <param name="before">The data directory before the startup.</param>
+/// <param name="past">The damage since the last completed startup that is no longer visible in the directory.</param>
 internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
 {
-    /// <summary>What the next start is to know, should this one not come to its end.</summary>
+    /// <summary>The damage to carry over to the next startup if this one does not complete.</summary>
     public PastHarm Harm { get; } =
         past | (before.IsLogHurt ? PastHarm.Log : 0) | (before.IsSnapshotHurt ? PastHarm.Snapshot : 0) | (before.IsCopyHurt ? PastHarm.Copy : 0)
         | (before.EndsInDoubt ? PastHarm.Doubt : 0) | (before.IsReachLost ? PastHarm.Reach : 0) | (before.IsLifeHurt ? PastHarm.Life : 0);
 
-    /// <summary>The node may say that it has lost something to damage. Not for a snapshot, if an older one and the log have all of it.</summary>
+    /// <summary>
+    /// Returns whether the node may report that it lost data to corruption. A corrupted snapshot does not justify that if an older snapshot and the log
+    /// together cover all of it.
+    /// </summary>
     public bool MayClaimDamage(IReadOnlyList<LogPosition> owed) =>
         (Harm & (PastHarm.Log | PastHarm.Files | PastHarm.Reach)) != 0 || past.HasFlag(PastHarm.Snapshot)
         || (before.IsSnapshotHurt && !IsSnapshotInLog(owed));
 
-    /// <summary>Term and vote are in the log and in their copy: a node gives up only if neither can be believed, or nothing says whose they are (Z8).</summary>
+    /// <summary>
+    /// Checks that a failed startup is justified. The term and vote are stored both in the log and in a separate copy, so a node may give up only if neither
+    /// can be trusted, if required files are lost, or if nothing identifies their owner (Z8).
+    /// </summary>
     public void OnRefused(string reason)
     {
         if (before.IsIdentityLost && before.Log.Count > 0) return;
         if (!Harm.HasFlag(PastHarm.Files) && !Harm.HasFlag(PastHarm.Log | PastHarm.Copy)) throw Wrong($"does not start: {reason}");
     }
 
-    /// <param name="found">What the start gives back.</param>
-    /// <param name="owed">Entries that the disk has reported as written, and that nothing was about to replace.</param>
-    /// <param name="after">The directory as the start leaves it.</param>
+    /// <param name="found">What the startup recovered.</param>
+    /// <param name="owed">The entries that the disk reported as written, and that were not about to be replaced.</param>
+    /// <param name="after">The data directory after the startup.</param>
     public void OnStarted(NodeRecovery found, IReadOnlyList<LogPosition> owed, DiskTruth after)
     {
         if (Harm.HasFlag(PastHarm.Reach) && found.Storage.Recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost)
@@ -69,14 +80,14 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
         bool isOvertaken = owed.Any(entry => entry.Index == found.Snapshot.Last.Index && entry != found.Snapshot.Last);
         foreach (LogPosition entry in isOvertaken ? [] : Readable(owed))
         {
-            // A record that may be torn is neither believed nor dropped: the node says that it has lost it.
+            // A record that may be torn is neither trusted nor silently dropped. The node reports it as lost.
             bool isAskedBack = before.EndsInDoubt && found.Storage.Recovery == RecoveryReason.Damaged
                 && before.Log.Exists(place => place.Position == entry && before.IsInDoubt(place));
             if (entry.Index > found.Snapshot.Last.Index && !found.Log.Contains(entry) && !given.Contains(entry) && !isAskedBack)
                 throw Wrong($"does not give back entry {entry}, whose record can be read; its log ends at {found.Log.Last}");
         }
 
-        // The other way round, so that a mistake of the oracle's own parser does not go unnoticed. A write torn at its last bit is repaired.
+        // Also check the opposite direction, so that a bug in the oracle's own parser is noticed. A write that is torn at its last bit is repaired.
         bool isAsWritten = found.Storage.Repairs == 0 && found.Log.LastIndex > found.Log.Base.Index;
         bool hasRecord = before.Log.Exists(place => place.HoldsEntry && place.Position == found.Log.Last);
         if (isAsWritten && !hasRecord && !(past != PastHarm.None && before.HasRecordOf(found.Log.Last)))
@@ -87,7 +98,7 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
         new StartReportJudge(node, before, Harm, past).OnStarted(found, after);
     }
 
-    /// <summary>Those whose last record can be read, and that no later record has dropped or replaced.</summary>
+    /// <summary>Returns the owed entries whose latest record is readable, and that no later record has dropped or replaced.</summary>
     private IEnumerable<LogPosition> Readable(IReadOnlyList<LogPosition> owed)
     {
         var records = new Dictionary<long, DiskPlace>();

@@ -8,11 +8,14 @@ using DEngine.Simulation.Invariants;
 
 namespace DEngine.Simulation.Oracle;
 
-/// <summary>What a start says of the directory, and how it leaves it: repairs, torn bytes, damaged places and the commit index are true.</summary>
-/// <param name="node">Whose.</param>
-/// <param name="before">The directory as the start finds it.</param>
-/// <param name="harm">All that it has suffered since the last start that came to its end.</param>
-/// <param name="past">The part of that which it does not show.</param>
+/// <summary>
+/// Checks what a startup reports about the data directory, and the state in which it leaves it. The reported repairs, torn bytes, corrupted regions and commit
+/// index must be correct.
+/// </summary>
+/// <param name="node">The node that is starting.</param>
+/// <param name="before">The data directory before the startup.</param>
+/// <param name="harm">All the damage to the directory since the last completed startup.</param>
+/// <param name="past">The part of that damage that is no longer visible in the directory.</param>
 internal sealed class StartReportJudge(NodeId node, DiskTruth before, PastHarm harm, PastHarm past)
 {
     public void OnStarted(NodeRecovery found, DiskTruth after)
@@ -32,19 +35,20 @@ internal sealed class StartReportJudge(NodeId node, DiskTruth before, PastHarm h
         if (report.IsNew != (before.Log.Count <= 1 && before.Log.TrueForAll(place => place.Address >> 32 == 1)) && report.Repairs == 0)
             throw Wrong($"says that its log is new: {report.IsNew}, and it has {before.Log.Count} headers and records");
 
-        // A torn write may be one bit away from whole, and is repaired then.
+        // A torn write may be one bit away from a valid record, in which case it is repaired.
         bool hasRead = !before.Dropped.Any() && found.Snapshot.Last == before.ReadableSnapshot;
         int flipped = before.Log.Concat(before.Snapshots.LastOrDefault() ?? []).Count(place => place.WrongBits > 0);
         if (hasRead && (report.Repairs < flipped || (report.Repairs > flipped && before.BytesBehindEnd == 0)))
             throw Wrong($"reports {report.Repairs} repairs of {flipped} places");
 
-        // What a recycled segment has behind its end may be of its former life. Whole words count, and a torn record may end with zeros.
+        // In a recycled segment, the bytes after the log's end may be from the segment's previous use. Torn bytes are counted in whole words, and a torn record
+        // may end with zeros.
         long least = before.EndsInRecycled || report.Repairs > 0 ? 0 : before.BytesBehindEnd - 7;
         if (report.TornBytes < least || (report.TornBytes > 0 && before.BytesBehindEnd == 0))
             throw Wrong($"reports {report.TornBytes} torn bytes, and {before.BytesBehindEnd} are behind the end of its log");
     }
 
-    /// <summary>An operator is sent to no place that is sound.</summary>
+    /// <summary>Checks that the report does not point the operator to an intact region.</summary>
     private void JudgePlaces(string damage)
     {
         foreach (Match named in Regex.Matches(damage, @"([\w.-]+) is corrupted at offset (\d+)"))
@@ -55,7 +59,7 @@ internal sealed class StartReportJudge(NodeId node, DiskTruth before, PastHarm h
         }
     }
 
-    /// <summary>The copy's word counts for a log that is whole, and for no other (D11).</summary>
+    /// <summary>Checks the recovered commit index. The value in the vote copy may be used only if the log is intact (D11).</summary>
     private void JudgeCommitted(NodeRecovery found)
     {
         LogRecovery report = found.Storage;
@@ -63,7 +67,7 @@ internal sealed class StartReportJudge(NodeId node, DiskTruth before, PastHarm h
         if (!isWhole && report.Committed > 0) throw Wrong($"is recovering, and takes {report.Committed} entries for committed");
         if (before.Copy is not { } copy) return;
 
-        // A log that this start has written back was opened as a recovering one, so the copy's word was not taken.
+        // A log that this startup has written back was opened as recovering, so the copy's commit index was not used.
         bool mustKnow = isWhole && report.WholeBeforeCut == 0 && harm == PastHarm.None && report.Damage.Length == 0 && found.Log.LastIndex > found.Log.Base.Index;
         long known = Math.Min(copy.Committed, found.Log.LastIndex);
         if (report.Committed > known || (mustKnow && report.Committed < known))

@@ -4,13 +4,13 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Oracle;
 
-/// <summary>What the copy of term and vote says, read by docs/internals/wal-format.md.</summary>
+/// <summary>The contents of the file that holds a copy of the term and vote, parsed according to docs/internals/wal-format.md.</summary>
 /// <param name="Vote">Term and vote.</param>
-/// <param name="Standing">What the log lacks, by the numbers on disk.</param>
+/// <param name="Standing">The on-disk code for what, if anything, the log is missing.</param>
 /// <param name="Reach">The address before which the log is durable.</param>
 /// <param name="Owner">The directory's identity.</param>
-/// <param name="Life">The number of the directory's life.</param>
-/// <param name="Committed">Up to where the log is committed; 0: not known.</param>
+/// <param name="Life">The directory's incarnation number.</param>
+/// <param name="Committed">The commit index, or 0 if it is unknown.</param>
 internal readonly record struct VoteCopy(HardState Vote, byte Standing, long Reach, ulong Owner, uint Life, long Committed)
 {
     public const string File = "hard-state";
@@ -20,7 +20,7 @@ internal readonly record struct VoteCopy(HardState Vote, byte Standing, long Rea
 
     public bool SaysWhole => Standing is Whole or WholeInMemory;
 
-    /// <summary>The newer of its two places; null: the file is not there, is damaged, or a write has ended within it.</summary>
+    /// <summary>Reads the newer of the file's two slots. Returns null if the file is missing or corrupted, or if a write to it was torn.</summary>
     public static VoteCopy? Read(SimulatedDisk disk)
     {
         Span<byte> bytes = stackalloc byte[2 * PlaceBytes];
