@@ -2,31 +2,31 @@ using System.ComponentModel;
 
 namespace DEngine.Simulation.Plans;
 
-/// <summary>The state in which a node is left when the safety phase ends; a quorum is whole, the rest need not be.</summary>
+/// <summary>The state in which a node is left when the safety phase ends. A quorum of the nodes is healthy, but the others need not be.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum Aftermath : byte
 {
-    /// <summary>Up, and connected with every other node that is.</summary>
+    /// <summary>The node is up, and connected to every other healthy node.</summary>
     Whole,
 
-    /// <summary>Its process is gone.</summary>
+    /// <summary>The node's process is not running.</summary>
     Down,
 
-    /// <summary>It sends and does not receive.</summary>
+    /// <summary>The node sends messages, but does not receive any.</summary>
     Deaf,
 
-    /// <summary>It receives and does not send.</summary>
+    /// <summary>The node receives messages, but does not send any.</summary>
     Mute,
 
-    /// <summary>It runs on its own.</summary>
+    /// <summary>The node runs, but is isolated from the others.</summary>
     CutOff,
 
-    /// <summary>It is connected with one other node only.</summary>
+    /// <summary>The node is connected to only one other node.</summary>
     OneLink,
 
-    /// <summary>Its process is stopped for good; connections to it stay open.</summary>
+    /// <summary>The node's process is paused permanently. Connections to it stay open.</summary>
     Frozen,
 
-    /// <summary>Its disk does not come back; the rest of it goes on.</summary>
+    /// <summary>The node's disk hangs permanently, while the rest of the node keeps running.</summary>
     DiskHangs,
 }

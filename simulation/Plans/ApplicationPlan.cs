@@ -10,7 +10,10 @@ internal readonly record struct ApplicationPlan(TimeSpan SlowCallMax, bool Hosts
     /// <summary>The first version of a <see cref="Machines.CustomMachine"/> that keeps its state in its own files. Zero: no version does.</summary>
     public int DurableFrom { get; init; }
 
-    /// <summary>The chance, in percent, that those files are harmed before a start, and the chance that one of the process's writes to them fails.</summary>
+    /// <summary>
+    /// The chance, in percent, that a durable state machine's files are damaged before a startup, and the chance that one of the process's writes to them
+    /// fails.
+    /// </summary>
     public int FileFaultPercent { get; init; }
 
     /// <summary>

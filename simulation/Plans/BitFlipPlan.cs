@@ -4,11 +4,12 @@ using DEngine.Simulation.Plans.Drawing;
 namespace DEngine.Simulation.Plans;
 
 /// <summary>
-/// Plans of runs in which one bit of one disk turns over: three nodes under load, with snapshots, compaction, either persistence strategy and scrub.
+/// Creates plans for runs in which one bit flips on one disk. The runs have three nodes under load, with snapshots, compaction, scrubbing and either
+/// persistence strategy.
 /// </summary>
 internal static class BitFlipPlan
 {
-    /// <param name="seed">Of the run.</param>
+    /// <param name="seed">The seed of the run.</param>
     public static RunPlan Create(ulong seed)
     {
         DeterministicRandom random = new Draws(seed).Of(Concern.BitFlip);

@@ -2,11 +2,11 @@ using System.ComponentModel;
 
 namespace DEngine.Simulation.Plans;
 
-/// <summary>What a client can ask for.</summary>
+/// <summary>The operations that a client can request.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum ClientFunction : byte
 {
-    /// <summary>The value of a key.</summary>
+    /// <summary>Reads the value of a key.</summary>
     Read,
 
     /// <summary>Replaces a value.</summary>
@@ -18,12 +18,15 @@ public enum ClientFunction : byte
     /// <summary>Removes a key.</summary>
     Delete,
 
-    /// <summary>Adds a text of its own to the end of a value: a read of the value shows the order of all appends.</summary>
+    /// <summary>Appends a unique string to a value, so that a read of the value shows the order of all appends.</summary>
     Append,
 
-    /// <summary>Counts one up and gives the new count: what is counted twice shows. Only on counters (<see cref="WorkloadPlan.IsCounter"/>).</summary>
+    /// <summary>
+    /// Increments a counter and returns the new count, which reveals an increment that is applied twice. Used only on counters
+    /// (<see cref="WorkloadPlan.IsCounter"/>).
+    /// </summary>
     Add,
 
-    /// <summary>Every key with a prefix, as of one instant.</summary>
+    /// <summary>Reads all keys with a prefix, as of a single point in time.</summary>
     Scan,
 }

@@ -4,20 +4,20 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans;
 
-/// <summary>How clocks run.</summary>
+/// <summary>Describes how the simulated clocks behave.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClockPlan
 {
-    /// <summary>Clock rates are within 1 ± this.</summary>
+    /// <summary>The maximum drift. Clock rates are within 1 ± this value.</summary>
     public required double Drift { get; init; }
 
     /// <summary>
-    /// Every clock keeps to the bound that leases allow for: their promise is judged. Otherwise clocks stand, jump and race, and everything but
-    /// leases must hold all the same.
+    /// Whether every clock stays within the drift bound that leases assume, so that lease guarantees are checked. Otherwise clocks may stop, jump and run fast,
+    /// and all guarantees except those of leases must still hold.
     /// </summary>
     public required bool IsBounded { get; init; }
 
-    /// <summary>Every clock is off by the whole of <see cref="Drift"/>, fast or slow, and none by less.</summary>
+    /// <summary>Whether every clock is fast or slow by exactly <see cref="Drift"/>, the maximum.</summary>
     public bool IsAtBounds { get; init; }
 
     internal static ClockPlan Draw(ref DeterministicRandom random) => new()

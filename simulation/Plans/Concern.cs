@@ -1,257 +1,261 @@
 namespace DEngine.Simulation.Plans;
 
-/// <summary>What a random stream is for. Each concern draws from its own, so that one more draw for one does not change another.</summary>
+/// <summary>
+/// The purpose of a random stream. Each concern has its own stream, so that taking an additional value for one concern does not affect any other.
+/// </summary>
 internal enum Concern
 {
-    /// <summary>The swarm: what the run is made of.</summary>
+    /// <summary>The swarm configuration, which selects the basic parameters of the run.</summary>
     Plan = 1,
 
-    /// <summary>How long a frame takes; by link and ordinal.</summary>
+    /// <summary>The delay of a frame. Keyed by link and ordinal.</summary>
     FrameDelay,
 
-    /// <summary>What becomes of a frame; by link and ordinal.</summary>
+    /// <summary>What happens to a frame. Keyed by link and ordinal.</summary>
     FrameFate,
 
-    /// <summary>The next fault; by ordinal.</summary>
+    /// <summary>The next fault. Keyed by ordinal.</summary>
     Fault,
 
-    /// <summary>What befalls a new leader; by node and term.</summary>
+    /// <summary>The fault that hits a new leader. Keyed by node and term.</summary>
     NewLeader,
 
-    /// <summary>How long a disk job takes; by node and ordinal.</summary>
+    /// <summary>The duration of a disk job. Keyed by node and ordinal.</summary>
     DiskLatency,
 
-    /// <summary>What a crash leaves on the disk; by node and life.</summary>
+    /// <summary>What a crash leaves on the disk. Keyed by node and incarnation.</summary>
     DiskAtCrash,
 
-    /// <summary>Rates of clocks; by node.</summary>
+    /// <summary>Clock rates. Keyed by node.</summary>
     ClockRate,
 
-    /// <summary>Offsets of clocks; by node and life.</summary>
+    /// <summary>Clock offsets. Keyed by node and incarnation.</summary>
     ClockOffset,
 
-    /// <summary>When nodes first start; by node.</summary>
+    /// <summary>The time of a node's first startup. Keyed by node.</summary>
     FirstStart,
 
-    /// <summary>The node's own stream; by node and life.</summary>
+    /// <summary>The node's own random stream. Keyed by node and incarnation.</summary>
     Node,
 
-    /// <summary>What a client is like; by client.</summary>
+    /// <summary>A client's characteristics. Keyed by client.</summary>
     Client,
 
-    /// <summary>What a client does next; by client and ordinal.</summary>
+    /// <summary>A client's next operation. Keyed by client and ordinal.</summary>
     Operation,
 
-    /// <summary>Where a client turns while it is at an operation; by client and ordinal.</summary>
+    /// <summary>The nodes that a client contacts during an operation. Keyed by client and ordinal.</summary>
     Routing,
 
-    /// <summary>The mix of what clients do.</summary>
+    /// <summary>The mix of client operations.</summary>
     Workload,
 
-    /// <summary>At which moments faults strike.</summary>
+    /// <summary>The kinds of moments at which faults are injected.</summary>
     Moments,
 
-    /// <summary>Whether a fault strikes at a moment; by moment, node and ordinal.</summary>
+    /// <summary>Whether a fault is injected at a moment. Keyed by moment, node and ordinal.</summary>
     Moment,
 
-    /// <summary>What strikes there; by node and ordinal.</summary>
+    /// <summary>Which fault is injected at a moment. Keyed by node and ordinal.</summary>
     Strike,
 
-    /// <summary>Whether a client uses a number again, and for what; by client and ordinal.</summary>
+    /// <summary>Whether a client reuses a sequence number, and for which request. Keyed by client and ordinal.</summary>
     Careless,
 
-    /// <summary>When nodes write snapshots, and how these travel.</summary>
+    /// <summary>When nodes write snapshots, and how snapshots are transferred.</summary>
     Snapshots,
 
-    /// <summary>How long a step with a snapshot takes; by node and ordinal.</summary>
+    /// <summary>The duration of a step of snapshot work. Keyed by node and ordinal.</summary>
     SnapshotLatency,
 
-    /// <summary>How often states are compared, and in which runs one goes wrong.</summary>
+    /// <summary>How often states are compared, and in which runs a state diverges.</summary>
     WrongEffect,
 
-    /// <summary>Whether and how much is acknowledged before it is synced.</summary>
+    /// <summary>Whether data is acknowledged before it is synced, and how much.</summary>
     Persistence,
 
     /// <summary>Which nodes are members, and whether that changes.</summary>
     Membership,
 
-    /// <summary>Identities of disks; by node and how often it was wiped.</summary>
+    /// <summary>Disk identities. Keyed by node and by the number of times that its disk was wiped.</summary>
     Identity,
 
-    /// <summary>How fast what is on disk is read again.</summary>
+    /// <summary>The rate at which data on disk is scrubbed.</summary>
     Scrub,
 
-    /// <summary>How hard the members change, and in which runs besides.</summary>
+    /// <summary>How aggressively the membership changes, and in which additional runs it does.</summary>
     Reconfiguration,
 
-    /// <summary>How damage meets operations that are just using what is damaged.</summary>
+    /// <summary>How corruption coincides with operations that are using the corrupted data.</summary>
     Rot,
 
-    /// <summary>Which bit turns over, when, and what else goes wrong then.</summary>
+    /// <summary>Which bit flips, when it flips, and which other faults occur then.</summary>
     BitFlip,
 
-    /// <summary>In which runs snapshots overtake what is under way to disks.</summary>
+    /// <summary>In which runs snapshots overtake disk writes that are in progress.</summary>
     Overtaking,
 
-    /// <summary>In which runs a node that leads again hears what it was told the last time.</summary>
+    /// <summary>In which runs a re-elected leader receives messages from its previous leadership term.</summary>
     Echoing,
 
-    /// <summary>Lives of directories; by node, and how often it was wiped and started.</summary>
+    /// <summary>The incarnations of data directories. Keyed by node, and by the number of wipes and startups.</summary>
     Incarnation,
 
     /// <summary>The history of a cluster that was formed before the run.</summary>
     History,
 
-    /// <summary>When callers' threads read, and at which step of a pass; by ordinal.</summary>
+    /// <summary>When callers' threads read, and at which step of a pass. Keyed by ordinal.</summary>
     Readers,
 
-    /// <summary>In which runs nodes are stopped in order.</summary>
+    /// <summary>In which runs nodes are shut down gracefully.</summary>
     Stopping,
 
-    /// <summary>In which runs logs and snapshots compete for room.</summary>
+    /// <summary>In which runs logs and snapshots compete for disk space.</summary>
     Room,
 
-    /// <summary>In which runs directories lose parts.</summary>
+    /// <summary>In which runs parts of data directories are lost.</summary>
     Parts,
 
-    /// <summary>When a directory loses which part; by ordinal.</summary>
+    /// <summary>When a data directory loses a part, and which part. Keyed by ordinal.</summary>
     PartLoss,
 
-    /// <summary>In which runs whole directories are put back or mixed up.</summary>
+    /// <summary>In which runs entire data directories are replaced by stale copies or mixed up.</summary>
     Directories,
 
-    /// <summary>What becomes of which directory; by ordinal.</summary>
+    /// <summary>Which data directory gets which fault. Keyed by ordinal.</summary>
     DirectoryFault,
 
-    /// <summary>Which clients talk over connections, and what their routers are like; by client.</summary>
+    /// <summary>Which clients use connections, and how their routers are configured. Keyed by client.</summary>
     NativeClients = 200,
 
-    /// <summary>What becomes of a connection; by connection.</summary>
+    /// <summary>What happens to a connection. Keyed by connection.</summary>
     Wire,
 
-    /// <summary>In which runs a node says what no correct node says.</summary>
+    /// <summary>In which runs a node sends forged messages, which no correct node would send.</summary>
     Forging = 220,
 
-    /// <summary>What is said, by which node and to which; by ordinal.</summary>
+    /// <summary>The content, sender and receiver of a forged message. Keyed by ordinal.</summary>
     Forgery,
 
-    /// <summary>When a node has a connection to a peer; by node, peer and the peer's life.</summary>
+    /// <summary>When a node establishes a connection to a peer. Keyed by node, peer and the peer's incarnation.</summary>
     PeerDial,
 
-    /// <summary>Whether nodes have addresses and join by themselves; and, by node, what their files say.</summary>
+    /// <summary>Whether nodes have addresses and join automatically, and what their files contain (keyed by node).</summary>
     Joining,
 
-    /// <summary>In which runs there are witnesses, and in which an own state machine.</summary>
+    /// <summary>Which runs have witnesses, and which have a custom state machine.</summary>
     Deployment,
 
-    /// <summary>Which bits of a place are damaged; by node and instant.</summary>
+    /// <summary>Which bits of a file region are corrupted. Keyed by node and time.</summary>
     Damage,
 
-    /// <summary>In which runs faults of storage, sizes and kinds are combined.</summary>
+    /// <summary>In which runs storage faults, sizes and kinds are combined.</summary>
     Combination,
 
-    /// <summary>In which runs committed entries may be lost, and in which an operator gives up a node that is away.</summary>
+    /// <summary>In which runs committed entries may be lost, and in which runs an operator gives up on a node that is down.</summary>
     Loss = 260,
 
     /// <summary>Which thresholds are small.</summary>
     Thresholds = 300,
 
-    /// <summary>In which runs backups are taken; and, by ordinal, when and of which node.</summary>
+    /// <summary>In which runs backups are taken, and when and from which node (keyed by ordinal).</summary>
     Backups,
 
-    /// <summary>What befalls a backup and the cluster that is restored from it; by ordinal.</summary>
+    /// <summary>What happens to a backup and to the cluster that is restored from it. Keyed by ordinal.</summary>
     Restore,
 
     /// <summary>How a faulty writer changes pieces of a snapshot.</summary>
     Encoding = 460,
 
-    /// <summary>In which runs a log that lags behind a snapshot finds no room.</summary>
+    /// <summary>In which runs a log that lags behind a snapshot runs out of disk space.</summary>
     Outrun = 1800,
 
-    /// <summary>Whether the successor of a leader goes down just before that is stopped; by ordinal.</summary>
+    /// <summary>Whether a leader's successor goes down just before the leader is stopped. Keyed by ordinal.</summary>
     Successor = 470,
 
-    /// <summary>In which runs clients restart, and faults strike where they do or give up.</summary>
+    /// <summary>In which runs clients restart, and faults are injected when clients restart or give up.</summary>
     ClientFaults = 2200,
 
-    /// <summary>When which client restarts; by purpose and ordinal.</summary>
+    /// <summary>Which client restarts, and when. Keyed by purpose and ordinal.</summary>
     ClientRestart,
 
-    /// <summary>In which runs programs are mixed; and, by purpose and ordinal, what an operator does about them.</summary>
+    /// <summary>In which runs nodes run different releases, and what an operator does about that (keyed by purpose and ordinal).</summary>
     Programs = 2300,
 
-    /// <summary>In which runs an application is released; and, by node and life, which code a node runs and what goes wrong in it.</summary>
+    /// <summary>In which runs an application is released. Also which code a node runs and how that code fails (keyed by node and incarnation).</summary>
     Releases = 2400,
 
     /// <summary>The bounds of history, and in which runs clients use the store of feature level 0.2.</summary>
     StorePlan = 2500,
 
-    /// <summary>Whether an operation is of that store, and of which kind; by client and number.</summary>
+    /// <summary>Whether an operation uses the store of feature level 0.2, and which kind of operation it is. Keyed by client and number.</summary>
     StoreAction,
 
-    /// <summary>What such an operation asks for; by client and number.</summary>
+    /// <summary>The request that a store operation makes. Keyed by client and number.</summary>
     StoreRequest,
 
-    /// <summary>What a lock holder is like, and when it acts; by holder.</summary>
+    /// <summary>A lock holder's characteristics, and when it acts. Keyed by holder.</summary>
     LockHolder = 2600,
 
-    /// <summary>In which runs holders break each other's lock; and by node and life, which nodes refuse their watches.</summary>
+    /// <summary>In which runs lock holders break each other's lock, and which nodes reject their watches (keyed by node and incarnation).</summary>
     BrokenLocks,
 
-    /// <summary>Which followers suspect their leader after a fault, by the fault's ordinal; and in which runs crashes reset connections.</summary>
+    /// <summary>Which followers suspect their leader after a fault (keyed by the fault's ordinal), and in which runs crashes reset connections.</summary>
     Suspicion = 3700,
 
-    /// <summary>How long a sync in the background takes, and when it takes effect; by node and number.</summary>
+    /// <summary>How long a background sync takes, and when it takes effect. Keyed by node and number.</summary>
     BackgroundSync,
 
-    /// <summary>In which runs the store has pages; and by node and life, which starts have none.</summary>
+    /// <summary>In which runs the store has pages, and which startups are configured without pages (keyed by node and incarnation).</summary>
     Pages = 3800,
 
-    /// <summary>The plan of a run with a hardship, the lengths of its values, and where the hardship strikes.</summary>
+    /// <summary>The plan of a run with a lasting fault, the lengths of its values, and where the fault is injected.</summary>
     Hardship = 3900,
 
-    /// <summary>Which wall clocks are wrong; and, by node and ordinal, by how much.</summary>
+    /// <summary>Which wall clocks are wrong, and by how much (keyed by node and ordinal).</summary>
     WallClocks = 4100,
 
-    /// <summary>In which runs there are slow readers; and, by node, life and ordinal, what one reads and how slowly.</summary>
+    /// <summary>Which runs have slow readers, and what each reader reads and how slowly (keyed by node, incarnation and ordinal).</summary>
     SlowReaders = 4300,
 
-    /// <summary>In which runs there is an archive; and, by purpose and ordinal, what befalls it and its jobs, and which points are restored.</summary>
+    /// <summary>
+    /// Which runs have an archive. Also the faults of the archive and its jobs, and which points are restored (keyed by purpose and ordinal).
+    /// </summary>
     Archive = 4400,
 
-    /// <summary>Which features a seed forces on, how hard it presses them, and where its faults aim.</summary>
+    /// <summary>Which features a seed forces on, how much it stresses them, and what its faults target.</summary>
     Profile = 4500,
 
-    /// <summary>In which runs leaders replace empty members by themselves, and how soon.</summary>
+    /// <summary>In which runs leaders replace empty members automatically, and how soon.</summary>
     LostVolumes = 4600,
 
     /// <summary>In which runs the nodes have preferred leaders, and which.</summary>
     PreferredLeaders = 4650,
 
-    /// <summary>When the outside world is away; and, by node and life, what befalls the calls to it.</summary>
+    /// <summary>When the external system is unavailable, and what happens to calls to it (keyed by node and incarnation).</summary>
     Outside = 4760,
 
-    /// <summary>Which commands are aimed at a deadline; by client and operation.</summary>
+    /// <summary>Which commands are timed to coincide with a deadline. Keyed by client and operation.</summary>
     Aim,
 
-    /// <summary>In which runs the release of a service is rolled out; and, by turn, how.</summary>
+    /// <summary>In which runs a release of a service is rolled out, and how (keyed by turn).</summary>
     Rollout,
 
     /// <summary>How the application's code behaves in a run.</summary>
     Application = 5200,
 
-    /// <summary>How long each call of a state machine takes; by node and life.</summary>
+    /// <summary>How long each call of a state machine takes. Keyed by node and incarnation.</summary>
     CallTimes,
 
-    /// <summary>In which periods state machines are slow; by node and period.</summary>
+    /// <summary>In which periods state machines are slow. Keyed by node and period.</summary>
     SlowPeriods,
 
-    /// <summary>How long leader services take to stop; by node and life.</summary>
+    /// <summary>How long leader services take to stop. Keyed by node and incarnation.</summary>
     Tenures,
 
-    /// <summary>In which runs the state machine is durable; and, by node and life, what happens to its files.</summary>
+    /// <summary>In which runs the state machine is durable, and what happens to its files (keyed by node and incarnation).</summary>
     MachineFiles = 5300,
 
-    /// <summary>In which runs clients send batches; and, by client and ordinal, which proposals are batches.</summary>
+    /// <summary>In which runs clients send batches, and which proposals are batches (keyed by client and ordinal).</summary>
     Batches = 5412,
 }

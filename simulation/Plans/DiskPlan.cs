@@ -15,48 +15,51 @@ public sealed record DiskPlan
 
     public required TimeSpan LatencyMax { get; init; }
 
-    /// <summary>What each read adds to a step of the snapshots' thread, which also reads pages for the loop and for peers.</summary>
+    /// <summary>The time that each read adds to a step of the snapshot thread. That thread also reads pages for the event loop and for peers.</summary>
     internal TimeSpan ReadLatency { get; init; }
 
-    /// <summary>That a job takes ten times as long.</summary>
+    /// <summary>The probability that a job takes ten times as long as usual.</summary>
     public required double Stall { get; init; }
 
     public required int SegmentBytes { get; init; }
 
-    /// <summary>How much is acknowledged before it is synced (memory-first); null: nothing.</summary>
+    /// <summary>The limits on how much is acknowledged before it is synced (memory-first), or null if nothing is acknowledged before it is synced.</summary>
     public FlushLimits? Flush { get; init; }
 
-    /// <summary>How fast what is on disk is read again, to find damage; null: not at all.</summary>
+    /// <summary>The rate at which data on disk is reread to detect corruption, or null if scrubbing is off.</summary>
     public ScrubLimits? Scrub { get; init; }
 
-    /// <summary>The longest record in which one flipped bit is put right.</summary>
+    /// <summary>The length, in bytes, of the longest record in which a single flipped bit is repaired.</summary>
     public int MendBytesMax { get; init; } = WriteAheadLogOptions.MendBytesMaxDefault;
 
-    /// <summary>Bytes of payload that one write of the log has at most.</summary>
+    /// <summary>The maximum number of payload bytes in one log write.</summary>
     public long WriteBytesMax { get; init; } = 16 << 20;
 
-    /// <summary>Memory that a log keeps between writes: in the same proportion as in production, and enough for its notes.</summary>
+    /// <summary>
+    /// The memory, in bytes, that a log keeps between writes. It has the same ratio to the write size as in production, and is large enough for the log's
+    /// notes.
+    /// </summary>
     internal long KeptBytesMax => Math.Max(2 * WriteBytesMax, 256);
 
-    /// <summary>Bytes that fit on each disk, by the lengths of files.</summary>
+    /// <summary>The capacity of each disk in bytes. Usage is the sum of the file lengths.</summary>
     public long CapacityBytes { get; init; } = long.MaxValue;
 
-    /// <summary>With so many bytes left beside what the next snapshot needs the log counts as full.</summary>
+    /// <summary>The log counts as full when only this many bytes are free in addition to what the next snapshot needs.</summary>
     public long MarginBytes { get; init; }
 
     /// <summary>Bytes that snapshots leave free for the log.</summary>
     public long ReserveBytes { get; init; }
 
-    /// <summary>Bytes in which snapshots are synced, and for which there must be room.</summary>
+    /// <summary>The size, in bytes, of the portions in which snapshots are synced. The disk must have space for a portion.</summary>
     public long PortionBytes { get; init; } = 4 << 20;
 
-    /// <summary>Snapshots that a node keeps.</summary>
+    /// <summary>The number of snapshots that a node keeps.</summary>
     internal int SnapshotsRetained { get; init; } = SnapshotWork.RetainCount;
 
-    /// <summary>Dropped segments that wait to be used again.</summary>
+    /// <summary>The maximum number of dropped segments that are kept for reuse.</summary>
     internal int RecycledSegmentsMax { get; init; } = new WriteAheadLogOptions().RecycledSegmentsMax;
 
-    /// <summary>The most that is read of a segment at a time.</summary>
+    /// <summary>The maximum number of bytes that are read from a segment at a time.</summary>
     internal int ReadAheadBytes { get; init; } = new WriteAheadLogOptions().ReadAheadBytes;
 
     internal static DiskPlan Draw(ref DeterministicRandom random, long scale) => new()

@@ -3,50 +3,50 @@ using DEngine.Simulation.Plans.Drawing;
 
 namespace DEngine.Simulation.Plans;
 
-/// <summary>What the swarm does to a run, apart from what becomes of single frames.</summary>
+/// <summary>The kinds of faults that are injected into a run, apart from the faults of individual frames.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum FaultKind : byte
 {
-    /// <summary>A process ends.</summary>
+    /// <summary>A process crashes.</summary>
     Crash,
 
-    /// <summary>A machine loses power, with whatever it had not synced.</summary>
+    /// <summary>A machine loses power, and with it any unsynced data.</summary>
     PowerLoss,
 
-    /// <summary>All machines lose power at once.</summary>
+    /// <summary>All machines lose power at the same time.</summary>
     PowerLossOfAll,
 
-    /// <summary>A process ends between two effects of a pass.</summary>
+    /// <summary>A process crashes between two effects of a pass.</summary>
     CrashInPass,
 
-    /// <summary>A process ends before, in the middle of, or after an operation of its disk.</summary>
+    /// <summary>A process crashes before, during or after a disk operation.</summary>
     CrashAtDisk,
 
-    /// <summary>The nodes fall into two groups.</summary>
+    /// <summary>The nodes are partitioned into two groups.</summary>
     Partition,
 
-    /// <summary>One node is cut off, possibly but for one link.</summary>
+    /// <summary>One node is isolated, possibly except for one link.</summary>
     Isolate,
 
-    /// <summary>Two nodes do not hear each other; every other node hears both.</summary>
+    /// <summary>Two nodes cannot reach each other, while every other node can reach both.</summary>
     OneLink,
 
-    /// <summary>One node hears nothing, or is not heard.</summary>
+    /// <summary>One node cannot receive messages, or its own messages are not delivered.</summary>
     OneWay,
 
-    /// <summary>Any set of links is cut, each direction for itself.</summary>
+    /// <summary>An arbitrary set of links is cut, each direction independently.</summary>
     PartialMesh,
 
-    /// <summary>Links hold back what they are given, one after the other, and let it go in another order.</summary>
+    /// <summary>Links start to hold back their frames one after another, and release them in a different order.</summary>
     Clog,
 
-    /// <summary>All links of one node, or those to it, or those from it, hold back what they are given, and let it go when the world has moved on.</summary>
+    /// <summary>A node's inbound links, outbound links or both hold back their frames, and release them after the cluster has moved on.</summary>
     Stall,
 
-    /// <summary>Frames of long ago arrive again.</summary>
+    /// <summary>Old frames are delivered again.</summary>
     Echo,
 
-    /// <summary>A process stands still.</summary>
+    /// <summary>A process is paused.</summary>
     Pause,
 
     /// <summary>A process is slow.</summary>
@@ -55,58 +55,62 @@ public enum FaultKind : byte
     /// <summary>A clock jumps ahead.</summary>
     ClockJump,
 
-    /// <summary>A clock races, crawls or stands.</summary>
+    /// <summary>A clock runs fast, runs slow or stops.</summary>
     ClockRate,
 
-    /// <summary>A disk does nothing for a while.</summary>
+    /// <summary>A disk hangs for a while.</summary>
     DiskHang,
 
     /// <summary>A disk is full for a while.</summary>
     DiskFull,
 
-    /// <summary>A write or another change of the disk fails.</summary>
+    /// <summary>A write or another modification of the disk fails.</summary>
     WriteError,
 
     /// <summary>A sync fails.</summary>
     SyncError,
 
-    /// <summary>A bit of what was synced turns over.</summary>
+    /// <summary>A bit flips in data that was synced.</summary>
     BitRot,
 
-    /// <summary>An operator moves leadership.</summary>
+    /// <summary>An operator transfers leadership.</summary>
     Transfer,
 
-    /// <summary>A command has another effect on one node than elsewhere. Drawn apart from the others, see <see cref="WrongEffectDraw"/>.</summary>
+    /// <summary>A command has a different effect on one node than on the others. This kind is selected separately; see <see cref="WrongEffectDraw"/>.</summary>
     WrongEffect,
 
-    /// <summary>An operator changes the members. Drawn apart from the others, see <see cref="MembershipDraw"/>.</summary>
+    /// <summary>An operator changes the membership. This kind is selected separately; see <see cref="MembershipDraw"/>.</summary>
     Membership,
 
-    /// <summary>A disk is replaced by an empty one, of a minority at a time. Drawn apart from the others, see <see cref="MembershipDraw"/>.</summary>
+    /// <summary>
+    /// A disk is replaced by an empty one, on at most a minority of the nodes at a time. This kind is selected separately; see <see cref="MembershipDraw"/>.
+    /// </summary>
     Wipe,
 
-    /// <summary>A process stops in order. Drawn apart from the others, see <see cref="StopDraw"/>.</summary>
+    /// <summary>A process shuts down gracefully. This kind is selected separately; see <see cref="StopDraw"/>.</summary>
     Stop,
 
     /// <summary>
-    /// Part of a directory is lost, cut short or made garbage while the process is down. Drawn apart from the others, see <see cref="PartsDraw"/>.
+    /// Part of a data directory is lost, truncated or overwritten with garbage while the process is down. This kind is selected separately; see
+    /// <see cref="PartsDraw"/>.
     /// </summary>
     PartLoss,
 
     /// <summary>
-    /// A directory is put back to an older image, is another node's, or another cluster's. Drawn apart from the others, see <see cref="DirectoriesDraw"/>.
+    /// A data directory is replaced by a stale copy, by another node's directory, or by one from another cluster. This kind is selected separately; see
+    /// <see cref="DirectoriesDraw"/>.
     /// </summary>
     Directory,
 
-    /// <summary>A machine at fault says what no correct node says. Drawn apart from the others, see <see cref="ForgeDraw"/>.</summary>
+    /// <summary>A faulty node sends a message that no correct node would send. This kind is selected separately; see <see cref="ForgeDraw"/>.</summary>
     Forge,
 
-    /// <summary>A place of a directory is damaged, chosen by what it is for; or a read fails.</summary>
+    /// <summary>A region of a data directory, chosen by its purpose, is corrupted, or a read fails.</summary>
     Damage,
 
-    /// <summary>The process ends between two operations on the names of its directory.</summary>
+    /// <summary>The process crashes between two operations on the file names in its data directory.</summary>
     CrashAtName,
 
-    /// <summary>A node is away, others lose power, and an operator orders them to go on without it.</summary>
+    /// <summary>One node is down, others lose power, and an operator tells them to continue without that node.</summary>
     GiveUp,
 }

@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans;
 
-/// <summary>Which faults come, and how often.</summary>
+/// <summary>Describes which faults are injected, and how often.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FaultPlan
 {
@@ -19,80 +19,89 @@ public sealed record FaultPlan
     /// <summary>Mean time between faults.</summary>
     public required TimeSpan Interval { get; init; }
 
-    /// <summary>How often each kind comes, relative to the others; 0 turns one off. Indexed by <see cref="FaultKind"/>.</summary>
+    /// <summary>The relative frequency of each kind of fault, indexed by <see cref="FaultKind"/>. A weight of 0 disables the kind.</summary>
     public required ImmutableArray<int> Weights { get; init; }
 
-    /// <summary>That a fault picks the leader rather than any node.</summary>
+    /// <summary>The probability that a fault targets the leader instead of a random node.</summary>
     public required double LeaderBias { get; init; }
 
     /// <summary>
-    /// That a node which has just been elected is cut off or ends before it has brought the others up to date: the schedules in which two terms' entries fight
-    /// for one index (figure 8).
+    /// The probability that a newly elected leader is isolated or crashes before it has brought the others up to date. This produces the schedules in which
+    /// entries of two terms compete for one index (figure 8).
     /// </summary>
     public required double MishapOfNewLeader { get; init; }
 
-    /// <summary>Share of these mishaps that are old answers which come again: a node that leads once more hears what it was told the last time.</summary>
+    /// <summary>
+    /// The fraction of the faults on new leaders that redeliver old responses, so that a re-elected leader receives what was sent to it when it last led.
+    /// </summary>
     public double EchoesOfNewLeader { get; init; }
 
-    /// <summary>That a fault strikes at each moment of a kind, right then or a little later. Indexed by <see cref="Moment"/>.</summary>
+    /// <summary>
+    /// For each kind of moment, the probability that a fault is injected at such a moment or shortly after it. Indexed by <see cref="Moment"/>.
+    /// </summary>
     public ImmutableArray<double> Moments { get; init; } = [.. new double[Enum.GetValues<Moment>().Length]];
 
-    /// <summary>How readily clients restart, from 0 (never) to 1: at any time, and at moments such as a leader's commit or answer.</summary>
+    /// <summary>
+    /// How readily clients restart, from 0 (never) to 1. They restart both at random times and at moments such as a leader's commit or response.
+    /// </summary>
     public double ClientRestarts { get; init; }
 
     internal Updates Updates { get; init; }
 
-    /// <summary>Nodes meet no fault until the cluster is formed, which needs all of them and could else take most of the run.</summary>
+    /// <summary>Whether node faults are withheld until the cluster has formed. Forming needs all the nodes, and could otherwise take most of the run.</summary>
     internal bool SparesForming { get; init; }
 
-    /// <summary>An operator takes the vote from no node when so few have one.</summary>
+    /// <summary>The number of voters at which the operator stops taking the vote away from nodes.</summary>
     public int VotersMin { get; init; } = 2;
 
     /// <summary>Longest time that a node is down, or a partition lasts.</summary>
     public required TimeSpan DurationMax { get; init; }
 
-    /// <summary>Share of the processes that end which are back before they are missed.</summary>
+    /// <summary>The fraction of terminated processes that restart before their absence is noticed.</summary>
     public double QuickRestarts { get; init; } = 0.3;
 
-    /// <summary>No process ends: nodes are cut off, stand still and are slow, and remember all that they ever knew.</summary>
+    /// <summary>Whether processes are never terminated. Nodes are still isolated, paused and slowed down, but never lose their in-memory state.</summary>
     public bool SparesProcesses { get; init; }
 
-    /// <summary>The one node whose disk rots.</summary>
+    /// <summary>The one node whose disk gets corrupted.</summary>
     public required int RottingNode { get; init; }
 
-    /// <summary>Any disk rots, not that of one node only: a run may end without a quorum of whole disks then.</summary>
+    /// <summary>Whether any node's disk can be corrupted, instead of only one node's. A run may then end without a quorum of intact disks.</summary>
     public bool RotsEverywhere { get; init; }
 
-    /// <summary>A disk that has rotted rots again soon, and its process ends there, so that it has to be opened.</summary>
+    /// <summary>Whether a corrupted disk is soon corrupted again, and its process is terminated so that the disk has to be reopened.</summary>
     public bool RotsAgain { get; init; }
 
-    /// <summary>Share of the damage that is more than a bit, and where the log ends or nearly so: in entries that others may not have.</summary>
+    /// <summary>The fraction of corruptions that affect more than one bit at or near the end of the log, in entries that other nodes may not have.</summary>
     public double RotsAtEnd { get; init; }
 
-    /// <summary>A disk that hangs may hang for its log alone, or for its snapshots alone.</summary>
+    /// <summary>Whether a disk hang may affect only the log, or only the snapshots.</summary>
     public bool HangsInParts { get; init; }
 
-    /// <summary>That the log of a node which is cut off hangs, for longer than it is alone: what it has taken in there is under way when it is back.</summary>
+    /// <summary>
+    /// The probability that an isolated node's log hangs for longer than the isolation lasts. What the node accepted while it was isolated is then still being
+    /// written when it reconnects.
+    /// </summary>
     public double HangsWhenAlone { get; init; }
 
-    /// <summary>The same plan with another probability for one kind of moment.</summary>
+    /// <summary>Returns a copy of the plan with a different probability for one kind of moment.</summary>
     public FaultPlan With(Moment moment, double probability) => this with { Moments = Moments.SetItem((int)moment, probability) };
 
-    /// <summary>How often a kind comes, relative to the others.</summary>
+    /// <summary>Returns the relative frequency of a kind of fault.</summary>
     public int WeightOf(FaultKind kind) => Weights[(int)kind];
 
     internal int TotalWeight => Weights.Sum();
 
-    /// <summary>Nodes may be gone for good: removed, wiped, given up, or stopped for a wrong state.</summary>
+    /// <summary>Whether nodes may be lost permanently: removed, wiped, given up on, or stopped because their state diverged.</summary>
     internal bool LosesNodes => WeightOf(FaultKind.Membership) + WeightOf(FaultKind.Wipe) + WeightOf(FaultKind.GiveUp) + WeightOf(FaultKind.WrongEffect) > 0;
 
-    /// <summary>The same plan with another weight of one kind.</summary>
+    /// <summary>Returns a copy of the plan with a different weight for one kind of fault.</summary>
     public FaultPlan With(FaultKind kind, int weight) => this with { Weights = Weights.SetItem((int)kind, weight) };
 
-    /// <summary>The same plan with every kind of fault and every moment turned off.</summary>
+    /// <summary>Returns a copy of the plan with every kind of fault and every moment turned off.</summary>
     internal FaultPlan Nothing() => this with { Weights = [.. new int[Weights.Length]], Moments = [.. new double[Moments.Length]], Updates = Updates.None, ClientRestarts = 0 };
 
-    /// <summary>The same plan without anything that ends a process.</summary>
+    /// <summary>Returns a copy of the plan without the faults that terminate a process.</summary>
     internal FaultPlan Sparing()
     {
         FaultPlan sparing = this with { SparesProcesses = true };
@@ -100,7 +109,10 @@ public sealed record FaultPlan
         return sparing;
     }
 
-    /// <summary>Most of what a regime is not about would only stand in its way.</summary>
+    /// <summary>
+    /// Returns a copy of the plan with most of the basic fault kinds turned off at random. Faults that are unrelated to a fault profile would mostly get in its
+    /// way.
+    /// </summary>
     internal FaultPlan Quieter(ref DeterministicRandom random)
     {
         FaultPlan quieter = this;
@@ -120,7 +132,10 @@ public sealed record FaultPlan
         return (FaultKind)kind;
     }
 
-    /// <summary>Moments that come once or a few times in a term are struck often; those that come with every operation, now and then.</summary>
+    /// <summary>
+    /// Generates the fault probability of each kind of moment. Moments that occur only a few times in a term get high probabilities, and moments that occur
+    /// with every operation get low ones.
+    /// </summary>
     internal static ImmutableArray<double> DrawMoments(ref DeterministicRandom random)
     {
         var probabilities = new double[Enum.GetValues<Moment>().Length];

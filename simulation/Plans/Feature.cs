@@ -1,29 +1,29 @@
 namespace DEngine.Simulation.Plans;
 
-/// <summary>What a <see cref="Profile"/> may force on. Any two can be in one run.</summary>
+/// <summary>The features that a <see cref="Profile"/> can force on. Any two of them can occur in the same run.</summary>
 internal enum Feature : byte
 {
     Pages,
 
-    /// <summary>With reads of the past, watches, leases and locks.</summary>
+    /// <summary>Transactions, together with reads at past revisions, watches, leases and locks.</summary>
     Transactions,
     Archive,
     Service,
     SmallDisks,
     MemoryBudget,
 
-    /// <summary>Of the log and the other files.</summary>
+    /// <summary>Corruption of the log and the other files.</summary>
     Damage,
     MemberChanges,
     Witnesses,
     MemoryFirst,
 
-    /// <summary>Of whole states, to followers that the log no longer reaches.</summary>
+    /// <summary>Full state transfers to followers that can no longer catch up from the log.</summary>
     Transfers,
 
-    /// <summary>Wiped disks, whose members the leaders replace by themselves.</summary>
+    /// <summary>Wiped disks, whose members the leaders replace automatically.</summary>
     LostVolumes,
 
-    /// <summary>Of users and prefixes. Only together with <see cref="Transactions"/>, whose clients set them.</summary>
+    /// <summary>Quotas for users and prefixes. They occur only together with <see cref="Transactions"/>, whose clients set them.</summary>
     Quotas,
 }

@@ -7,7 +7,7 @@ namespace DEngine.Simulation.Plans;
 [Flags]
 internal enum Hardship : byte
 {
-    /// <summary>The run ends as most do: a quorum heals.</summary>
+    /// <summary>The run has no lasting fault. As in most runs, a quorum is healed at the end.</summary>
     None = 0,
 
     /// <summary>A follower's disk is replaced by an empty one, so the whole state has to be read and sent.</summary>
@@ -16,7 +16,9 @@ internal enum Hardship : byte
     /// <summary>Clients write until the store has filled its disks.</summary>
     FullDisks = 2,
 
-    /// <summary>All nodes end, and most or all of them start without one of their pages. In most runs the operator still has those files.</summary>
+    /// <summary>
+    /// All nodes are terminated, and most or all of them restart with one of their pages missing. In most runs the operator still has those files.
+    /// </summary>
     MissingPages = 4,
 
     /// <summary>Reads fail on all disks for a while, and some nodes are restarted meanwhile.</summary>

@@ -6,20 +6,22 @@ using DEngine.Simulation.Plans.Drawing;
 
 namespace DEngine.Simulation.Plans;
 
-/// <summary>Clients that talk over connections, as the native client does; the others send single messages to whichever node they like.</summary>
+/// <summary>Describes the clients that use connections, as the native client does. The other clients send individual messages to any node.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NativeClientPlan
 {
-    /// <summary>Share of the clients.</summary>
+    /// <summary>The fraction of the clients that are native clients.</summary>
     public double Share { get; init; }
 
-    /// <summary>That one of them uses the connection and the session of the one before it, as callers of one process do.</summary>
+    /// <summary>The probability that a native client shares the connection and session of the previous one, as callers in one process do.</summary>
     public double Shared { get; init; }
 
-    /// <summary>So many endpoints of their lists are no nodes: every other one refuses connections, every other one never answers.</summary>
+    /// <summary>
+    /// The number of endpoints in each native client's list that are not nodes. These endpoints alternate between rejecting connections and never responding.
+    /// </summary>
     public int DeadEndpoints { get; init; }
 
-    /// <summary>That a connection is reset or falls silent some time after it was made.</summary>
+    /// <summary>The probability that a connection is reset or goes silent some time after it was established.</summary>
     public double Breaks { get; init; }
 
     internal static RunPlan Draw(RunPlan plan)
@@ -36,14 +38,14 @@ public sealed record NativeClientPlan
         return plan with { Workload = plan.Workload with { Native = native } };
     }
 
-    /// <summary>Whether a client is one of them, and whether it joins the one before it.</summary>
+    /// <summary>Returns whether a client is a native client, and whether it shares the connection of the previous one.</summary>
     internal (bool IsNative, bool Joins) Of(ulong seed, int client)
     {
         DeterministicRandom random = new Draws(seed).Of(Concern.NativeClients, client + 1);
         return (random.Chance(Share), random.Chance(Shared));
     }
 
-    /// <summary>Times and limits of their routers: of every proportion to those of the cluster.</summary>
+    /// <summary>Generates the timeouts and limits of the native clients' routers, in widely varying proportions to the cluster's own timeouts.</summary>
     internal static ClientRouterOptions RouterOf(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.NativeClients, 0, 1);

@@ -4,13 +4,13 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Simulation.Plans;
 
-/// <summary>How frames travel. Probabilities in [0, 1].</summary>
+/// <summary>Describes how the network delivers frames. Probabilities are in [0, 1].</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NetworkPlan
 {
     /// <summary>
-    /// What nodes say to each other, and what the protocol rests on: whole kinds of it fare badly. Digests are not among them: what is lost of those is
-    /// repeated soon after.
+    /// The kinds of peer messages that the protocol depends on. Faults can target all messages of one such kind. Digest messages are excluded, because a lost
+    /// one is resent soon afterward.
     /// </summary>
     internal static readonly MessageKind[] PeerKinds = [.. Enum.GetValues<MessageKind>().Where(kind =>
         kind < MessageKind.ClientCommand
@@ -22,34 +22,38 @@ public sealed record NetworkPlan
 
     public required TimeSpan DelayMax { get; init; }
 
-    /// <summary>That a frame is lost.</summary>
+    /// <summary>The probability that a frame is lost.</summary>
     public required double Loss { get; init; }
 
-    /// <summary>That a frame arrives a second time, soon after or across elections.</summary>
+    /// <summary>The probability that a frame is delivered twice, either soon afterward or after elections have taken place.</summary>
     public required double Duplicate { get; init; }
 
-    /// <summary>That a frame is late by many times the usual delay: across elections.</summary>
+    /// <summary>The probability that a frame is delayed by many times the usual delay, long enough to span elections.</summary>
     public required double Late { get; init; }
 
-    /// <summary>How late that is at most.</summary>
+    /// <summary>The maximum delay of a late frame.</summary>
     public required TimeSpan LateMax { get; init; }
 
-    /// <summary>That a bit of a frame turns over.</summary>
+    /// <summary>The probability that a bit of a frame is flipped.</summary>
     public required double Corruption { get; init; }
 
-    /// <summary>Bytes a second that a link carries; 0: no limit.</summary>
+    /// <summary>The bandwidth of a link in bytes per second, or 0 for no limit.</summary>
     public required long BytesPerSecond { get; init; }
 
-    /// <summary>Frames of one link keep their order, as over one TCP connection.</summary>
+    /// <summary>Whether the frames of a link stay in order, as on a TCP connection.</summary>
     public required bool KeepsOrder { get; init; }
 
-    /// <summary>A kind of message that fares worse than the others: most of its frames are late, or come twice; null: none does.</summary>
+    /// <summary>A kind of message whose frames are mostly delayed or duplicated, or null if no kind is singled out.</summary>
     public MessageKind? Harried { get; init; }
 
-    /// <summary>The peers of a process that ends find its connections reset, unless its machine loses power. Otherwise it only falls silent.</summary>
+    /// <summary>
+    /// Whether the connections of a terminated process are reset, unless its machine lost power. If false, the process just goes silent for its peers.
+    /// </summary>
     internal bool ResetsPeers { get; init; }
 
-    /// <summary>Heartbeats and their answers have a connection of their own, as between real nodes, so they do not wait behind other frames.</summary>
+    /// <summary>
+    /// Whether heartbeats and their responses have their own connection, as between real nodes, so that they do not queue behind other frames.
+    /// </summary>
     internal bool HeartbeatsOvertake { get; init; }
 
     internal static NetworkPlan Draw(ref DeterministicRandom random, long scale)

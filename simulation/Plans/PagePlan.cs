@@ -4,16 +4,18 @@ using DEngine.Storage.Pages;
 
 namespace DEngine.Simulation.Plans;
 
-/// <summary>The paged store of a run, with pages and a cache of a few values.</summary>
-/// <param name="PageBytes">What a page holds; 0: the stores are in memory.</param>
-/// <param name="CacheBytes">Of values that are in pages and in memory.</param>
-/// <param name="InMemory">That a start is configured without pages, and so has to take over what they hold.</param>
+/// <summary>The settings of a run's paged store, whose pages and cache hold only a few values.</summary>
+/// <param name="PageBytes">The capacity of a page in bytes, or 0 if the stores are in memory.</param>
+/// <param name="CacheBytes">The size in bytes of the in-memory cache of values that are stored in pages.</param>
+/// <param name="InMemory">The probability that a node starts with pages turned off, and so has to load the contents of its existing pages.</param>
 internal readonly record struct PagePlan(int PageBytes, int CacheBytes, double InMemory)
 {
-    /// <summary>Of every store's snapshots.</summary>
+    /// <summary>The piece size of every store's snapshots.</summary>
     public const int PieceBytes = 128;
 
-    /// <summary>A received state always becomes pages and a checkpoint, as it otherwise does only on a disk that cannot hold it twice.</summary>
+    /// <summary>
+    /// Whether a received state is always stored as pages and a checkpoint. Otherwise that happens only on a disk that cannot hold the state twice.
+    /// </summary>
     public bool PrefersPages { get; init; }
 
     public PageOptions ToOptions(DiskPlan disk, NodeFill fill) => new()

@@ -6,10 +6,10 @@ using DEngine.Simulation.Plans.Regimes;
 
 namespace DEngine.Simulation.Plans;
 
-/// <summary>The plan that scenarios start from: three nodes, nothing drawn, a network and disks that do the same thing every time.</summary>
+/// <summary>The base plan for scenarios. It has three nodes, no random choices, and a network and disks that always behave the same way.</summary>
 internal static class PlainPlan
 {
-    /// <summary>Also of every drawn plan without an archive, so that its scenario has no settings for one.</summary>
+    /// <summary>The default archive options. Every generated plan without an archive also uses them, so that its scenario has no archive settings.</summary>
     public static ArchiveOptions Archive { get; } = new()
     {
         RunInterval = TimeSpan.FromMilliseconds(50),
@@ -82,7 +82,9 @@ internal static class PlainPlan
         Aftermath = new Aftermath[3],
     };
 
-    /// <summary>Of another cluster that is yet to be formed, has no trouble, and whose directories fit the nodes of a plan.</summary>
+    /// <summary>
+    /// Returns the plan of a second, fault-free cluster that has yet to be formed, and whose data directories are compatible with the nodes of the given plan.
+    /// </summary>
     public static RunPlan Beside(RunPlan plan, ulong seed)
     {
         RunPlan plain = Create();

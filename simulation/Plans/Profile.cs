@@ -4,18 +4,21 @@ using DEngine.Simulation.Plans.Drawing;
 namespace DEngine.Simulation.Plans;
 
 /// <summary>
-/// The features that a seed forces on, beside those that it draws by chance. Features that are each drawn rarely would else hardly ever meet. The default forces
-/// none.
+/// The features that a seed forces on, in addition to those that it selects at random. Features that are each selected rarely would otherwise almost never
+/// occur together. The default value forces none.
 /// </summary>
 internal readonly record struct Profile
 {
-    /// <summary>Of the seeds without a hardship, which makes half of all.</summary>
+    /// <summary>The fraction of the seeds without a lasting fault that have a profile. This amounts to half of all seeds.</summary>
     private const double Share = 0.53;
 
-    /// <summary>Of the profiles. Lost volumes come on top of the other features, so that they meet as many as four.</summary>
+    /// <summary>
+    /// The fraction of the profiles that include lost volumes. Lost volumes are added on top of the other features, so that they can occur with up to four of
+    /// them.
+    /// </summary>
     private const double LostVolumesShare = 0.2;
 
-    /// <summary>Those that chance draws most rarely in a form that does much are listed twice.</summary>
+    /// <summary>The features to choose from. Those that random selection most rarely produces in a useful form are listed twice.</summary>
     private static readonly Feature[] Choices =
         [.. Enum.GetValues<Feature>().Except([Feature.LostVolumes, Feature.Quotas]), Feature.Pages, Feature.Transactions, Feature.Archive, Feature.Service];
 
@@ -30,7 +33,9 @@ internal readonly record struct Profile
     public bool NeedsThreeNodes =>
         Has(Feature.Damage) || Has(Feature.MemberChanges) || Has(Feature.Witnesses) || Has(Feature.Transfers) || Has(Feature.LostVolumes);
 
-    /// <summary>Two to four features, or none. Lost volumes may come on top, and quotas join half of the profiles with transactions.</summary>
+    /// <summary>
+    /// Selects two to four features, or none. Lost volumes may be added on top, and quotas are added to half of the profiles with transactions.
+    /// </summary>
     public static Profile Draw(ulong seed)
     {
         DeterministicRandom random = new Draws(seed).Of(Concern.Profile);
@@ -42,6 +47,6 @@ internal readonly record struct Profile
 
     public bool Has(Feature feature) => (_bits >> (int)feature & 1) != 0;
 
-    /// <summary>Whether a run has a feature: by chance, or because it is forced.</summary>
+    /// <summary>Returns whether a run has a feature, either by chance or because the profile forces it.</summary>
     public bool Picks(Feature feature, double share, ref DeterministicRandom random) => random.Chance(share) || Has(feature);
 }

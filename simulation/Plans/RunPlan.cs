@@ -12,8 +12,8 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Plans;
 
 /// <summary>
-/// What one run is made of, drawn from its seed ("swarm": each seed turns other faults on, other sizes, other speeds, because a fault
-/// that is always on hides what happens without it).
+/// The configuration of one run, generated from its seed. This is swarm testing: each seed enables different faults, sizes and speeds, because a fault that is
+/// always on hides what happens without it.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RunPlan
@@ -22,28 +22,34 @@ public sealed record RunPlan
 
     public required int NodeCount { get; init; }
 
-    /// <summary>So many nodes, the last ones, are no members at first; below <see cref="NodeCount"/>.</summary>
+    /// <summary>The number of nodes, the last ones, that are not members initially. It is less than <see cref="NodeCount"/>.</summary>
     public int Spares { get; init; }
 
-    /// <summary>Nodes reach each other by address only, the spares ask to join by themselves, and operators give their orders at any node.</summary>
+    /// <summary>Whether nodes reach each other only by address, spare nodes ask to join by themselves, and operators send admin requests to any node.</summary>
     public bool HasAddresses { get; init; }
 
-    /// <summary>1: the third node is a witness; 2: the fifth is too.</summary>
+    /// <summary>The number of witnesses. With 1, the third node is a witness. With 2, the fifth node is a witness too.</summary>
     public int Witnesses { get; init; }
 
-    /// <summary>All directories are new: a cluster is yet to be formed. Else it has been, and nothing has happened in it since.</summary>
+    /// <summary>
+    /// Whether all data directories are new, so that the cluster has yet to be formed. Otherwise the cluster is already formed, and nothing has happened in it
+    /// since.
+    /// </summary>
     public bool IsForming { get; init; }
 
-    /// <summary>How long faults go on, true time.</summary>
+    /// <summary>How long faults are injected, in true time rather than by any node's clock.</summary>
     public required TimeSpan SafetyPhase { get; init; }
 
-    /// <summary>Each node first starts at some instant up to this.</summary>
+    /// <summary>The latest time at which a node starts for the first time.</summary>
     public required TimeSpan FirstStartMax { get; init; }
 
-    /// <summary>Of every node, but for <see cref="TimeoutsOfFirst"/>.</summary>
+    /// <summary>The options of every node, except as modified by <see cref="TimeoutsOfFirst"/>.</summary>
     public required NodeOptions Node { get; init; }
 
-    /// <summary>The first node's election timeouts and lease are so many times as long as the others', as while a configuration is being changed.</summary>
+    /// <summary>
+    /// The factor by which the first node's election timeouts and lease are longer than those of the other nodes, as happens while a settings change is rolled
+    /// out.
+    /// </summary>
     public int TimeoutsOfFirst { get; init; } = 1;
 
     public required WorkloadPlan Workload { get; init; }
@@ -56,27 +62,32 @@ public sealed record RunPlan
 
     public required FaultPlan Faults { get; init; }
 
-    /// <summary>What stays broken for good when the safety phase ends, by node; a minority of them.</summary>
+    /// <summary>The state in which each node is left permanently when the safety phase ends. Only a minority of the nodes stays broken.</summary>
     public required IReadOnlyList<Aftermath> Aftermath { get; init; }
 
-    /// <summary>It matters only while the plan is drawn.</summary>
+    /// <summary>The features that the seed forces on. The profile is used only while the plan is generated.</summary>
     internal Profile Profile { get; init; }
 
     /// <summary>The state machine that runs next to the store, or null. Its commands take the place of counter increments.</summary>
     internal OwnMachine? Machine { get; init; }
 
-    /// <summary>So many nodes, the first ones, begin with a program that knows <see cref="OldLevel"/> only.</summary>
+    /// <summary>The number of nodes, the first ones, that begin with a release that supports only <see cref="OldLevel"/>.</summary>
     internal int OldNodes { get; init; }
 
     internal FeatureLevel OldLevel { get; init; } = FeatureLevel.First;
 
-    /// <summary>So many nodes, the first ones, change between release 0.5.0 and today's program with each start. Both have the same feature level.</summary>
+    /// <summary>
+    /// The number of nodes, the first ones, that alternate between release 0.5.0 and the current release at each startup. Both releases have the same feature
+    /// level.
+    /// </summary>
     internal int Release5Nodes { get; init; }
 
-    /// <summary>Applies until the faults end. The later phases expect that leadership moves only when they ask for it.</summary>
+    /// <summary>
+    /// The nodes' preferred leaders. They apply only until the faults end, because the later phases expect leadership to move only when they request it.
+    /// </summary>
     internal PreferencePlan Preference { get; init; }
 
-    /// <summary>Programs have pages from feature level 0.3 on.</summary>
+    /// <summary>The settings of the paged store. Releases support pages from feature level 0.3 onward.</summary>
     internal PagePlan Pages { get; init; }
 
     internal ViewPlan Views { get; init; }
@@ -85,26 +96,26 @@ public sealed record RunPlan
 
     internal ApplicationPlan Application { get; init; }
 
-    /// <summary>Takes the place of the phases in which everything heals. It needs a client.</summary>
+    /// <summary>The run's lasting faults, which replace the phases in which everything heals. A run with a lasting fault needs a client.</summary>
     internal Hardship Hardship { get; init; }
 
-    /// <summary>So many ordinary faults strike during the <see cref="Hardship"/>.</summary>
+    /// <summary>The number of ordinary faults that are injected during the <see cref="Hardship"/>.</summary>
     internal int HardshipFaults { get; init; }
 
-    /// <summary>The bounds of the node's options. The larger ones that may take the place of the default are as small in proportion.</summary>
+    /// <summary>The store bounds from the node options. The larger history limits that may replace the default one are scaled down in proportion.</summary>
     internal StoreBounds StoreBounds => Node.Store with { PagedHistoryBytesMax = 4 * Node.Store.HistoryBytesMax, ClientHistoryBytesMax = 16 * Node.Store.HistoryBytesMax };
 
-    /// <summary>Of the tree of each store.</summary>
+    /// <summary>The node size of each store's tree.</summary>
     internal NodeFill TreeFill { get => field with { Limits = Node.Limits }; init; } = NodeFill.Default;
 
     internal MemberAttributes AttributesOf(int position) => position is 2 or 4 && position <= 2 * Witnesses ? MemberAttributes.Witness : default;
 
     internal NodeProgram FirstProgramOf(int position) => position < OldNodes ? new NodeProgram(OldLevel) : NodeProgram.New;
 
-    /// <summary>Leaders replace empty members by themselves.</summary>
+    /// <summary>Whether leaders replace empty members automatically.</summary>
     internal bool ReplacesEmpty => Node.Raft.ReplaceEmptyAfter > TimeSpan.Zero;
 
-    /// <summary>The options of a node.</summary>
+    /// <summary>Returns the options of the node at the given position.</summary>
     internal NodeOptions OptionsOf(int position)
     {
         if (position > 0 || TimeoutsOfFirst == 1) return Node;
@@ -120,7 +131,7 @@ public sealed record RunPlan
         };
     }
 
-    /// <summary>Draws the plan of a seed.</summary>
+    /// <summary>Generates the plan for a seed.</summary>
     public static RunPlan Draw(ulong seed) =>
         HardshipDraw.Draw(seed)
         ?? ApplicationDraw.DrawHost(BatchDraw.Draw(

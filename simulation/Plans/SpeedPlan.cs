@@ -4,13 +4,13 @@ using DEngine.Core.Nodes;
 namespace DEngine.Simulation.Plans;
 
 /// <summary>
-/// Plans without faults, to measure the simulator by: three nodes with the engine's default timeouts on a network of 0.1 to 1 ms and disks that sync in
-/// 0.2 to 1 ms.
+/// Fault-free plans for measuring the simulator's speed. They have three nodes with the engine's default timeouts, a network delay of 0.1 to 1 ms, and disks
+/// that sync in 0.2 to 1 ms.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class SpeedPlan
 {
-    /// <summary>Ten clients do 100 operations a second, half of them writes, over a hundred keys.</summary>
+    /// <summary>Returns a plan in which ten clients perform a total of 100 operations per second on 100 keys. Half of the operations are writes.</summary>
     /// <param name="duration">Simulated time under load.</param>
     public static RunPlan Steady(TimeSpan duration) => Calm(duration) with
     {
@@ -27,8 +27,8 @@ public static class SpeedPlan
         },
     };
 
-    /// <summary>There are no requests: heartbeats only.</summary>
-    /// <param name="duration">Simulated time of idling.</param>
+    /// <summary>Returns a plan without requests, in which the nodes exchange only heartbeats.</summary>
+    /// <param name="duration">The simulated idle time.</param>
     public static RunPlan Idle(TimeSpan duration) => Calm(duration);
 
     private static RunPlan Calm(TimeSpan duration)

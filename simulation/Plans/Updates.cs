@@ -1,13 +1,13 @@
 namespace DEngine.Simulation.Plans;
 
-/// <summary>What an operator does about programs and the feature level while faults go on.</summary>
+/// <summary>What the operator does about node releases and the feature level while faults are injected.</summary>
 internal enum Updates : byte
 {
     None,
 
-    /// <summary>Asks for the newest level until the cluster has it.</summary>
+    /// <summary>The operator requests the newest feature level until the cluster has it.</summary>
     Upgrade,
 
-    /// <summary>Also updates nodes and puts them back, before and after the level has risen.</summary>
+    /// <summary>The operator also upgrades nodes and rolls them back, before and after the feature level is raised.</summary>
     Rolling,
 }

@@ -18,76 +18,82 @@ public sealed record WorkloadPlan
     /// <summary>Longest pause of a client between operations.</summary>
     public required TimeSpan ThinkTimeMax { get; init; }
 
-    /// <summary>Share of the reads that ask for a lease's promise; none where clocks run wild, because leases rest on clocks.</summary>
+    /// <summary>The fraction of reads that are lease reads. It is zero if clocks are unbounded, because leases depend on clocks.</summary>
     public required double LeaseReads { get; init; }
 
-    /// <summary>Operations a client begins at most while faults go on.</summary>
+    /// <summary>The maximum number of operations that a client starts while faults are injected.</summary>
     public required int OperationsMax { get; init; }
 
-    /// <summary>How often each function comes, relative to the others; 0 turns one off. Indexed by <see cref="ClientFunction"/>.</summary>
+    /// <summary>The relative frequency of each function, indexed by <see cref="ClientFunction"/>. A weight of 0 disables the function.</summary>
     public ImmutableArray<int> Weights { get; init; } = [8, 8, 3, 1, 0, 0, 0];
 
-    /// <summary>Share of the reads and scans that ask for no promise but the eventual one.</summary>
+    /// <summary>The fraction of reads and scans that request only eventual consistency.</summary>
     public double EventualReads { get; init; }
 
-    /// <summary>Share of the reads and scans that insist on a follower.</summary>
+    /// <summary>The fraction of reads and scans that must be served by a follower.</summary>
     public double FollowerReads { get; init; }
 
-    /// <summary>Share of the operations that go to the first key, whatever the others do.</summary>
+    /// <summary>The fraction of operations that always use the first key, regardless of how the other operations choose their keys.</summary>
     public double HotKey { get; init; }
 
-    /// <summary>How many counters there are beside the keys; 0 where no client adds.</summary>
+    /// <summary>The number of counters in addition to the keys. It is 0 if no client increments counters.</summary>
     public int CounterCount { get; init; }
 
     /// <summary>Length of the longest values, in characters.</summary>
     public int ValueLengthMax { get; init; } = 2000;
 
-    /// <summary>Share of the values that are long at all.</summary>
+    /// <summary>The fraction of values that are long.</summary>
     public double LongValues { get; init; } = 0.05;
 
-    /// <summary>Threads of callers read at the nodes, in the middle of passes too.</summary>
+    /// <summary>Whether callers' threads read directly from the nodes, including in the middle of a pass.</summary>
     public bool HasThreadReads { get; init; } = true;
 
-    /// <summary>Clients give an operation up after about the time that one attempt takes, and turn to the next one.</summary>
+    /// <summary>Whether clients give up on an operation after about the time of one attempt, and move on to the next operation.</summary>
     public bool IsHasty { get; init; }
 
-    /// <summary>That a client, when it has the answer to a command, uses its number again: for the same command or for another one. In [0, 1].</summary>
+    /// <summary>
+    /// The probability, in [0, 1], that a client reuses a command's sequence number after it has received the response, either for the same command or for a
+    /// different one.
+    /// </summary>
     public double Careless { get; init; }
 
-    /// <summary>While faults go on, each client writes its share of the keys one after the other, then deletes them, and so on.</summary>
+    /// <summary>Whether, while faults are injected, each client repeatedly writes its share of the keys one by one and then deletes them.</summary>
     public bool Ebbs { get; init; }
 
-    /// <summary>Which of them talk over connections.</summary>
+    /// <summary>The settings of the clients that use connections.</summary>
     public NativeClientPlan Native { get; init; } = new();
 
-    /// <summary>Share of the operations under faults that are transactions, queries, watches, leases, locks and compactions.</summary>
+    /// <summary>The fraction of the operations under faults that are transactions, queries, watches, leases, locks and compactions.</summary>
     internal double StoreShare { get; init; }
 
-    /// <summary>Share of those that set or delete a quota instead.</summary>
+    /// <summary>The fraction of the <see cref="StoreShare"/> operations that set or delete a quota instead.</summary>
     internal double QuotaShare { get; init; }
 
-    /// <summary>Processes beside the clients that compete for a lock, with the real lease keeper.</summary>
+    /// <summary>The number of processes, in addition to the clients, that compete for a lock. They use the real lease renewal code.</summary>
     internal int LockHolders { get; init; }
 
-    /// <summary>Share of their failed tries after which they delete the holder's key. Above 0, each follows its own key by a watch and the real poller.</summary>
+    /// <summary>
+    /// The fraction of failed lock attempts after which a process deletes the holder's key. If it is above 0, each process monitors its own key with a watch
+    /// and the real poller.
+    /// </summary>
     internal double BrokenLocks { get; init; }
 
-    /// <summary>Share of the nodes' lives in which they refuse those watches.</summary>
+    /// <summary>The fraction of node incarnations that reject the lock holders' watches.</summary>
     internal double RefusedWatches { get; init; }
 
     internal int TotalWeight => Weights.Sum();
 
-    /// <summary>How often a function comes, relative to the others.</summary>
+    /// <summary>Returns the relative frequency of a function.</summary>
     public int WeightOf(ClientFunction function) => Weights[(int)function];
 
-    /// <summary>The same plan with another weight of one function.</summary>
+    /// <summary>Returns a copy of the plan with a different weight for one function.</summary>
     public WorkloadPlan With(ClientFunction function, int weight) => this with { Weights = Weights.SetItem((int)function, weight) };
 
     internal static string KeyOf(long number) => $"k{number}";
 
     internal static string CounterOf(long number) => $"{CounterPrefix}{number}";
 
-    /// <summary>Whether a key is counted up and read, and nothing else.</summary>
+    /// <summary>Returns whether a key is a counter, which is only incremented and read.</summary>
     internal static bool IsCounter(string key) => key.StartsWith(CounterPrefix, StringComparison.Ordinal);
 
     internal ClientFunction Pick(ref DeterministicRandom random)
@@ -98,10 +104,10 @@ public sealed record WorkloadPlan
         return (ClientFunction)function;
     }
 
-    /// <param name="random">The plan's stream.</param>
-    /// <param name="mix">Another one, for what came later: the rest of a seed's plan stays what it was.</param>
-    /// <param name="scale">Of all times.</param>
-    /// <param name="clocks">How clocks run.</param>
+    /// <param name="random">The plan's random stream.</param>
+    /// <param name="mix">A separate stream for the operation mix, so that the mix does not change the rest of a seed's plan.</param>
+    /// <param name="scale">The scale factor for all durations.</param>
+    /// <param name="clocks">The clock behavior of the run.</param>
     internal static WorkloadPlan Draw(ref DeterministicRandom random, ref DeterministicRandom mix, long scale, ClockPlan clocks)
     {
         var plan = new WorkloadPlan
@@ -117,12 +123,12 @@ public sealed record WorkloadPlan
 
     private WorkloadPlan Mix(ref DeterministicRandom random)
     {
-        // What clients did before there was anything else to do: registers, reads and writes mostly.
+        // Keep the default workload, which is mostly reads and writes of registers.
         if (random.Chance(0.25)) return this;
         var weights = new int[Enum.GetValues<ClientFunction>().Length];
         for (int function = 0; function < weights.Length; function++) weights[function] = random.Chance(0.45) ? 0 : (int)random.Between(1, 10);
 
-        // There are writes and reads; and a text that is appended to is begun anew now and then, or it grows without end.
+        // Make sure that there are reads and writes. A value that is appended to must be deleted occasionally, or it would grow without bound.
         weights[(int)ClientFunction.Read] = (int)random.Between(2, 10);
         int appends = weights[(int)ClientFunction.Append];
         if (weights[(int)ClientFunction.Write] == 0 && appends + weights[(int)ClientFunction.Add] == 0) weights[(int)ClientFunction.Write] = 8;

@@ -2,7 +2,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws the <see cref="ApplicationPlan"/> of a run.</summary>
+/// <summary>Generates the <see cref="ApplicationPlan"/> of a run.</summary>
 internal static class ApplicationDraw
 {
     private const double SlowCodeShare = 0.5, FormsShare = 0.8, HostCallShare = 0.7, SecondMachineShare = 0.35;
@@ -25,7 +25,7 @@ internal static class ApplicationDraw
         return plan with { Application = new ApplicationPlan(slowCallMax, followsTenure, formsSeed, DrawPadding(plan, ref random)) };
     }
 
-    /// <summary>Draws how a host uses the state machines. Call it after the other draws, which may add a state machine or make it durable.</summary>
+    /// <summary>Selects how a host uses the state machines. Call it after the other generators, which may add a state machine or make it durable.</summary>
     public static RunPlan DrawHost(RunPlan plan)
     {
         if (plan.Machine is not { } own) return plan;

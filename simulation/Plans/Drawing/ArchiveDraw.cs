@@ -3,7 +3,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws in which runs there is an archive, with intervals so short that a run sees several backups expire. The few runs with long values have none.</summary>
+/// <summary>
+/// Selects which runs have an archive. Its intervals are short enough for several backups to expire in one run. The few runs with very long values have no
+/// archive.
+/// </summary>
 internal static class ArchiveDraw
 {
     private const double Share = 0.125;
@@ -21,7 +24,7 @@ internal static class ArchiveDraw
             BytesBetweenFullsMin = random.Chance(0.3) ? random.Between(1, 50_000) : 1_000_000_000,
             Period = random.Chance(0.25) ? TimeSpan.Zero : timeout * random.Between(3, 40),
 
-            // Frequent listings would mend what a leader gets wrong, before any checker sees it.
+            // Frequent listings would correct a leader's mistakes before any checker sees them.
             SurveyInterval = random.Chance(0.5) ? TimeSpan.FromHours(1) : timeout * random.Between(2, 20),
             Pause = timeout,
         };
@@ -33,7 +36,8 @@ internal static class ArchiveDraw
             Monthly = upkeep.Chance(0.5) ? default : new MonthlyRetention((int)upkeep.Between(1, 4), timeout * upkeep.Between(5, 40)),
         };
 
-        // Nothing is archived below feature level 0.4. A new cluster of new programs begins there, and in the others an operator raises the level.
+        // Nothing is archived below feature level 0.4. A new cluster on the current release already supports it. In other clusters, an operator raises the
+        // level.
         return plan with
         {
             Archive = new ArchivePlan(IsOn: true, Faults: random.Chance(0.2) ? 0 : random.Between(1, 10) / 25.0),

@@ -3,7 +3,7 @@ using DEngine.Simulation.Machines;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws in which runs clients send batches to a custom state machine, and how often.</summary>
+/// <summary>Selects in which runs clients send batches to a custom state machine, and how often.</summary>
 internal static class BatchDraw
 {
     private const double ShareOfRuns = 0.5;
@@ -14,7 +14,7 @@ internal static class BatchDraw
         bool isCustom = plan.Machine == Ledger.Own || plan.Machine == Meter.Releases || plan.Machine == Meter.Faults;
         if (!isCustom || plan.Workload.CounterCount == 0 || !random.Chance(ShareOfRuns)) return plan;
 
-        // A batch takes the place of an increment, so those have to be frequent.
+        // A batch replaces an increment, so increments have to be frequent.
         return plan with
         {
             Workload = plan.Workload.With(ClientFunction.Add, plan.Workload.TotalWeight),

@@ -3,8 +3,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Plans.Drawing;
 
 /// <summary>
-/// Draws in which runs whole directories are put back to an image, mixed up, or are another cluster's. Of those in which disks are wiped, or members change:
-/// there an operator knows how to get such a member back.
+/// Selects the runs in which entire data directories are replaced by a stale copy, mixed up, or taken from another cluster. Only runs that wipe disks or change
+/// the membership qualify, because their operator knows how to bring such a member back.
 /// </summary>
 internal static class DirectoriesDraw
 {

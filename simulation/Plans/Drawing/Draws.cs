@@ -3,16 +3,16 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Plans.Drawing;
 
 /// <summary>
-/// Random numbers by name: each concern, subject and ordinal has a stream of its own. Leaving one decision out of a run reshuffles no other, which is
-/// what makes shrinking possible.
+/// Provides named random streams. Each combination of concern, subject and ordinal has its own stream. Removing one decision from a run therefore changes no
+/// other decision, which makes shrinking possible.
 /// </summary>
 /// <param name="seed">The run's seed.</param>
 internal readonly struct Draws(ulong seed)
 {
-    /// <summary>The stream of one decision.</summary>
-    /// <param name="concern">What it is for.</param>
-    /// <param name="subject">What it concerns: a node, a client, a link.</param>
-    /// <param name="ordinal">Which one of them.</param>
+    /// <summary>Returns the random stream for one decision.</summary>
+    /// <param name="concern">The purpose of the decision.</param>
+    /// <param name="subject">What the decision is about, such as a node, a client or a link.</param>
+    /// <param name="ordinal">The number of the decision among those with the same concern and subject.</param>
     public DeterministicRandom Of(Concern concern, long subject = 0, long ordinal = 0)
     {
         ulong name = ((ulong)concern * 0x9E3779B97F4A7C15) + (ulong)subject;

@@ -3,10 +3,10 @@ using DEngine.Simulation.Machines;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws in which runs the state machine keeps its state in its own files, and how often those files are harmed.</summary>
+/// <summary>Selects in which runs the state machine keeps its state in its own files, and how often those files are damaged.</summary>
 internal static class DurabilityDraw
 {
-    /// <summary>The share of the runs that can have a durable state machine. That is about a tenth of all runs.</summary>
+    /// <summary>The fraction of the eligible runs that get a durable state machine. That amounts to about a tenth of all runs.</summary>
     private const double Share = 0.8;
 
     public static RunPlan Draw(RunPlan plan)
@@ -15,12 +15,12 @@ internal static class DurabilityDraw
         bool hasMeter = plan.Machine == Meter.Faults || plan.Machine == Meter.Releases;
         bool canBeDurable = plan.Machine is null ? CanCount(plan) : hasMeter || plan.Machine == Ledger.Own;
 
-        // As in production, it needs a store with pages at every start, and a log that is synced before it is acknowledged.
+        // As in production, a durable state machine needs a store with pages at every startup, and a log that is synced before it is acknowledged.
         if (!canBeDurable || plan.Pages.PageBytes == 0 || plan.Disk.Flush is not null || !random.Chance(Share)) return plan;
         if (plan is { Machine: null, Workload.CounterCount: 0 })
             plan = plan with { Workload = plan.Workload.With(ClientFunction.Add, plan.Workload.TotalWeight) with { CounterCount = 1 } };
 
-        // The files matter only at a start that follows a checkpoint, so both have to be frequent.
+        // The files matter only at a startup that follows a checkpoint, so both have to be frequent.
         FaultKind restart = random.Chance(0.5) ? FaultKind.Crash : FaultKind.PowerLoss;
         long entries = Math.Min(plan.Node.Snapshots.EntriesMax, random.Between(10, 60));
         OwnMachine machine = plan.Machine ?? (random.Chance(0.4) ? Ledger.Own : random.Chance(0.5) ? Meter.Faults : Meter.Releases);
@@ -39,8 +39,8 @@ internal static class DurabilityDraw
     }
 
     /// <summary>
-    /// A state machine's commands take the place of the increments of counters. The runs about a memory budget, many keys or long values have no increments,
-    /// and keep their workload.
+    /// Returns whether the workload has or can be given counter increments, which a state machine's commands replace. Runs that focus on a memory budget, many
+    /// keys or long values have no increments, and keep their workload.
     /// </summary>
     private static bool CanCount(RunPlan plan) =>
         plan.Workload.CounterCount > 0 || plan is { Node.Memory: null, Workload: { Ebbs: false, ValueLengthMax: < 1 << 20 } };

@@ -2,7 +2,9 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws in which runs the past comes back just where a node's state has turned, so that what it was told before speaks of another world.</summary>
+/// <summary>
+/// Selects the runs in which old messages are redelivered just after a node's state has changed, so that they describe a situation that no longer exists.
+/// </summary>
 internal static class EchoDraw
 {
     private const double ShareOfLeaders = 0.06;
@@ -28,8 +30,8 @@ internal static class EchoDraw
     };
 
     /// <summary>
-    /// A node that leads again hears what it was told the last time, when others have led in between and have put other entries into their logs: leaders change
-    /// all the time, and entries travel one by one.
+    /// Makes a re-elected leader receive the messages from its previous leadership term, after other leaders have put different entries into the logs. To get
+    /// there, leaders change constantly, and entries are sent one or two at a time.
     /// </summary>
     private static RunPlan ComesToLeaders(RunPlan plan, ref DeterministicRandom random)
     {

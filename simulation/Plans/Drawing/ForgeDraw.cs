@@ -2,7 +2,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws in which runs a machine is at fault that says what no correct node says.</summary>
+/// <summary>Selects the runs in which a faulty node sends messages that no correct node would send.</summary>
 internal static class ForgeDraw
 {
     private const double Share = 0.15;

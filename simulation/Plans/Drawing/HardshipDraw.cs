@@ -10,12 +10,12 @@ using DEngine.Simulation.Plans.Regimes;
 namespace DEngine.Simulation.Plans.Drawing;
 
 /// <summary>
-/// Draws the plans with a <see cref="Hardship"/>. Their timeouts are those of a real node. Their stores are small, so disks and links are slower than real ones
-/// in proportion.
+/// Generates the plans that have a <see cref="Hardship"/>. They use the timeouts of a real node. Their stores are small, so disks and links are proportionally
+/// slower than real ones.
 /// </summary>
 internal static class HardshipDraw
 {
-    /// <summary>The kinds take turns at fixed distances, so that every sweep of 150 seeds has them all.</summary>
+    /// <summary>The kinds of lasting faults rotate at a fixed seed spacing, so that every sweep of 150 seeds includes all of them.</summary>
     private const ulong FirstSeed = 25, Spacing = 18, Kinds = 7;
 
     /// <summary>Runs with slow commands have thousands of entries, so they are rarer than the other kinds.</summary>
@@ -29,7 +29,7 @@ internal static class HardshipDraw
     /// <summary>Every real node has a memory budget. This one is never reached.</summary>
     private const int BudgetBytes = 64 << 20;
 
-    /// <summary>Null: the seed has no hardship.</summary>
+    /// <summary>Returns the plan for a seed, or null if the seed has no lasting fault.</summary>
     public static RunPlan? Draw(ulong seed)
     {
         if (seed % SlowSpacing == FirstSlowSeed) return DrawSlowCommands(seed);
@@ -38,7 +38,7 @@ internal static class HardshipDraw
         DeterministicRandom random = new Draws(seed).Of(Concern.Hardship);
         RunPlan plan = DrawCluster(seed, ref random);
 
-        // The first round of the kinds, and every third after it, has no other fault. Only there is the price of a transfer judged.
+        // The first rotation through the kinds, and every third one after it, has no other faults. The cost of a transfer is checked only in those runs.
         if ((seed - FirstSeed) / Spacing / Kinds % 3 != 0) plan = plan with { HardshipFaults = (int)new Draws(seed).Of(Concern.Hardship, 4).Between(2, 12) };
         return WithKind(plan, (seed - FirstSeed) / Spacing % Kinds, ref random);
     }
@@ -130,7 +130,7 @@ internal static class HardshipDraw
         };
     }
 
-    /// <summary>The limits are those of a real node, because the promise to callers depends on their size.</summary>
+    /// <summary>Generates a plan with slow commands. It uses the limits of a real node, because the guarantee to callers depends on their size.</summary>
     private static RunPlan DrawSlowCommands(ulong seed)
     {
         DeterministicRandom random = new Draws(seed).Of(Concern.Hardship);
@@ -163,7 +163,7 @@ internal static class HardshipDraw
         };
     }
 
-    /// <summary>Reading every value takes several election timeouts.</summary>
+    /// <summary>Adds a lost disk, and slows reads so that reading all the values takes several election timeouts.</summary>
     private static RunPlan WithSlowReads(RunPlan plan, ref DeterministicRandom random) => plan with
     {
         Hardship = Hardship.LostDisk,
@@ -172,7 +172,9 @@ internal static class HardshipDraw
         Pages = plan.Pages with { PageBytes = 512 },
     };
 
-    /// <summary>One chunk of a snapshot takes from half of the leader's patience to four times that.</summary>
+    /// <summary>
+    /// Adds a lost disk, and narrows the links so that sending one snapshot chunk takes from half to four times as long as the leader is willing to wait.
+    /// </summary>
     private static RunPlan WithThinLinks(RunPlan plan, ref DeterministicRandom random)
     {
         int width = (int)random.Between(2000, 4000), chunk = width * (int)random.Between(1, 8) / 2;
@@ -185,14 +187,19 @@ internal static class HardshipDraw
         };
     }
 
-    /// <summary>A store without pages is sent from a snapshot file, and the application's writes call for the next one several times meanwhile.</summary>
+    /// <summary>
+    /// Turns pages off, so that the state is sent from a snapshot file, and makes the application's writes trigger several new snapshots during the transfer.
+    /// </summary>
     private static RunPlan WithSavesDuringTransfer(RunPlan plan, ref DeterministicRandom random) => plan with
     {
         Pages = default,
         Node = plan.Node with { Snapshots = plan.Node.Snapshots with { EntriesMax = random.Between(2, 4) } },
     };
 
-    /// <summary>The deletions are too few to call for a save, which would by itself end the offer of the old state.</summary>
+    /// <summary>
+    /// Adds a replacement disk that is too small. The thresholds keep the deletions from triggering a save, which would by itself end the offer of the old
+    /// state.
+    /// </summary>
     private static RunPlan WithSmallerDisk(RunPlan plan, ref DeterministicRandom random) => WithMargins(plan) with
     {
         Hardship = Hardship.SmallerDisk,
@@ -215,7 +222,7 @@ internal static class HardshipDraw
         };
     }
 
-    /// <summary>Margin, reserve and portion are as many segments as on a real disk, or more.</summary>
+    /// <summary>Sets the disk's margin, reserve and portion. Measured in segments, they are at least as large as on a real disk.</summary>
     private static RunPlan WithMargins(RunPlan plan)
     {
         const long Margin = 12 << 10, Reserve = SegmentBytes, Portion = 4 << 10;

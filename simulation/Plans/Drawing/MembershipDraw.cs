@@ -2,16 +2,19 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws in which runs the cluster is yet to be formed, the members change, and disks are wiped.</summary>
+/// <summary>Selects in which runs the cluster has yet to be formed, the membership changes, and disks are wiped.</summary>
 internal static class MembershipDraw
 {
-    /// <summary>Share of the runs of one or two nodes that get more nodes to grow by.</summary>
+    /// <summary>The fraction of one-node and two-node runs that get spare nodes, so that the cluster can grow.</summary>
     private const double Growing = 0.6;
 
-    /// <summary>Share of the other runs in which members change although that was not drawn at first: of those that lose little by it.</summary>
+    /// <summary>
+    /// The fraction of the remaining runs that get membership changes although none were selected at first. It applies only to runs that lose little by the
+    /// addition.
+    /// </summary>
     private const double Besides = 0.6;
 
-    /// <summary>Share of the runs with spares in which these join by themselves.</summary>
+    /// <summary>The fraction of runs with spare nodes in which the spares join by themselves.</summary>
     private const double Joining = 0.5;
 
     public static RunPlan Draw(RunPlan plan)
@@ -55,7 +58,7 @@ internal static class MembershipDraw
         };
     }
 
-    /// <summary>A node that was started alone, or two, and what is to make a cluster of them.</summary>
+    /// <summary>Adds the spare nodes and membership changes that let a cluster of one or two nodes grow.</summary>
     private static RunPlan Grow(RunPlan plan, ref DeterministicRandom random)
     {
         RunPlan grown = Change(plan, changes: true, wipes: false, ref random);
@@ -70,8 +73,8 @@ internal static class MembershipDraw
     };
 
     /// <summary>
-    /// Changes are asked of new leaders before they can have committed anything, and things go wrong just when a change is in one log only. There may be so few
-    /// voters that the one that does not know of the change is needed.
+    /// Makes membership changes harder. They are requested from new leaders before those can have committed anything, and faults are injected while a change is
+    /// in only one log. There may be so few voters that the one that does not know about the change is needed.
     /// </summary>
     private static RunPlan Harder(RunPlan plan, ref DeterministicRandom random) => plan with
     {

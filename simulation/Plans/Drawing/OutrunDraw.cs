@@ -2,14 +2,14 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws in which runs a log that lags behind a snapshot finds no room.</summary>
+/// <summary>Selects the runs in which a log that lags behind a snapshot runs out of disk space.</summary>
 internal static class OutrunDraw
 {
     public static RunPlan Draw(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Outrun);
 
-        // Skipped, so that a seed gives the same run as in the released simulator.
+        // Discard one random value, so that a seed produces the same run as in the released simulator.
         _ = random.Between(0, 2);
         return random.Chance(plan.Faults.HangsInParts ? 0.7 : 0.2) ? plan with { Faults = plan.Faults.With(Moment.Outrun, 0.5) } : plan;
     }

@@ -3,8 +3,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Plans.Drawing;
 
 /// <summary>
-/// Draws in which runs snapshots overtake logs: they are written and sent all the time, of logs that keep next to nothing; nodes that have been alone come
-/// back with much under way to a disk that hangs, for its log or for its snapshots only; and what is committed is applied slowly.
+/// Selects the runs in which snapshots overtake logs. Snapshots are written and sent constantly, and logs retain almost nothing. Isolated nodes reconnect with
+/// many writes pending on a disk that hangs, possibly only for the log or only for snapshots. Committed entries are applied slowly.
 /// </summary>
 internal static class OvertakingDraw
 {

@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws in which runs the store has pages. They raise the feature level, because checkpoints need 0.3.</summary>
+/// <summary>Selects the runs in which the store has pages. These runs raise the feature level, because checkpoints need level 0.3.</summary>
 internal static class PagesDraw
 {
     private const double Share = 0.5, RotShare = 0.3, PrefersPagesShare = 0.4;
@@ -12,7 +12,7 @@ internal static class PagesDraw
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Pages);
 
-        // A wrong effect is put in by a restore on the loop.
+        // Runs with a wrong effect get no pages, because the wrong effect is injected by a restore on the event loop.
         if (!plan.Profile.Picks(Feature.Pages, Share, ref random) || !plan.Node.Snapshots.IsEnabled || plan.Faults.WeightOf(FaultKind.WrongEffect) > 0) return plan;
         int pageBytes = (plan.Workload is { KeyCount: > 50 } or { ValueLengthMax: > 100_000 } ? 4096 : 128) << (int)random.Next(6);
 
@@ -27,7 +27,7 @@ internal static class PagesDraw
         };
     }
 
-    /// <summary>Readers and the scrub find damage only if the node runs on with it, and has values in pages.</summary>
+    /// <summary>Adds bit flips. Readers and the scrubber find corruption only if the node keeps running with it, and has values in pages.</summary>
     private static RunPlan WithRot(RunPlan plan, ref DeterministicRandom random) => plan with
     {
         Node = plan.Node with { Snapshots = plan.Node.Snapshots with { EntriesMax = Math.Min(plan.Node.Snapshots.EntriesMax, 30) } },

@@ -3,8 +3,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Plans.Drawing;
 
 /// <summary>
-/// Draws in which runs directories lose parts, of the node whose disk may rot, or of any; how long a record is that is lost rather than put right, and how
-/// small segments are, for only of several one can go.
+/// Selects the runs in which data directories lose parts, either on the node whose disk may be corrupted or on any node. Also selects the record length above
+/// which a corrupted record is lost instead of repaired, and may shrink the segments, because a segment can be removed only if there are several.
 /// </summary>
 internal static class PartsDraw
 {

@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws whether nodes acknowledge before they sync, how much of that they have under way, and how often power fails there.</summary>
+/// <summary>Selects whether nodes acknowledge entries before they sync them, how much may be unsynced, and how often power fails in those runs.</summary>
 internal static class PersistenceDraw
 {
     public static RunPlan Draw(RunPlan plan, long scale)
@@ -16,7 +16,7 @@ internal static class PersistenceDraw
         plan = plan with { Disk = plan.Disk with { Flush = limits } };
         if (plan.Faults.SparesProcesses) return plan;
 
-        // One machine after another, so that each is back before the next goes; or just any.
+        // Power fails either on one machine after another, so that each is back before the next one goes down, or on arbitrary machines.
         FaultPlan faults = plan.Faults.With(FaultKind.PowerLoss, (int)random.Between(1, 30));
         if (random.Chance(0.7)) faults = faults.With(FaultKind.PowerLossOfAll, 0);
         if (random.Chance(0.4)) faults = faults with { DurationMax = plan.Node.Raft.ElectionTimeoutMin * (0.1 + random.NextDouble()), QuickRestarts = 0.6 };
@@ -25,8 +25,8 @@ internal static class PersistenceDraw
     }
 
     /// <summary>
-    /// A node that was alone comes back with entries that it has synced meanwhile, acknowledges the entries that take their place, and loses power before these
-    /// are synced.
+    /// Sets up this scenario: an isolated node reconnects with entries that it has synced in the meantime, acknowledges the entries that replace them, and
+    /// loses power before the replacements are synced.
     /// </summary>
     private static RunPlan Overwritten(RunPlan plan, long scale, ref DeterministicRandom random)
     {

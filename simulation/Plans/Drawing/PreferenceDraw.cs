@@ -2,7 +2,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws in which runs the nodes have preferred leaders. The run keeps all its other faults.</summary>
+/// <summary>Selects the runs in which the nodes have preferred leaders. Such a run keeps all its other faults.</summary>
 internal static class PreferenceDraw
 {
     /// <summary>In most of these runs no transfer happens, because faults follow each other too quickly or the feature level is too low.</summary>

@@ -2,10 +2,14 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Makes a run with a <see cref="Profile"/> press its features: the cluster gets much done, and the faults aim at what those features do.</summary>
+/// <summary>
+/// Makes a run with a <see cref="Profile"/> stress its features: the cluster makes plenty of progress, and the faults target what those features do.
+/// </summary>
 internal static class ProfileDraw
 {
-    /// <summary>Before the features of the store are drawn: removes what would rule a forced one out, and adds the damage.</summary>
+    /// <summary>
+    /// Removes the settings that would rule out a forced feature, and adds corruption if it is forced. Call it before the store's features are selected.
+    /// </summary>
     public static RunPlan Prepare(RunPlan plan)
     {
         Profile profile = plan.Profile;
@@ -15,7 +19,7 @@ internal static class ProfileDraw
         return profile.Has(Feature.Damage) ? plan with { Faults = plan.Faults.With(FaultKind.Damage, 2 + (plan.Faults.TotalWeight / 2)) } : plan;
     }
 
-    /// <summary>After all features are drawn.</summary>
+    /// <summary>Adjusts the plan so that the run exercises its forced features heavily. Call it after all features are selected.</summary>
     public static RunPlan Press(RunPlan plan)
     {
         if (plan.Profile.IsNone) return plan;
@@ -24,7 +28,7 @@ internal static class ProfileDraw
         return plan.Pages.PageBytes > 0 ? WithValuesInPages(plan, ref random) : plan;
     }
 
-    /// <summary>In every run, with a profile or without.</summary>
+    /// <summary>Aims faults at the critical moments of the run's features. This applies to every run, with or without a profile.</summary>
     public static RunPlan Aim(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Profile, 2);
@@ -37,7 +41,10 @@ internal static class ProfileDraw
         return plan with { Faults = faults };
     }
 
-    /// <summary>A cluster that is down most of the time never gets to a cleaning, an expired backup or a repeated timer.</summary>
+    /// <summary>
+    /// Makes faults rarer and shorter, and the network and disks faster. A cluster that is down most of the time never reaches a page cleaning, an expired
+    /// backup or a repeated timer.
+    /// </summary>
     private static RunPlan WithProgress(RunPlan plan, ref DeterministicRandom random)
     {
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMin;
@@ -55,7 +62,9 @@ internal static class ProfileDraw
         };
     }
 
-    /// <summary>Pages are cleaned only where some of their values outlive the others, and short values stay in their rows.</summary>
+    /// <summary>
+    /// Adds keys, long values and frequent snapshots. Pages are cleaned only if some of their values outlive the others, and short values stay in their rows.
+    /// </summary>
     private static RunPlan WithValuesInPages(RunPlan plan, ref DeterministicRandom random)
     {
         if (plan.Disk.CapacityBytes != long.MaxValue || plan.Node.Memory is not null) return plan;

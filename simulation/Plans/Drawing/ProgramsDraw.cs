@@ -4,15 +4,17 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Plans.Drawing;
 
 /// <summary>
-/// Draws the feature level. Most runs form a new cluster, which has the newest. In the others old and new programs are mixed, or a cluster that the first release
-/// has formed stays at its level or is raised under faults.
+/// Selects the feature level. Most runs form a new cluster, which has the newest level. The others either mix old and new releases, or start from a cluster
+/// that the first release formed, which stays at its level or is upgraded under faults.
 /// </summary>
 internal static class ProgramsDraw
 {
-    /// <summary>Of the seeds without a profile or a hardship, which makes about a tenth of all.</summary>
+    /// <summary>
+    /// The fraction of the seeds without a profile or a lasting fault that start at an older level or release. That amounts to about a tenth of all seeds.
+    /// </summary>
     private const double OlderShare = 0.25;
 
-    /// <summary>Of the seeds that form a new cluster.</summary>
+    /// <summary>The fraction of the seeds that form a new cluster in which some nodes also run release 0.5.0.</summary>
     private const double Release5Share = 0.2;
 
     public static RunPlan Draw(RunPlan plan)
@@ -38,7 +40,7 @@ internal static class ProgramsDraw
             };
         }
 
-        // Witnesses and own state machines behave differently at each level.
+        // Witnesses and custom state machines behave differently at each level.
         bool isRaised = (plan.Witnesses > 0 || plan.Machine is not null) && random.Chance(0.7);
         return plan with { IsForming = false, Faults = isRaised ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults };
     }

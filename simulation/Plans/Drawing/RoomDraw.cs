@@ -3,8 +3,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Plans.Drawing;
 
 /// <summary>
-/// Draws in which runs disks hold what is live and a little more, from the beginning to the end: log and snapshots compete for the room, and a node that has
-/// none left gets on by itself or not at all. And how large the writes of logs are.
+/// Selects the runs in which disks hold only a little more than the live data for the entire run. The log and the snapshots then compete for space, and a node
+/// that runs out must recover by itself. Also selects the size of log writes.
 /// </summary>
 internal static class RoomDraw
 {
@@ -50,13 +50,15 @@ internal static class RoomDraw
         };
     }
 
-    /// <summary>A small disk grows by what a further feature adds to the state, in each of the snapshots that it must hold.</summary>
+    /// <summary>Enlarges a small disk by the amount that another feature adds to the state, once for each snapshot that the disk must hold.</summary>
     public static RunPlan WithRoomFor(RunPlan plan, long stateBytes) =>
         plan.Disk.CapacityBytes == long.MaxValue ? plan : plan with { Disk = plan.Disk with { CapacityBytes = plan.Disk.CapacityBytes + (3 * stateBytes) } };
 
-    /// <summary>Twice what a write may take beside its own bytes: a header, notes, and zeros ahead of use.</summary>
+    /// <summary>Twice the overhead that a write may need in addition to its own bytes: a header, notes, and zeros that are written ahead of use.</summary>
     private const long MarginBytes = 12 << 10;
 
-    /// <summary>The snapshots that are kept, the one that is being written, and one that comes in, each as large as the state grows in a run.</summary>
+    /// <summary>
+    /// Space for the retained snapshots, the one that is being written and one that is being received, each as large as the state grows in a run.
+    /// </summary>
     private const long LiveBytes = 3 * (20 << 10);
 }

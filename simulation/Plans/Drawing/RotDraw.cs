@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Plans.Drawing;
 
 /// <summary>
-/// Draws in which of the runs whose disks rot they do so just where others need what is there, and while a node is getting back what it has lost.
+/// Selects, among the runs with disk corruption, those in which it hits data just when other nodes need it, or hits a node that is recovering lost data.
 /// </summary>
 internal static class RotDraw
 {

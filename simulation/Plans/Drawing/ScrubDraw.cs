@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws whether and how fast nodes read again what they have on disk: so often that they are through several times in a few seconds.</summary>
+/// <summary>Selects whether nodes scrub their disks, and how fast. Scrubbing is fast enough to cover a disk several times in a few seconds.</summary>
 internal static class ScrubDraw
 {
     public static RunPlan Draw(RunPlan plan)

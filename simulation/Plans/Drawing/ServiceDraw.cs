@@ -5,12 +5,12 @@ using DEngine.Simulation.Machines.Services;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws in which runs there is a service. The few runs about many keys or long values stay as they are.</summary>
+/// <summary>Selects the runs that have a service. The few runs that focus on many keys or long values are left unchanged.</summary>
 internal static class ServiceDraw
 {
     private const double Share = 0.15, PairShare = 0.25;
 
-    /// <summary>Its events, timers, calls and idempotency keys, and the users that call it.</summary>
+    /// <summary>The space for the service's events, timers, calls and idempotency keys, and for the users that call it.</summary>
     private const long StateBytes = 12 << 10;
 
     public static RunPlan Draw(RunPlan plan)
@@ -18,11 +18,11 @@ internal static class ServiceDraw
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Deployment, -1);
         if (plan is not { Machine: null, Workload: { Ebbs: false, ValueLengthMax: < 1 << 20 } } || !plan.Profile.Picks(Feature.Service, Share, ref random)) return plan;
 
-        // The idempotency keys of two services that answer each other outgrow a small disk.
+        // The idempotency keys of two services that respond to each other would outgrow a small disk.
         OwnMachine machine = random.Chance(0.5) ? AlarmService.Plain : AlarmService.Faults;
         if (plan is { IsForming: true, OldNodes: 0, Disk.CapacityBytes: long.MaxValue } && random.Chance(PairShare)) machine = RelayService.Pair;
 
-        // A new cluster of new programs takes calls from its start. The others take them once an operator has raised the feature level.
+        // A new cluster on the current release accepts calls from the start. Other clusters accept them once an operator has raised the feature level.
         return RoomDraw.WithRoomFor(plan, StateBytes) with
         {
             Machine = machine,

@@ -3,7 +3,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws when nodes write snapshots and how these travel: so small and so often that everything about them happens in a few seconds.</summary>
+/// <summary>
+/// Selects when nodes write snapshots and how snapshots are transferred. The sizes and intervals are small enough that all snapshot behavior occurs within a
+/// few seconds.
+/// </summary>
 internal static class SnapshotDraw
 {
     public static SnapshotPolicy Draw(ulong seed, TimeSpan electionTimeoutMin)

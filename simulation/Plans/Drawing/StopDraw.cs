@@ -2,7 +2,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws in which runs nodes are stopped in order, as an operator or an upgrade does it, in whatever state they are.</summary>
+/// <summary>Selects the runs in which nodes are shut down gracefully, in whatever state they are, as by an operator or an upgrade.</summary>
 internal static class StopDraw
 {
     private const double Share = 0.3;
@@ -13,7 +13,7 @@ internal static class StopDraw
         if (plan.Faults.SparesProcesses || !random.Chance(Share)) return plan;
         FaultPlan faults = plan.Faults.With(FaultKind.Stop, (int)random.Between(2, 20));
 
-        // Half of the time with a disk that is full when the stop comes.
+        // In half of these runs, make it likely that a disk is full when the shutdown comes.
         if (random.Chance(0.5)) faults = faults.With(FaultKind.DiskFull, Math.Max(faults.WeightOf(FaultKind.DiskFull), faults.WeightOf(FaultKind.Stop)));
         return plan with { Faults = faults };
     }

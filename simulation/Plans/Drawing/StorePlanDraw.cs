@@ -4,14 +4,14 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws how much history the store keeps, and in which runs clients use transactions, watches, leases and locks.</summary>
+/// <summary>Selects how much history the store keeps, and in which runs clients use transactions, watches, leases and locks.</summary>
 internal static class StorePlanDraw
 {
     private const double Share = 0.5;
 
     private const int HistoryBytesOnSmallDisk = 4 << 10;
 
-    /// <summary>The keys of transactions, their history, leases, users, and the replies that sessions remember.</summary>
+    /// <summary>The space for the transactions' keys and their history, leases, users, and the replies that sessions remember.</summary>
     private const long StateBytes = 12 << 10;
 
     public static RunPlan Draw(RunPlan plan)
@@ -22,7 +22,7 @@ internal static class StorePlanDraw
         var bounds = new StoreBounds { HistoryAgeMin = timeout * (0.1 + (2 * random.NextDouble())), HistoryBytesMax = 256 << (int)random.Next(8) };
         bool hasTransactions = plan.Profile.Picks(Feature.Transactions, Share, ref random);
 
-        // The size of a disk was drawn for the live data.
+        // A small disk was sized for the live data only.
         if (plan.Disk.CapacityBytes != long.MaxValue) bounds = new StoreBounds { HistoryAgeMin = timeout / 100, HistoryBytesMax = hasTransactions ? HistoryBytesOnSmallDisk : 1 };
         bounds = bounds with { YieldsToBudget = new Draws(plan.Seed).Of(Concern.StorePlan, 4).Chance(0.5) };
         if (!hasTransactions) return plan.Profile.Has(Feature.MemoryBudget) ? WithMemory(With(plan, bounds)) : With(plan, bounds);
@@ -30,7 +30,7 @@ internal static class StorePlanDraw
         if (random.Chance(0.3)) bounds = bounds with { HistoryRevisionsMax = random.Between(1, 40) };
         if (random.Chance(0.3)) bounds = bounds with { HistoryAgeMax = timeout * random.Between(2, 10) };
 
-        // A state that has gone wrong has another size, so it would refuse other puts.
+        // A diverged state has a different size, so it would reject different puts.
         if (random.Chance(0.25) && plan.Faults.WeightOf(FaultKind.WrongEffect) == 0) bounds = bounds with { QuotaBytes = 32 << (int)random.Next(6) };
         return WithMemory(With(plan, bounds) with
         {
@@ -40,7 +40,9 @@ internal static class StorePlanDraw
         });
     }
 
-    /// <summary>A leader whose state has gone wrong would judge by other sizes.</summary>
+    /// <summary>
+    /// Adds quotas to some runs. Runs with a wrong effect get none, because a leader with a diverged state would check quotas against different sizes.
+    /// </summary>
     private static RunPlan WithQuotas(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.StorePlan, 3);
@@ -55,7 +57,7 @@ internal static class StorePlanDraw
         return workload with { BrokenLocks = random.Between(1, 4) / 10.0, RefusedWatches = random.Between(3, 9) / 10.0 };
     }
 
-    /// <summary>Room for a few keys, and for a burst of a few entries.</summary>
+    /// <summary>Gives some runs a memory budget that is large enough for a few keys, and for a burst of a few entries.</summary>
     private static RunPlan WithMemory(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.StorePlan, 2);
@@ -65,7 +67,7 @@ internal static class StorePlanDraw
         {
             Node = plan.Node with { Memory = new MemoryBudget(2048 << (int)random.Next(6)) { DataBytes = random.Between(400, 3000) } },
 
-            // Appends and counts are commands of the simulator's own, which a leader cannot size.
+            // Appends and increments are simulator-specific commands, whose size a leader cannot determine.
             Workload = plan.Workload.With(ClientFunction.Write, 8).With(ClientFunction.Append, 0).With(ClientFunction.Add, 0) with { CounterCount = 0 },
         };
     }

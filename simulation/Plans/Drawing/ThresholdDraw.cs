@@ -4,7 +4,9 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws thresholds so small that a short run passes them. Each keeps its value of production in about half of the runs, or more.</summary>
+/// <summary>
+/// Selects thresholds that are small enough for a short run to exceed them. Each threshold keeps its production value in about half of the runs or more.
+/// </summary>
 internal static class ThresholdDraw
 {
     public static RunPlan Draw(RunPlan plan)
@@ -19,14 +21,14 @@ internal static class ThresholdDraw
         return random.Chance(0.5) ? GatherWrites(plan, ref random) : plan;
     }
 
-    /// <summary>Each for itself, because one that is small can hide another.</summary>
+    /// <summary>Selects each step limit independently, because one small limit can hide another.</summary>
     private static StepLimits DrawStepLimits(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Thresholds, 1);
         StepLimits limits = default;
         foreach (StepLimit limit in Enum.GetValues<StepLimit>())
         {
-            // A state of megabytes would travel in crumbs.
+            // With a small limit, a state of several megabytes would be transferred in tiny pieces.
             if (limit == StepLimit.UnprovenBytes && plan.Workload.ValueLengthMax > 100_000) continue;
             if (random.Chance(0.4)) limits = limits.With(limit, UnitOf(limit) * (int)random.Between(1, random.Chance(0.5) ? 2 : 12));
         }
@@ -72,20 +74,23 @@ internal static class ThresholdDraw
     {
         if (random.Chance(0.4)) disk = disk with { ReadAheadBytes = (int)random.Between(32, 4096) };
 
-        // The size of a disk was drawn for the files that a node keeps by default.
+        // A small disk was sized for the files that a node keeps by default.
         int beyondDefault = disk.CapacityBytes == long.MaxValue ? 2 : 0;
         if (random.Chance(0.3)) disk = disk with { SnapshotsRetained = (int)random.Between(1, disk.SnapshotsRetained + beyondDefault) };
         return random.Chance(0.4) ? disk with { RecycledSegmentsMax = (int)random.Between(0, disk.RecycledSegmentsMax + beyondDefault) } : disk;
     }
 
-    /// <summary>Sessions remember fewer replies than clients may have commands under way. Clients that share a connection share its session.</summary>
+    /// <summary>Makes sessions remember fewer replies than clients may have commands in progress. Clients that share a connection share its session.</summary>
     private static RunPlan NarrowWindow(RunPlan plan, ref DeterministicRandom random)
     {
         plan = plan with { Node = plan.Node with { Sessions = plan.Node.Sessions with { RememberedRepliesMax = (int)random.Between(1, 5) } } };
         return random.Chance(0.5) ? plan : plan with { Workload = plan.Workload with { Native = plan.Workload.Native with { Share = 1, Shared = 0.9 } } };
     }
 
-    /// <summary>Nodes of four slots make three levels of a dozen keys. Some runs get that many, which come and go.</summary>
+    /// <summary>
+    /// Shrinks the tree's nodes. With four slots per node, a dozen keys need three levels. Some runs get that many keys, which are repeatedly added and
+    /// deleted.
+    /// </summary>
     private static RunPlan DeepTree(RunPlan plan, ref DeterministicRandom random)
     {
         plan = plan with { TreeFill = new NodeFill(random.Chance(0.7) ? 4 : 8) };

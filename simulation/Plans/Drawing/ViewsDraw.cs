@@ -2,7 +2,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws in which runs slow readers hold views, and in which of those the nodes soon revoke them.</summary>
+/// <summary>Selects the runs in which slow readers hold read views, and in which of those runs the nodes soon revoke the views.</summary>
 internal static class ViewsDraw
 {
     private const double Share = 0.75, SmallLimitShare = 0.4;

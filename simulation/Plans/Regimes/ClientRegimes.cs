@@ -3,7 +3,10 @@ using DEngine.Simulation.Plans.Drawing;
 
 namespace DEngine.Simulation.Plans.Regimes;
 
-/// <summary>Draws in which runs clients restart, and in which faults strike where a client restarts or gives up: about a fifth of all.</summary>
+/// <summary>
+/// Selects the runs in which clients restart, and those in which faults are injected when a client restarts or gives up. Together they are about a fifth of all
+/// runs.
+/// </summary>
 internal static class ClientRegimes
 {
     public static RunPlan Draw(RunPlan plan)
@@ -16,7 +19,7 @@ internal static class ClientRegimes
             if (random.Chance(0.7)) faults = faults.With(Moment.ClientRestarts, 0.4 * random.NextDouble());
         }
 
-        // Each strike makes more clients give up, so few of these moments are struck.
+        // Each such fault makes more clients give up, so the probability is kept low.
         if (random.Chance(0.1)) faults = faults.With(Moment.ClientGivesUp, 0.02 + (0.15 * random.NextDouble()));
         return plan with { Faults = faults };
     }

@@ -4,7 +4,10 @@ using DEngine.Simulation.Plans.Drawing;
 
 namespace DEngine.Simulation.Plans.Regimes;
 
-/// <summary>What is added to a plan whatever else it has. Nothing is ruled out here: the nemesis asks before each loss whether it can be survived.</summary>
+/// <summary>
+/// Fault profiles that are added to a plan regardless of what else it contains. No combination is excluded here, because the nemesis checks before each loss
+/// whether the cluster can survive it.
+/// </summary>
 internal static class CombinedRegimes
 {
     public static RunPlan Draw(RunPlan plan)
@@ -20,7 +23,9 @@ internal static class CombinedRegimes
         return random.Chance(0.3) ? plan with { Faults = plan.Faults.With(FaultKind.Damage, 2 + (plan.Faults.TotalWeight / 2)) } : plan;
     }
 
-    /// <summary>Segments of a few records are made, dropped and recycled all the time, and the power fails between any two operations.</summary>
+    /// <summary>
+    /// Uses segments that hold only a few records, so that they are created, dropped and recycled constantly. Power can fail between any two operations.
+    /// </summary>
     private static RunPlan SmallSegments(RunPlan plan, ref DeterministicRandom random) => plan with
     {
         Disk = plan.Disk with { SegmentBytes = 4096 },

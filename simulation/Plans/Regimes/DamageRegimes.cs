@@ -3,12 +3,13 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Simulation.Plans.Regimes;
 
-/// <summary>Regimes that are about damage to what was durable.</summary>
+/// <summary>Fault profiles that focus on the corruption of durable data.</summary>
 internal static class DamageRegimes
 {
     /// <summary>
-    /// Long logs, mostly without snapshots, leaders that are cut off with entries that no other node has, and damage just there, on several disks, found by a
-    /// start at once. Gaps are filled by peers, with a leader and without one, and not by a peer that has other entries there (Y5).
+    /// Sets up long logs, mostly without snapshots, and leaders that are isolated with entries that no other node has. Those entries are corrupted on several
+    /// disks, and an immediate restart finds the corruption. Peers then repair the gaps, with or without a leader, and a peer that has different entries there
+    /// must not do so (Y5).
     /// </summary>
     public static RunPlan LeaveGaps(RunPlan plan, long scale, ref DeterministicRandom random)
     {

@@ -4,12 +4,12 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Simulation.Plans.Regimes;
 
-/// <summary>Regimes about leadership: combinations that chance alone would hardly ever put together.</summary>
+/// <summary>Fault profiles that focus on leadership. They are combinations that random selection would almost never produce.</summary>
 internal static class LeadershipRegimes
 {
     /// <summary>
-    /// Leaders hardly outlive their election and logs are repaired one entry at a time, so that entries of several terms fight for the same index (paper,
-    /// figures 7 and 8). Drawn at random, all of it together is too rare to be met.
+    /// Makes leaders barely outlive their election, and repairs logs one entry at a time, so that entries of several terms compete for the same index (paper,
+    /// figures 7 and 8). Random selection would combine all of this too rarely.
     /// </summary>
     public static RunPlan ContestTerms(RunPlan plan, long scale, ref DeterministicRandom random) => (random.Chance(0.5) ? AmongFive(plan) : plan) with
     {
@@ -25,12 +25,12 @@ internal static class LeadershipRegimes
 
     private static FaultPlan MaybeSparing(FaultPlan faults, ref DeterministicRandom random) => random.Chance(0.4) ? faults.Sparing() : faults;
 
-    /// <summary>A minority may hold what another one cuts, and both may lead again.</summary>
+    /// <summary>Uses five nodes, so that one minority can hold entries that another minority truncates, and both can provide a leader again.</summary>
     private static RunPlan AmongFive(RunPlan plan) => plan.NodeCount == 5 ? plan : plan with { NodeCount = 5, Aftermath = new Aftermath[5] };
 
     /// <summary>
-    /// A leader is cut off again and again while clients on both sides go on: for as long as it does not notice, two nodes believe they lead, and one of them
-    /// has old values. Half of the time what is under way to it and from it is not lost but held back, and reaches it when the others have moved on.
+    /// Repeatedly isolates the leader while clients on both sides keep working. Until the old leader notices, two nodes believe that they lead, and one of them
+    /// has stale values. Half of the time, the messages to and from the old leader are held back instead of lost, and arrive after the others have moved on.
     /// </summary>
     public static RunPlan SplitLeaders(RunPlan plan, long scale, ref DeterministicRandom random) => plan with
     {
@@ -52,8 +52,8 @@ internal static class LeadershipRegimes
     };
 
     /// <summary>
-    /// An operator moves leadership all the time, and things go wrong just then. Every other time the network is so fast that another node leads, and has
-    /// answered clients, before the old leader is due to send anything.
+    /// Makes an operator transfer leadership constantly, and injects faults during the transfers. In half of these runs, the network is so fast that the new
+    /// leader has responded to clients before the old leader is scheduled to send anything.
     /// </summary>
     public static RunPlan MovingLeaders(RunPlan plan, ref DeterministicRandom random) => (random.Chance(0.5) ? plan : Fast(plan, ref random)) with
     {
@@ -66,9 +66,9 @@ internal static class LeadershipRegimes
     };
 
     /// <summary>
-    /// Leases at the edge of what the engine promises: as long as they may be, on clocks that are as wrong as they may be, with elections as soon as they may
-    /// come and a network fast enough for one to be over while the old leader still counts on its lease. Leaders are cut off from some or all, voters are
-    /// back from a crash within a heartbeat or two, leadership is moved, and messages of one kind come late or twice.
+    /// Tests leases at the limits of the engine's guarantee: the longest lease, the largest clock drift and the earliest elections, on a network fast enough
+    /// for an election to finish while the old leader still relies on its lease. Leaders are cut off from some or all nodes, crashed voters restart within a
+    /// heartbeat or two, leadership is transferred, and messages of one kind are delayed or duplicated.
     /// </summary>
     public static RunPlan LeasesAtTheEdge(RunPlan plan, ref DeterministicRandom random)
     {
@@ -81,7 +81,7 @@ internal static class LeadershipRegimes
             Aftermath = plan.NodeCount < 3 ? new Aftermath[3] : plan.Aftermath,
             Workload = plan.Workload.With(ClientFunction.Read, (int)random.Between(20, 400)) with
             {
-                // Few clients write: a candidate that missed an entry is no danger to a lease.
+                // Keep writes rare, because a candidate that has missed an entry is no threat to a lease.
                 ClientCount = (int)random.Between(2, 6),
                 KeyCount = 1,
                 LeaseReads = 0.9,

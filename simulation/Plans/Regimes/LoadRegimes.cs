@@ -3,12 +3,12 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Simulation.Plans.Regimes;
 
-/// <summary>Regimes that are about what nodes have to bear: crowds, lives that are short, and worlds in which everything comes at once.</summary>
+/// <summary>Fault profiles that stress the nodes with overload, short-lived processes, and timing in which everything happens simultaneously.</summary>
 internal static class LoadRegimes
 {
     /// <summary>
-    /// Many hasty clients, most of them at followers, with queues that hold next to nothing: what is handed to the leader is refused, doubled and overtaken by
-    /// its own answer, and clients hear of refusals that they must not believe.
+    /// Sets up many impatient clients, mostly at followers, and very small queues. Requests that are forwarded to the leader are rejected, duplicated and
+    /// overtaken by their own response, and clients receive rejections that they must not trust.
     /// </summary>
     public static RunPlan Crowd(RunPlan plan, long scale, ref DeterministicRandom random) => plan with
     {
@@ -36,8 +36,8 @@ internal static class LoadRegimes
     };
 
     /// <summary>
-    /// Processes that are back at once and end again soon, machines that lose power while they start, clients at followers all the time: what a former life
-    /// has left on the disk or under way on the network meets the next one.
+    /// Makes processes restart immediately and crash again soon, and machines lose power during startup, while clients keep using followers. Each incarnation
+    /// then encounters what the previous one left on the disk or in the network.
     /// </summary>
     public static RunPlan ShortLives(RunPlan plan, long scale, ref DeterministicRandom random) => plan with
     {
@@ -64,8 +64,8 @@ internal static class LoadRegimes
     };
 
     /// <summary>
-    /// Everything takes equally long everywhere, and all machines start at the same instant, as after a power cut: a protocol that relies on one node being a
-    /// little faster than the others never ends.
+    /// Makes all latencies equal and starts all machines at the same instant, as after a power outage. A protocol that relies on one node being slightly faster
+    /// than the others never terminates under these conditions.
     /// </summary>
     public static RunPlan Lockstep(RunPlan plan, long scale, ref DeterministicRandom random)
     {

@@ -3,10 +3,10 @@ using DEngine.Simulation.Plans.Drawing;
 
 namespace DEngine.Simulation.Plans.Regimes;
 
-/// <summary>Regimes in which an operator does not wait for a node that is away (Y6, Y7).</summary>
+/// <summary>Fault profiles in which an operator does not wait for a node that is down (Y6, Y7).</summary>
 internal static class LossRegimes
 {
-    /// <summary>Of the runs with three nodes or more that acknowledge before they sync.</summary>
+    /// <summary>The fraction of the memory-first runs with three or more nodes that use this fault profile.</summary>
     private const double Share = 0.3;
 
     public static RunPlan Draw(RunPlan plan)

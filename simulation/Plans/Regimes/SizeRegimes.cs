@@ -2,7 +2,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Regimes;
 
-/// <summary>Runs that reach thresholds: many keys, many entries, long values, or thresholds that are small.</summary>
+/// <summary>Fault profiles that reach thresholds, by using many keys, many entries, long values or small thresholds.</summary>
 internal static class SizeRegimes
 {
     public static RunPlan Draw(RunPlan plan, ref DeterministicRandom random)
@@ -24,7 +24,7 @@ internal static class SizeRegimes
         Node = plan.Node with { Snapshots = plan.Node.Snapshots with { ReserveBytes = bytes } },
     };
 
-    /// <summary>The tree of the store grows and shrinks, and a node that was away is more than a thousand entries behind.</summary>
+    /// <summary>Uses so many keys that the store's tree grows and shrinks, and a node that was down falls more than a thousand entries behind.</summary>
     private static RunPlan ManyKeys(RunPlan plan, ref DeterministicRandom random) => plan with
     {
         Workload = plan.Workload with
@@ -54,7 +54,7 @@ internal static class SizeRegimes
         },
     };
 
-    /// <summary>Links and disks that get through so much.</summary>
+    /// <summary>Makes links and disks fast enough for a large amount of data.</summary>
     private static RunPlan Quick(RunPlan plan) => plan with
     {
         Network = plan.Network with { DelayMin = TimeSpan.FromMicroseconds(50), DelayMax = TimeSpan.FromMilliseconds(1), BytesPerSecond = 0, Loss = 0 },

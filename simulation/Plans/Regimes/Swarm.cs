@@ -7,7 +7,9 @@ using DEngine.Simulation.Plans.Drawing;
 
 namespace DEngine.Simulation.Plans.Regimes;
 
-/// <summary>Draws plans. Eighteen out of twenty are of a regime: a combination that chance alone would hardly ever put together.</summary>
+/// <summary>
+/// Generates run plans. Eighteen out of twenty follow a fault profile, which is a combination that random selection would almost never produce.
+/// </summary>
 internal static class Swarm
 {
     public static RunPlan Draw(ulong seed, Profile profile)
@@ -29,7 +31,7 @@ internal static class Swarm
         plan = plan with { Node = plan.Node with { Snapshots = SnapshotDraw.Draw(seed, plan.Node.Raft.ElectionTimeoutMin) } };
         RunPlan ofRegime = EchoDraw.Draw(OvertakingDraw.Draw(nodes > 1 ? OfRegime(plan, scale, ref random) : plan, scale));
 
-        // Several features need processes that end.
+        // Several of a profile's features require processes to be terminated.
         plan = ofRegime.Faults.SparesProcesses && !profile.IsNone ? OvertakingDraw.Draw(plan, scale) : ofRegime;
         plan = PartsDraw.Draw(RotDraw.Draw(MembershipDraw.Draw(WrongEffectDraw.Draw(PersistenceDraw.Draw(ScrubDraw.Draw(plan), scale)))));
         plan = PreferenceDraw.Draw(LostVolumeDraw.Draw(plan));
@@ -123,6 +125,9 @@ internal static class Swarm
         return left;
     }
 
-    /// <summary>One to 64; a quarter of the time up to four, so that passes end before all is applied.</summary>
+    /// <summary>
+    /// Maps a number from 1 to 64 to the same range, skewed toward small values. About a quarter of the results are at most 4, so that passes end before
+    /// everything is applied.
+    /// </summary>
     private static int MoreOftenFew(int number) => 1 + (number * number / 65);
 }
