@@ -5,12 +5,15 @@ using DEngine.Simulation.Scenarios;
 
 namespace DEngine.Simulation.Reporting;
 
-/// <summary>What follows the verdict of a seed that has failed: the features of its plan, its last events, a crash's stack, and how to shrink it.</summary>
+/// <summary>
+/// Writes the details that follow the result line of a failed seed: its plan's features, its last events, the stack trace of a crash, and the command to shrink
+/// it.
+/// </summary>
 internal static class FailureReport
 {
     private const int EventsShown = 30, EventLengthMax = 160;
 
-    /// <summary>Runs the plan again to see its events, so that a run which passes pays nothing for them.</summary>
+    /// <summary>Writes the report. It reruns the plan to capture the events, so that passing runs do not pay for recording them.</summary>
     public static void Write(TextWriter output, RunPlan plan, RunResult failure)
     {
         output.WriteLine($"  features: {string.Join(", ", FeaturesOf(plan))}");

@@ -4,7 +4,7 @@ using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Reporting;
 
-/// <summary>Every frame that was sent: what it carried and which row sent it. What became of it is in the rows.</summary>
+/// <summary>Records every frame that was sent, with its content and the row that sent it. The rows record what happened to the frame.</summary>
 internal sealed class FrameTrack
 {
     private readonly MessageDecoder _decoder = new();
@@ -26,14 +26,14 @@ internal sealed class FrameTrack
     /// <summary>The row that sent each frame.</summary>
     public IReadOnlyList<int> Rows => _rows;
 
-    /// <summary>What each frame says, by its place in <see cref="DifferentTexts"/>.</summary>
+    /// <summary>The description of each frame, as an index into <see cref="DifferentTexts"/>.</summary>
     public IReadOnlyList<int> Texts => _texts;
 
     public IReadOnlyList<string> DifferentTexts => _textNumbers.Keys;
 
     public void Add(in SentFrame frame, ReadOnlySpan<byte> bytes)
     {
-        // A machine at fault writes what its receiver cannot read.
+        // A faulty node may send a frame that its receiver cannot decode.
         var text = new FrameText("cannot be read");
         _decoder.DecodePeerMessage(bytes, ref text);
         _textNumbers.TryAdd(text.Text, _textNumbers.Count);
@@ -43,7 +43,7 @@ internal sealed class FrameTrack
         _bytes.Add(bytes.Length);
     }
 
-    /// <summary>Everything that was sent since the last call was sent by this row.</summary>
+    /// <summary>Attributes all frames that were sent since the last call to the given row.</summary>
     public void SetRow(int row)
     {
         while (_rows.Count < _frames.Count) _rows.Add(row);

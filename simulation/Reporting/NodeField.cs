@@ -1,6 +1,8 @@
 namespace DEngine.Simulation.Reporting;
 
-/// <summary>What is noted of a node. The page knows these by number. Instants are true time in ticks; 0: none, -1: for good.</summary>
+/// <summary>
+/// The recorded fields of a node. The HTML page refers to them by number. Times are true time in ticks, where 0 means none and -1 means forever.
+/// </summary>
 internal enum NodeField
 {
     /// <summary>See <see cref="NodeFlags"/>.</summary>
@@ -15,7 +17,7 @@ internal enum NodeField
     LastIndex,
     DurableIndex,
 
-    /// <summary>When the lease ends, if the node answers reads by it.</summary>
+    /// <summary>The time at which the lease expires, if the node is serving lease reads.</summary>
     LeaseUntil,
 
     PausedUntil,
@@ -24,16 +26,19 @@ internal enum NodeField
     PendingReads,
     TransferTarget,
 
-    /// <summary>Parts of a billion by which the clock is faster than true time since <see cref="ClockSince"/>; minus a billion while it stands.</summary>
+    /// <summary>
+    /// How much faster than true time the clock has run since <see cref="ClockSince"/>, in parts per billion. It is minus one billion while the clock is
+    /// stopped.
+    /// </summary>
     ClockRate,
 
     ClockSince,
 
-    /// <summary>Clock less true time at <see cref="ClockSince"/>, in ticks.</summary>
+    /// <summary>The clock's reading minus true time at <see cref="ClockSince"/>, in ticks.</summary>
     ClockOffset,
 }
 
-/// <summary>Yes or no of a node.</summary>
+/// <summary>The Boolean properties of a node.</summary>
 [Flags]
 internal enum NodeFlags
 {
@@ -43,6 +48,6 @@ internal enum NodeFlags
     DiskIsFull = 4,
     DiskHasRotted = 8,
 
-    /// <summary>It has found damage in its log and does not start any more.</summary>
+    /// <summary>The node has found corruption in its log, and no longer starts.</summary>
     IsBroken = 16,
 }

@@ -6,7 +6,7 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Reporting;
 
-/// <summary>What one node was like after each event, as changes.</summary>
+/// <summary>Records one node's state after each event, as a sequence of changes.</summary>
 internal sealed class NodeTrack
 {
     private static readonly int FieldCount = Enum.GetValues<NodeField>().Length;
@@ -16,18 +16,18 @@ internal sealed class NodeTrack
 
     public LogTrack Log { get; } = new();
 
-    /// <summary>The rows after which something was different.</summary>
+    /// <summary>The rows after which the node's state had changed.</summary>
     public List<int> Rows { get; } = [];
 
-    /// <summary>For each of <see cref="Rows"/>: a bit for each field that is different, then the new value of each.</summary>
+    /// <summary>For each of the <see cref="Rows"/>, a mask with a bit for each changed field, followed by the new values of those fields.</summary>
     public List<long> Changes { get; } = [];
 
-    /// <summary>The node that was looked at last; null: none yet.</summary>
+    /// <summary>The node that was last inspected, or null if none has been inspected yet.</summary>
     public SimulatedNode? Node { get; private set; }
 
     public long ValueOf(NodeField field) => _last[(int)field];
 
-    /// <summary>Looks at the node and notes what is different since the last time.</summary>
+    /// <summary>Inspects the node, and records what has changed since the last call.</summary>
     public void Look(int row, TimeSpan now, SimulatedNode node)
     {
         Node = node;

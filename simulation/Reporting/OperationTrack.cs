@@ -5,7 +5,7 @@ using DEngine.Simulation.Workload;
 
 namespace DEngine.Simulation.Reporting;
 
-/// <summary>What clients have begun, and how it ended.</summary>
+/// <summary>Records the operations that clients started, and how each one ended.</summary>
 internal sealed class OperationTrack
 {
     private readonly List<TrackedOperation> _operations = [];
@@ -13,7 +13,9 @@ internal sealed class OperationTrack
 
     public IReadOnlyList<TrackedOperation> Operations => _operations;
 
-    /// <summary>In the history from here on down: callers' threads at the nodes. Their reads are steps.</summary>
+    /// <summary>
+    /// Process numbers in the history that are at or below this value belong to callers' threads on the nodes. Their reads are recorded as steps.
+    /// </summary>
     public const int OfThreads = -1;
 
     public int Begin(int row, OperationStep step)
@@ -31,7 +33,7 @@ internal sealed class OperationTrack
         return operation;
     }
 
-    /// <summary>Adds what the history alone knows: the values that were read and expected.</summary>
+    /// <summary>Adds the information that only the history has: the values that were read and expected.</summary>
     public void Complete(HistoryRecorder history)
     {
         var next = new Dictionary<long, int>();
@@ -47,7 +49,7 @@ internal sealed class OperationTrack
         }
     }
 
-    /// <summary>Which operation the history means; -1: none.</summary>
+    /// <summary>Returns the index of the tracked operation that corresponds to a history operation, or -1 if there is none.</summary>
     public int Find(Operation wanted) =>
         _operations.FindIndex(operation => operation.Step.Client == wanted.Process && operation.InvokedAtNanoseconds == wanted.InvokedAtNanoseconds);
 }
@@ -59,10 +61,10 @@ internal sealed class TrackedOperation(OperationStep step, int beginRow)
 
     public int BeginRow { get; } = beginRow;
 
-    /// <summary>Whether the history knows of it; the others are judged at once, by other books.</summary>
+    /// <summary>Whether the operation is recorded in the history. Other operations are checked immediately by other checkers.</summary>
     public bool IsInHistory { get; } = ClientOperation.JudgeOf(step) == Judge.History;
 
-    /// <summary>-1: it was never over.</summary>
+    /// <summary>The row at which the operation ended, or -1 if it never ended.</summary>
     public int EndRow { get; set; } = -1;
 
     public string Outcome { get; set; } = "";

@@ -9,20 +9,22 @@ using DEngine.Simulation.Scenarios.Language;
 namespace DEngine.Simulation.Reporting;
 
 /// <summary>
-/// A run as one HTML page: what every node was like after every event, every message, what was done from outside, what clients saw. The page needs no
-/// server and no network.
+/// Writes a run as one HTML page. The page shows every node's state after every event, every message, every external step, and what the clients saw. It needs
+/// no server and no network.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Report
 {
-    /// <summary>Runs a plan, the swarm deciding what goes wrong, and writes its page.</summary>
+    /// <summary>Runs a plan with randomly generated faults, and writes its page.</summary>
     public static RunResult Write(RunPlan plan, TextWriter page) => Write(plan, null, page);
 
-    /// <summary>Carries out a scenario and writes its page.</summary>
-    /// <param name="name">What it is called in messages: the file's name.</param>
+    /// <summary>Runs a scenario and writes its page.</summary>
+    /// <param name="name">The scenario's name in messages, normally its file name.</param>
     /// <param name="text">The scenario.</param>
-    /// <param name="page">Where the page goes.</param>
-    /// <exception cref="FormatException">The text is not a scenario, or needs an application's state machine; the message names file and line.</exception>
+    /// <param name="page">The writer that receives the page.</param>
+    /// <exception cref="FormatException">
+    /// The text is not a valid scenario, or needs an application's state machine. The message names the file and the line.
+    /// </exception>
     public static ScenarioResult Write(string name, string text, TextWriter page)
     {
         Scenario scenario;
@@ -63,7 +65,7 @@ public static class Report
         ReportPage.Write(page, head, ReportData.Write(recorder, head));
     }
 
-    /// <summary>The operation that finds no place in the order of things; -1: there is none.</summary>
+    /// <summary>Returns the index of the operation that cannot be linearized, or -1 if there is none.</summary>
     private static int FindCulprit(RunRecorder recorder, HistoryRecorder history)
     {
         LinearizabilityResult judged = LinearizabilityChecker.Check(history.ToHistory(), LinearizabilityModel.KeyValue);
@@ -71,9 +73,9 @@ public static class Report
     }
 }
 
-/// <summary>What a report is of.</summary>
+/// <summary>Identifies the run that a report describes, and its outcome.</summary>
 /// <param name="Name">The seed or the scenario.</param>
 /// <param name="Result">How the run ended.</param>
-/// <param name="Problem">What a scenario expected in vain; empty: nothing.</param>
-/// <param name="Culprit">The operation that cannot be explained; -1: none.</param>
+/// <param name="Problem">The scenario's unmet expectation, or an empty string if there is none.</param>
+/// <param name="Culprit">The index of the operation that cannot be linearized, or -1 if there is none.</param>
 internal sealed record ReportHead(string Name, RunResult Result, string Problem, int Culprit);

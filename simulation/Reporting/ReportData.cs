@@ -12,8 +12,8 @@ using DEngine.Simulation.World;
 namespace DEngine.Simulation.Reporting;
 
 /// <summary>
-/// What the page shows, as JSON: columns of numbers, times and rows as differences, so that 50,000 events take a few megabytes. Can stand inside a script
-/// element: the encoder escapes every angle bracket.
+/// Writes the page's data as JSON. It uses columns of numbers, with delta-encoded times and rows, so that 50,000 events take a few megabytes. The output is
+/// safe inside a script element, because the encoder escapes every angle bracket.
 /// </summary>
 internal static class ReportData
 {
@@ -109,7 +109,7 @@ internal static class ReportData
         json.WriteEndObject();
     }
 
-    /// <summary>As <see cref="FateKind"/>, and one more for what a cut has lost.</summary>
+    /// <summary>Returns the frame's <see cref="FateKind"/> as a number, with one additional value for a frame that was lost on a cut link.</summary>
     private static long FateOf(SentFrame frame) => frame.WasCut ? (long)FateKind.Corrupted + 1 : (long)frame.Fate.Kind;
 
     private static void WriteSteps(Utf8JsonWriter json, IReadOnlyList<TrackedStep> steps)

@@ -3,12 +3,12 @@ using System.Text.Encodings.Web;
 
 namespace DEngine.Simulation.Reporting;
 
-/// <summary>Puts the page together from its sources, which are resources of the assembly, and the data.</summary>
+/// <summary>Assembles the page from its data and its source files, which are embedded resources of the assembly.</summary>
 internal static class ReportPage
 {
     private const string Prefix = "DEngine.Simulation.Reporting.Page.";
 
-    /// <summary>In the order in which they build on each other.</summary>
+    /// <summary>The page's scripts, in dependency order.</summary>
     private static readonly string[] Scripts =
         ["errors.js", "data.js", "words.js", "look.js", "view.js", "lanes.js", "arrows.js", "timeline.js", "overview.js", "panel.js", "filters.js", "controls.js", "check.js"];
 

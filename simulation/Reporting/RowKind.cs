@@ -1,12 +1,12 @@
 namespace DEngine.Simulation.Reporting;
 
-/// <summary>What a row of the report tells. The page knows these by number.</summary>
+/// <summary>The kind of event that a row of the report describes. The HTML page refers to these values by number.</summary>
 internal enum RowKind : byte
 {
     /// <summary>A frame has arrived at a node.</summary>
     Arrived,
 
-    /// <summary>A damaged frame has arrived at a node, and was refused.</summary>
+    /// <summary>A corrupted frame has arrived at a node, and was rejected.</summary>
     Damaged,
 
     /// <summary>A frame got lost.</summary>
@@ -27,10 +27,10 @@ internal enum RowKind : byte
     /// <summary>A node's process starts.</summary>
     Start,
 
-    /// <summary>A node's clock runs at its usual rate again, or its disk has room again.</summary>
+    /// <summary>A node's clock runs at its usual rate again, or its disk has free space again.</summary>
     Mended,
 
-    /// <summary>Something was done from outside.</summary>
+    /// <summary>An external step, such as a fault, was performed.</summary>
     Step,
 
     /// <summary>A client has begun an operation.</summary>
@@ -42,16 +42,16 @@ internal enum RowKind : byte
     /// <summary>The safety phase is over.</summary>
     Settled,
 
-    /// <summary>The run is over and has been judged.</summary>
+    /// <summary>The run has ended and has been checked.</summary>
     Verdict,
 
-    /// <summary>A step with a node's snapshots is done, or the node hears of what has come of one.</summary>
+    /// <summary>A step of a node's snapshot work has finished, or the node receives the result of such a step.</summary>
     Snapshot,
 }
 
 /// <summary>One event of a run.</summary>
-/// <param name="At">True time.</param>
+/// <param name="At">The true time of the event.</param>
 /// <param name="Kind">What happened.</param>
-/// <param name="Node">To which node, by position; -1: none.</param>
-/// <param name="Subject">Which frame, step or operation, counted from 0; -1: none.</param>
+/// <param name="Node">The position of the affected node, or -1 if there is none.</param>
+/// <param name="Subject">The zero-based index of the frame, step or operation, or -1 if there is none.</param>
 internal readonly record struct Row(TimeSpan At, RowKind Kind, int Node, int Subject);

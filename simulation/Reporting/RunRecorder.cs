@@ -5,7 +5,9 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Reporting;
 
-/// <summary>Watches a run and keeps what its report shows: every event as a row, every frame, and how each node changed. Changes nothing.</summary>
+/// <summary>
+/// Observes a run without affecting it, and records the data for its report: a row for every event, every frame, and the changes of each node.
+/// </summary>
 internal sealed class RunRecorder : IWorldWatcher
 {
     private readonly List<Row> _rows = [];
@@ -34,7 +36,7 @@ internal sealed class RunRecorder : IWorldWatcher
 
     public void OnStep(TimeSpan now, Step step)
     {
-        // What a client does is told when it really begins.
+        // A client operation is recorded when it actually begins.
         if (step is OperationStep) return;
         _steps.Add(new TrackedStep(_rows.Count, step));
         Add(now, RowKind.Step, step is NodeStep ? step.Subject : -1, _steps.Count - 1);
@@ -51,7 +53,7 @@ internal sealed class RunRecorder : IWorldWatcher
         switch (happened)
         {
             case EventKind.Fault:
-                // Belongs to the step, or to the end of the safety phase, that was told just before.
+                // This event belongs to the row that was just added for a step, or for the end of the safety phase.
                 break;
             case EventKind.DeliverDamaged:
                 _rows[^1] = _rows[^1] with { Kind = RowKind.Damaged };
@@ -73,7 +75,7 @@ internal sealed class RunRecorder : IWorldWatcher
 
     public void OnSettled(TimeSpan now) => Add(now, RowKind.Settled, -1, -1);
 
-    /// <summary>The run is over. A violation has cut its last event short: what the nodes are like now belongs to the verdict.</summary>
+    /// <summary>Records the end of the run. A violation interrupts the last event, so the nodes' current states are attributed to the result row.</summary>
     public void Finish(TimeSpan now)
     {
         if (_arriving >= 0) Add(now, RowKind.Arrived, Frames.Frames[_arriving].Name.To, _arriving);
@@ -102,5 +104,5 @@ internal sealed class RunRecorder : IWorldWatcher
     };
 }
 
-/// <summary>Something that was done from outside, and its row.</summary>
+/// <summary>An external step, and its row.</summary>
 internal sealed record TrackedStep(int Row, Step Step);
