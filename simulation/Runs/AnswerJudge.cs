@@ -8,18 +8,21 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Runs;
 
-/// <summary>An order that is fulfilled already, or cannot be, gets the one answer that says so, and changes nothing. Under faults it may just wait.</summary>
+/// <summary>
+/// Checks that an admin request that is already satisfied, or cannot be satisfied, gets exactly the response that says so, and changes nothing. Under faults
+/// such a request may simply wait, so the check needs a healthy cluster.
+/// </summary>
 internal static class AnswerJudge
 {
     private const int OrdersMax = 16;
 
     private static readonly NodeId Stranger = new(99);
 
-    /// <param name="world">At peace, with addresses.</param>
-    /// <param name="leader">Its leader.</param>
-    /// <param name="follower">A sound voter, which is given the orders.</param>
-    /// <param name="patience">For each order.</param>
-    /// <returns>Which order is answered wrongly; null: none is.</returns>
+    /// <param name="world">A cluster whose faults have ended, and whose nodes have addresses.</param>
+    /// <param name="leader">The cluster's leader.</param>
+    /// <param name="follower">A healthy voter, which receives the admin requests.</param>
+    /// <param name="patience">The timeout for each admin request.</param>
+    /// <returns>A description of the request that got a wrong response, or null if all responses were correct.</returns>
     public static string? FindWrong(SimulatedWorld world, SimulatedNode leader, SimulatedNode follower, TimeSpan patience)
     {
         Membership before = world.Members;
@@ -29,7 +32,7 @@ internal static class AnswerJudge
             PendingOrder pending = follower.SubmitOrder(order, patience);
             world.RunUntil(world.Queue.Now + (patience * 2), () => pending.Result is not null);
 
-            // Slow disks or links may end a term at peace: the answers are those of another leader then.
+            // Slow disks or links can end a term even without faults. The responses then come from a different leader.
             if (world.HighestTerm() != term) return world.Excuses.ExcusesElections(world.HighestTerm() - term) ? null : $"{order} has ended term {term}";
             if (pending.Result?.Answer.Status != expected) return $"{order} is answered {pending.Result?.Answer.Status} and not {expected}";
             if (!world.Members.Voters.SequenceEqual(before.Voters)) return $"{order} has changed the voters";
@@ -38,12 +41,14 @@ internal static class AnswerJudge
         return FindUnlimited(world, follower, MemberOrder.Change([follower.Id], []), patience);
     }
 
-    /// <summary>A node carries so many orders at once, and refuses the next.</summary>
+    /// <summary>
+    /// Checks that a node accepts only a limited number of concurrent admin requests, and rejects the next one. Returns a description of the failure, or null.
+    /// </summary>
     private static string? FindUnlimited(SimulatedWorld world, SimulatedNode node, MemberOrder order, TimeSpan patience)
     {
         PendingOrder[] given = [.. Enumerable.Range(0, OrdersMax + 1).Select(_ => node.SubmitOrder(order, patience))];
 
-        // The node's own order to join may take one place.
+        // The node's own join request may occupy one slot.
         if (given[^3].Result is not null || given[^1].Result != new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false))
             return $"{node.Id} does not carry {OrdersMax} orders and no more";
         bool isOver = world.RunUntil(world.Queue.Now + (patience * 2), () => given.All(pending => pending.Result is not null));

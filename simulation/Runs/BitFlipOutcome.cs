@@ -2,22 +2,24 @@ using System.ComponentModel;
 
 namespace DEngine.Simulation.Runs;
 
-/// <summary>What becomes of a bit that has turned over.</summary>
+/// <summary>The outcome of a bit flip.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum BitFlipOutcome
 {
-    /// <summary>Nothing was there: the node was down, or its disk empty.</summary>
+    /// <summary>No bit was flipped, because the node was down or its disk was empty.</summary>
     None,
 
-    /// <summary>A start has nothing to say of it: preallocated space, an older snapshot, the copy of term and vote that each start writes anew.</summary>
+    /// <summary>
+    /// Startup reports nothing about the bit. It is in preallocated space, an older snapshot, or the copy of the term and vote that each startup rewrites.
+    /// </summary>
     Harmless,
 
-    /// <summary>A start, or the scrub, puts it right from what the node has itself: a checksum, or a second copy.</summary>
+    /// <summary>Startup or the scrubber repairs the bit from the node's own data, by using a checksum or a second copy.</summary>
     PutRight,
 
-    /// <summary>What it is in is given up and comes back from the other nodes.</summary>
+    /// <summary>The data that contains the bit is discarded, and is fetched again from the other nodes.</summary>
     FetchedBack,
 
-    /// <summary>The node does not start, and says why.</summary>
+    /// <summary>The node fails to start, and reports why.</summary>
     Refused,
 }

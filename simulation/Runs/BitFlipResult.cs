@@ -2,9 +2,9 @@ using System.ComponentModel;
 
 namespace DEngine.Simulation.Runs;
 
-/// <summary>One run with one bit that has turned over.</summary>
-/// <param name="Run">How all checkers have judged it.</param>
-/// <param name="Outcome">What a start right afterwards would have made of it.</param>
-/// <param name="File">Which file it was in.</param>
+/// <summary>The result of a run with one flipped bit.</summary>
+/// <param name="Run">The result of all the checkers.</param>
+/// <param name="Outcome">What a startup immediately after the flip would have done about the bit.</param>
+/// <param name="File">The file that contained the bit.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BitFlipResult(RunResult Run, BitFlipOutcome Outcome, string File);

@@ -10,8 +10,8 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Runs;
 
 /// <summary>
-/// Runs in which one bit turns over, anywhere in the directory of one node of three, in the middle of load and crashes. Wherever it is, no client gets a wrong
-/// answer, nothing acknowledged is lost, and in the end it is gone from the disk, or the node has refused to start.
+/// Runs in which one bit flips anywhere in the data directory of one of three nodes, under load and crashes. Wherever the bit is, no client may get a wrong
+/// response, and nothing acknowledged may be lost. At the end, either the corruption is gone from the disk or the node has failed to start.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class BitFlipRun
@@ -35,7 +35,7 @@ public static class BitFlipRun
             file = FlipBit(node, ref random);
             if (file.Length > 0) outcome = WhatBecomesOf(node);
 
-            // It is met by a start at once, by the scrub, or by a start in the end; the others come and go meanwhile.
+            // The bit is found by an immediate restart, by the scrubber, or by the restart at the end. Meanwhile, the other nodes crash and restart.
             if (random.Chance(0.5)) Crash(node, ref random);
             for (long crashes = random.Next(3); crashes > 0; crashes--)
             {
@@ -54,17 +54,17 @@ public static class BitFlipRun
 
         void Crash(SimulatedNode node, ref DeterministicRandom random)
         {
-            // With memory-first persistence a loss of power loses more than the bit; processes end there, and machines do not.
+            // With memory-first persistence, a power loss would lose more than the bit, so only processes crash in those runs.
             bool isPowerLoss = plan.Disk.Flush is null && random.Chance(0.5);
             world.Perform(new CrashStep(node.Position, isPowerLoss ? Unsynced.Shuffled : Unsynced.Stays, TimeSpan.FromMilliseconds(random.Between(1, 100))));
         }
     }
 
     /// <summary>
-    /// Turns a bit over. In every other run in a file that is as likely as the others, however small it is; in every other run where something other than
-    /// zeros is written.
+    /// Flips one bit. Half of the runs first choose a file uniformly, regardless of its size. Independently, half of the runs flip only a bit in a nonzero
+    /// byte.
     /// </summary>
-    /// <returns>In which file; empty: there is none.</returns>
+    /// <returns>The name of the file, or an empty string if there was no bit to flip.</returns>
     private static string FlipBit(SimulatedNode node, ref DeterministicRandom random)
     {
         string[] names = [.. node.Disk.Shown().Order(StringComparer.Ordinal)];

@@ -6,14 +6,15 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Runs;
 
 /// <summary>
-/// Digests are compared whether anything is wrong or not (S2): in a cluster at peace every member that hears the leader gets to know that a majority has its
-/// digest at all that it has applied. A comparison that is left out would else be seen only where a state goes wrong just then.
+/// Checks that digests are compared even when nothing is wrong (S2). In a cluster without faults, every member that receives the leader's messages must learn
+/// that a majority shares its digest for everything that it has applied. Without this check, a skipped comparison would be noticed only if a state diverged at
+/// just that time.
 /// </summary>
 internal static class ComparisonJudge
 {
-    /// <param name="world">A cluster at peace.</param>
-    /// <param name="bound">How much longer it may take; none of it passes when it has been done.</param>
-    /// <returns>A node whose state has not been compared; empty: that of every node has.</returns>
+    /// <param name="world">A cluster whose faults have ended.</param>
+    /// <param name="bound">The maximum additional time to wait. No time passes if the comparison is already complete.</param>
+    /// <returns>A description of a node whose state has not been compared, or an empty string if every node's state has been.</returns>
     public static string FindUncompared(SimulatedWorld world, TimeSpan bound)
     {
         if (IsCompared(world) || world.RunUntil(world.Queue.Now + bound, () => IsCompared(world))) return "";
@@ -25,12 +26,12 @@ internal static class ComparisonJudge
 
     private static Node? FirstUncompared(SimulatedWorld world)
     {
-        // A node that is alone has no other to compare with.
+        // A single node has no peer to compare with.
         int leader = world.LeaderOr(-1);
         if (leader < 0 || world.Nodes[leader].Node!.Raft.Peers.IsEmpty || !world.CanCompareDigests) return null;
         foreach (SimulatedNode node in world.Nodes)
         {
-            // The majority needs the digest of a follower that applies nothing.
+            // Skip the check if the majority may need the digest of a follower that applies nothing.
             if (world.TakesPart(node) && world.Excuses.DeadEnds.IsRepairPutOff(node)) return null;
         }
 

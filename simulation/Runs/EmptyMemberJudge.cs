@@ -6,10 +6,12 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Runs;
 
-/// <summary>Once the faults are over, and where the setting is on, each empty member gets its place back although no operator does anything (Z15).</summary>
+/// <summary>
+/// Checks that, after the faults end and if automatic replacement is enabled, each empty member regains its place without any operator action (Z15).
+/// </summary>
 internal static class EmptyMemberJudge
 {
-    /// <returns>That a member stays empty or without its vote; empty: none does.</returns>
+    /// <returns>A failure message if a member stays empty or without its vote, or an empty string otherwise.</returns>
     public static string FindUnreplaced(SimulatedWorld world, RunPlan plan, TimeSpan patience)
     {
         if (!plan.ReplacesEmpty) return "";
@@ -26,7 +28,7 @@ internal static class EmptyMemberJudge
         if (world.Network.IsCut(leader, node.Position) || world.Network.IsCut(node.Position, leader)) return false;
         if (world.TakesPart(node)) return member.IsReplacing;
 
-        // The witnesses would be a majority in between: an operator has to change the other members first.
+        // If witnesses would be a majority during the replacement, an operator has to change the other members first.
         Member[] others = [.. members.Members.ToArray().Where(other => other.IsVoter && other.Id != node.Id)];
         bool mayLeave = 2 * others.Count(other => other.IsWitness) <= others.Length;
         return raft.History.IsNone && members.Level >= FeatureLevel.Fifth && mayLeave && (members.Replacing.IsNone || member.IsReplacing);

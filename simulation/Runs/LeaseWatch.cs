@@ -5,10 +5,12 @@ using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Runs;
 
-/// <summary>Looks on at peace for how much of the time callers' threads are served by the leader's lease.</summary>
+/// <summary>Measures, after the faults have ended, for what fraction of the time the leader's lease serves reads from callers' threads.</summary>
 internal sealed class LeaseWatch(SimulatedWorld world, RunPlan plan)
 {
-    /// <summary>Of the time, where beats and answers are quick enough for leases that follow one another without a gap.</summary>
+    /// <summary>
+    /// The minimum fraction of the time that the lease must be held, if heartbeats and their responses are fast enough to renew it without gaps.
+    /// </summary>
     private const double ShareMin = 0.95;
 
     private readonly TimeSpan _begin = world.Queue.Now;
@@ -16,7 +18,7 @@ internal sealed class LeaseWatch(SimulatedWorld world, RunPlan plan)
     private TimeSpan _last = world.Queue.Now;
     private TimeSpan _held;
 
-    /// <summary>An event has happened; never the last one.</summary>
+    /// <summary>Samples the lease after an event. Always returns false, so that it never ends the run.</summary>
     public bool Look()
     {
         TimeSpan now = world.Queue.Now;
@@ -26,18 +28,21 @@ internal sealed class LeaseWatch(SimulatedWorld world, RunPlan plan)
         return false;
     }
 
-    /// <summary>Why the leader should have served more of the time; empty: it has, or need not.</summary>
+    /// <summary>Returns a failure message if the leader should have held its lease for more of the time, or an empty string otherwise.</summary>
     public string FindLack()
     {
         int leader = world.LeaderOr(-1);
 
-        // Where disks may hang for a while, a leader hands over even in peace.
+        // If disks can stall, a leader may transfer leadership even without faults.
         if (leader < 0 || world.HighestTerm() != _term || !MayExpect(world.Nodes[leader].Node!.Raft)) return "";
         TimeSpan time = _last - _begin;
         return _held >= time * ShareMin ? "" : $"LIVE {world.Nodes[leader].Id} has held a lease for {_held.TotalSeconds:F3} s of {time.TotalSeconds:F3} s of peace";
     }
 
-    /// <summary>A leader that has tried in vain to hand over has no lease for the rest of its term (R4).</summary>
+    /// <summary>
+    /// Returns whether the leader can be expected to hold its lease continuously. A leader whose leadership transfer failed has no lease for the rest of its
+    /// term (R4).
+    /// </summary>
     private bool MayExpect(RaftNode leader)
     {
         return RoundTiming.RenewalGapMax(plan) < plan.Node.Raft.LeaseDuration && RoundTiming.RemembersUntilConfirmed(plan)

@@ -13,8 +13,8 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Runs;
 
 /// <summary>
-/// Nothing piles up: in a cluster at peace no whole node keeps more in memory and on disk than its options allow, nor leaves unsynced what was to be synced
-/// long ago. A run is too short for a disk to fill up by what is never removed; so it is looked for.
+/// Checks for leaks. After the faults have ended, no healthy node may keep more in memory or on disk than its options allow, or leave data unsynced long after
+/// it should have been synced. A run is too short for leaked data to fill a disk, so this class looks for it explicitly.
 /// </summary>
 internal static class LeftoverJudge
 {
@@ -31,7 +31,7 @@ internal static class LeftoverJudge
         return FindLeftovers(world, plan);
     }
 
-    /// <returns>What is kept that should be gone; empty: nothing.</returns>
+    /// <returns>A description of what should have been removed, or an empty string if there is nothing.</returns>
     public static string FindLeftovers(SimulatedWorld world, RunPlan plan)
     {
         foreach (SimulatedNode node in world.Nodes)
@@ -48,7 +48,7 @@ internal static class LeftoverJudge
         return "";
     }
 
-    /// <summary>Whether a node has to write another snapshot, or to drop what one covers: that takes time.</summary>
+    /// <summary>Returns whether some node still has to write a snapshot, or to drop the entries that a snapshot covers. Both take time.</summary>
     public static bool IsSnapshotDue(SimulatedWorld world, RunPlan plan)
     {
         foreach (SimulatedNode node in world.Nodes)
@@ -69,14 +69,22 @@ internal static class LeftoverJudge
         return false;
     }
 
-    /// <summary>An offer stays for a while after its last request, and a peer's state until the next snapshot.</summary>
+    /// <summary>
+    /// Returns the number of state images that the node may still hold. An offer is kept for a while after its last request, and a peer's state is kept until
+    /// the next snapshot.
+    /// </summary>
     private static int ImagesOf(Node node) => node.Machines?.Set.Replicas.ToArray().Sum(replica => (replica.Offer is null ? 0 : 1) + (replica.LastGoodState is null ? 0 : 1)) ?? 0;
 
-    /// <summary>A node that does not hear the leader does not learn how far the archive reaches, and keeps its log within the bound in bytes.</summary>
+    /// <summary>
+    /// Returns whether the node has an archive but is cut off from the leader. Such a node does not learn how far the archive extends, and keeps its log up to
+    /// the size limit.
+    /// </summary>
     private static bool IsUntold(SimulatedWorld world, SimulatedNode node) =>
         node.Node!.Archive is not null && world.LeaderOr(-1) is >= 0 and var leader && world.Network.IsCut(leader, node.Position);
 
-    /// <summary>No node that could write a snapshot lets the log grow beyond where one is due, and what is covered by one is dropped.</summary>
+    /// <summary>
+    /// Checks that a node with snapshots enabled does not let its log grow past the snapshot threshold, and drops the entries that a snapshot covers.
+    /// </summary>
     private static string FindGrowingLog(Node node, SnapshotPolicy policy)
     {
         if (!policy.IsEnabled) return "";
@@ -91,7 +99,9 @@ internal static class LeftoverJudge
         return kept > Math.Max(policy.RetainedEntries, node.Archive is null ? 0 : 1) && !isSending ? $"keeps {kept} entries that are in {raft.Snapshot}; {policy.RetainedEntries} are wanted" : "";
     }
 
-    /// <summary>A node may put a snapshot off while the entries since the last one are small beside it.</summary>
+    /// <summary>
+    /// Returns whether the entries since the last snapshot are large compared with that snapshot. While they are small, a node may postpone the next one.
+    /// </summary>
     private static bool OutweighsSnapshot(Node node)
     {
         long bytes = 0;
@@ -99,12 +109,14 @@ internal static class LeftoverJudge
         return bytes >= 4 * node.Raft.Snapshot.Bytes;
     }
 
-    /// <summary>What was acknowledged before it was synced is synced when its time has come, and there is always time at the end.</summary>
+    /// <summary>
+    /// Checks that data which was acknowledged before it was synced does get synced on schedule. The end of a run always leaves enough time for that.
+    /// </summary>
     private static string FindUnsynced(SimulatedNode node, RunPlan plan, TimeSpan now)
     {
         if (plan.Disk.Flush is not { } limits || node.DiskWorker.UnsyncedSince is not { } since) return "";
 
-        // A step may be under way when the sync falls due, and two more begin and end the sync. Each of them may stall.
+        // One step may be in progress when the sync is scheduled, and two more steps begin and end the sync. Each of them may stall.
         TimeSpan slowestDisk = plan.Disk.LatencyMax * ((3 * (plan.Disk.Stall > 0 ? SimulatedDiskWorker.StallFactor : 1)) + SimulatedDiskWorker.SyncFactorMax);
         TimeSpan overdue = now - since - limits.Interval - slowestDisk;
         return overdue > plan.Node.Raft.ElectionTimeoutMax * 2 ? $"has not synced for {overdue.TotalSeconds:F3} s longer than it may" : "";
@@ -125,8 +137,8 @@ internal static class LeftoverJudge
     }
 
     /// <summary>
-    /// All of a segment's entries are before the first of the log, and a later segment is there: it is not needed. The one that was written to when the log was
-    /// cut stays until the next time, and a log that begins anew behind a leader's snapshot gives its segments back only then.
+    /// Finds segments that are no longer needed: all their entries precede the log's first entry, and a later segment exists. The segment that was active when
+    /// the log was last compacted may remain until the next compaction. A log that restarts after a leader's snapshot also releases its segments only then.
     /// </summary>
     private static string FindOldSegments(SimulatedNode node, long first)
     {
@@ -139,15 +151,15 @@ internal static class LeftoverJudge
         {
             if (record.IsEntry) highest[record.File] = Math.Max(highest.GetValueOrDefault(record.File), record.Position.Index);
 
-            // A lost end or header leaves no record that says where its recovery began.
+            // A lost end or header leaves no record that shows where its recovery began.
             hasHadDamage |= record.IsLost;
             if (record.IsFill || (hasHadDamage && record.Recovery == RecoveryReason.None)) lastMending = record.File;
         });
         if (log.Damage.Length > 0 || log.FirstIndex != first) return "";
         string[] old = [.. log.Segments.SkipLast(1).TakeWhile(segment => highest.GetValueOrDefault(segment) < first)];
 
-        // A damaged place waits for what has filled it, or for the word that nothing is missing, and that may have been written to when the log was cut (seeds
-        // 601599, 885).
+        // A corrupted region is kept as long as the record that repaired it, or that declares that nothing is missing. That record's segment may have been the
+        // active one when the log was compacted (seeds 601599, 885).
         if (old.Length < 2 || string.CompareOrdinal(old[^1], lastMending) <= 0) return "";
         return $"keeps {string.Join(" and ", old)}, whose entries end with {highest.GetValueOrDefault(old[^1])}; the log begins with {first}";
     }

@@ -7,14 +7,14 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Runs;
 
 /// <summary>
-/// In a cluster at peace an operator can change the members: a node loses the vote and gets it back, or the other way round. No other check would notice a node
-/// that refuses every change.
+/// Checks that an operator can change the membership after the faults have ended: a voter is demoted and promoted again, or a learner is promoted and demoted
+/// again. No other check would notice a node that rejects every change.
 /// </summary>
 internal static class MembershipJudge
 {
     private const int Attempts = 8;
 
-    /// <returns>Which change is not made; empty: all are, or there is no node to try it with.</returns>
+    /// <returns>A description of the change that was not made, or an empty string if all were made or there is no suitable node to try them on.</returns>
     public static string FindRefusal(SimulatedWorld world, RunPlan plan)
     {
         if (FindMember(world) is not { } member) return "";
@@ -30,8 +30,13 @@ internal static class MembershipJudge
         return "";
     }
 
-    /// <summary>A cluster that was formed before the run is at the first feature level. Its leader raises that if all members know more.</summary>
-    /// <returns>That the new level is not committed by that leader; empty: it is, none is proposed, or another node leads.</returns>
+    /// <summary>
+    /// Checks that the leader can raise the feature level. A cluster that was formed before the run is at the first level, and its leader raises the level if
+    /// all members support a higher one.
+    /// </summary>
+    /// <returns>
+    /// A failure message if that leader does not commit the new level. An empty string if it does, if no upgrade is proposed, or if it loses leadership.
+    /// </returns>
     public static string FindNoUpgrade(SimulatedWorld world, TimeSpan patience)
     {
         if (world.LeaderOr(-1) is not (>= 0 and var position)) return "";
@@ -42,13 +47,13 @@ internal static class MembershipJudge
         return world.RunUntil(world.Queue.Now + patience, IsOver) ? "" : $"LIVE the feature level is not raised, at peace: {Phases.Describe(world)}";
     }
 
-    /// <summary>A node that is up, and whose vote the others can do without.</summary>
+    /// <summary>Returns a running node whose vote the others do not need for a quorum, or null if there is none.</summary>
     private static SimulatedNode? FindMember(SimulatedWorld world)
     {
         int leader = world.LeaderOr(-1);
         if (leader < 0 || world.Members.IsJoint) return null;
 
-        // A leader whose disk hangs leads until it has something to write.
+        // A leader whose disk hangs remains the leader until it has something to write.
         if (!world.TakesPart(world.Nodes[leader])) return null;
         Membership members = world.Members;
         foreach (SimulatedNode node in world.Nodes)
@@ -73,7 +78,10 @@ internal static class MembershipJudge
     private static bool IsThere(SimulatedWorld world, int leader, SimulatedNode node) =>
         world.TakesPart(node) && node.Node is not null && !world.Network.IsCut(leader, node.Position) && !world.Network.IsCut(node.Position, leader);
 
-    /// <summary>Asks the leader, and again if nothing has come of it: the leader may have been elected just now.</summary>
+    /// <summary>
+    /// Asks the leader for the change and returns whether it was made. The request is retried if it has no effect, because the leader may have just been
+    /// elected.
+    /// </summary>
     private static bool IsMade(SimulatedWorld world, SimulatedNode member, MembershipTarget target, TimeSpan patience)
     {
         bool IsSo() => world.LeaderOr(-1) >= 0 && world.Members is { IsJoint: false } members && members.IsMember(member.Id)

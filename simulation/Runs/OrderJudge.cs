@@ -8,10 +8,15 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Runs;
 
-/// <summary>Once the faults are over, nodes that may join do, and orders are done. No other check would notice a leader that only waits.</summary>
+/// <summary>
+/// Checks that, after the faults have ended, eligible nodes join and admin requests complete. No other check would notice a leader that just keeps waiting.
+/// </summary>
 internal static class OrderJudge
 {
-    /// <returns>What does not come to an end; empty: all orders have ended, and each spare is what its file asks for, or has been removed.</returns>
+    /// <returns>
+    /// A failure message, or an empty string if all admin requests have ended and each spare node either has the role that its file asks for or has been
+    /// removed.
+    /// </returns>
     public static string FindUnsettled(SimulatedWorld world, RunPlan plan, TimeSpan patience)
     {
         SimulatedNode[] nodes = world.Nodes.ToArray();
@@ -23,8 +28,8 @@ internal static class OrderJudge
         return world.RunUntil(world.Queue.Now + patience, IsSettled) ? "" : $"LIVE an order, a join or a promotion does not end: {Phases.Describe(world)}";
     }
 
-    /// <summary>In a cluster of three sound voters or more, a follower moves to another address, and the leader is removed and added again.</summary>
-    /// <returns>What is not done; empty: all is, or the cluster is too small.</returns>
+    /// <summary>In a cluster with at least three healthy voters, moves a follower to a new address, and then removes the leader and adds it again.</summary>
+    /// <returns>A description of the step that failed, or an empty string if all steps succeeded or the cluster is not suitable.</returns>
     public static string FindUndone(SimulatedWorld world, RunPlan plan, TimeSpan patience)
     {
         bool Until(Func<bool> isSo) => world.RunUntil(world.Queue.Now + patience, isSo);
@@ -41,7 +46,7 @@ internal static class OrderJudge
         if (voters.Length < 3 || voters.Count(node => node.IsWitness) * 2 >= voters.Length
             || !voters.All(node => world.TakesPart(node) && IsWell(world, node))) return "";
 
-        // A witness knows no users, so it takes no orders while authentication is on.
+        // A witness stores no users, so it accepts no admin requests while authentication is on.
         SimulatedNode follower = voters.Last(node => node != leader && !(node.IsWitness && world.States.Access.IsEnabled));
         if (AnswerJudge.FindWrong(world, leader, follower, patience) is { } wrong) return $"OPR {wrong}, at peace: {Phases.Describe(world)}";
         world.Move(follower);
@@ -54,7 +59,7 @@ internal static class OrderJudge
         return Until(() => leader.Node!.Raft.IsMember || world.Members.WasRemoved(leader.Id)) ? "" : Undone($"{leader.Id} does not learn that it is a member");
     }
 
-    /// <summary>It runs, on a directory of its own, and its file has its address.</summary>
+    /// <summary>Returns whether the node is running on its own data directory, and its file has its current address.</summary>
     private static bool IsWell(SimulatedWorld world, SimulatedNode node) =>
         node is { Aftermath: Aftermath.Whole, HasOwnDirectory: true, Node: not null }
         && world.Addresses.OwnEntryOf(node.Position).Address == world.Addresses.Of(node.Position);

@@ -21,14 +21,14 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Runs;
 
 /// <summary>
-/// How every run ends: what is broken heals in a quorum, clients get what they are owed, the cluster comes to rest and stays at peace; then the history is
-/// judged.
+/// The final phases of every run. The faults end for a quorum, the clients must complete their remaining operations, and the cluster must settle and stay
+/// stable. Then the history is checked.
 /// </summary>
 internal static class Phases
 {
     private const int SuccessesOwed = 3;
 
-    /// <summary>Ends the safety phase and carries the others out.</summary>
+    /// <summary>Ends the safety phase, and runs the remaining phases.</summary>
     public static Ending Finish(SimulatedWorld world, RunPlan plan)
     {
         world.Settle();
@@ -37,11 +37,11 @@ internal static class Phases
         string stuck = Recover(world, plan);
         if (stuck.Length == 0) return world.Branches.HasForked ? new Ending(RunVerdict.Unrecoverable, DescribeLoss(world)) : Ending.Passed;
 
-        // What is gone can keep a cluster from getting on. It explains no price, no leftover and no damage that stays.
+        // Lost data can excuse a lack of progress. It does not excuse an excessive cost, leftover data or unrepaired corruption.
         if (!stuck.StartsWith("LIVE", StringComparison.Ordinal)) return Ending.StuckIf(stuck);
         if (world.Excuses.DeadEnds.Take(stuck) is not { } reason) return Ending.StuckIf(stuck);
 
-        // No node can go on, by design; what has been answered until then is judged all the same.
+        // By design, no node can continue. The responses that were given up to this point are still checked.
         CompareDigests(world);
         world.Machine?.JudgeContexts();
         JudgeOfArchive(world, plan)?.JudgeAll();
@@ -56,21 +56,21 @@ internal static class Phases
         return $"an accepted loss has cost {lost} committed entries, and the cluster has gone on without them";
     }
 
-    /// <summary>A quorum is whole: what the cluster fails to do, or nothing.</summary>
+    /// <summary>Runs the phases in which a quorum is healthy. Returns a description of what the cluster failed to do, or an empty string.</summary>
     private static string Recover(SimulatedWorld world, RunPlan plan)
     {
         foreach (SimulatedClient client in world.Clients) client.SetGoal(SuccessesOwed);
 
-        // An election, an operation that was begun before and is given up at its deadline, and the operations that are owed.
+        // Allow time for an election, for an earlier operation that is abandoned at its deadline, and for the required operations.
         TimeSpan bound = (plan.Node.Raft.ElectionTimeoutMax * 60) + (plan.Workload.ThinkTimeMax * SuccessesOwed * 2) + plan.Faults.DurationMax
             + (BacklogTime(world, plan) * 3);
         bool isDone = world.RunUntil(world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 60), () => AllDone(world));
         if (!isDone && world.LeaderOr(-1) < 0) world.AcceptLosses();
 
-        // Two services that answer each other never stop by themselves. A slow member would then never catch up, serve its clients or be promoted.
+        // Two services that respond to each other never stop by themselves. A slow member would then never catch up, serve its clients or be promoted.
         if (plan.Machine?.CreatePartner is not null) world.Machine!.MayWorkUnasked = false;
 
-        // No node can lead as things are: there is no backlog to wait for.
+        // No node can become the leader in this state, so there is no backlog to wait for.
         ExcuseBook excuses = world.Excuses;
         if (!isDone && (excuses.DeadEnds.LacksQuorumOfDisks || excuses.WrongStates.LacksRightMajority
             || (excuses.DeadEnds.IsOnlyWitnessLeft && !world.HasAcceptedLoss)))
@@ -79,12 +79,12 @@ internal static class Phases
             return $"LIVE no progress within {bound.TotalSeconds:F3} s after healing: {Describe(world)}";
         world.EmptyAbandoned();
 
-        // A snapshot that is on its way may be overtaken by the log before it is there; then another one has to follow. Where leaders take their
-        // disks for hanging, each election begins a transfer anew, and brings an entry that may call for the next snapshot.
+        // The log may overtake a snapshot that is being transferred, and then another snapshot has to follow. If leaders mistake their slow disks for hanging
+        // ones, each election restarts the transfer, and adds an entry that may trigger the next snapshot.
         TimeSpan quiet = ((plan.Node.Raft.ElectionTimeoutMax * 20) + BacklogTime(world, plan) + TransferTime(world, plan))
             * (ExcuseBook.DisksMayHang(plan) ? 4 : 1);
 
-        // States are compared at a pace that suits the disk, and a replica that has halted asks its peers with growing pauses.
+        // States are compared at a rate that depends on the disk, and a halted replica polls its peers with increasing backoff.
         if (world.Machine is { } books)
             quiet += (plan.Node.DigestInterval * 8) + (plan.Disk.LatencyMax * 1000) + (plan.Node.Raft.ElectionTimeoutMax * (books.MayHalt ? 150 : 0));
         if (EmptyMemberJudge.FindUnreplaced(world, plan, quiet * 3) is { Length: > 0 } empty) return empty;
@@ -94,15 +94,15 @@ internal static class Phases
         if (!world.RunUntil(world.Queue.Now + quiet, () => AtRest(world)))
             return $"LIVE not at rest within {quiet.TotalSeconds:F3} s of quiet: {Describe(world)}";
 
-        // A leader whose disk hangs for good may have been given its last write just now: it gives up leading in its own time.
-        // So may a message that is very late, and says that its receiver is to lead.
+        // A leader whose disk hangs permanently may have only just issued its last write, and takes some time to step down. A long-delayed message that tells
+        // its receiver to take over can also still change the leader.
         TimeSpan late = plan.Network.LateMax > plan.Node.Raft.ElectionTimeoutMax * 3 ? plan.Network.LateMax : plan.Node.Raft.ElectionTimeoutMax * 3;
         world.RunUntil(world.Queue.Now + late);
         if (!world.RunUntil(world.Queue.Now + quiet, () => AtRest(world)))
             return $"LIVE not at rest any more after {quiet.TotalSeconds:F3} s of quiet: {Describe(world)}";
         long term = world.HighestTerm();
 
-        // A leader also writes by itself, as when history has aged. Only then does it find that its disk hangs.
+        // A leader also writes on its own initiative, for example to compact old history. Only then does it discover that its disk hangs.
         bool mayHandOver = world.LeaderOr(-1) is >= 0 and var leader && world.Nodes[leader].Aftermath == Aftermath.DiskHangs;
         TimeSpan peace = plan.Node.Raft.ElectionTimeoutMax * 10;
         world.Passes.OnPeace();
@@ -118,7 +118,7 @@ internal static class Phases
         if (withoutLease.Length > 0) return withoutLease;
         if (JudgeOfArchive(world, plan)?.FindLag(quiet) is { Length: > 0 } lag) return lag;
 
-        // An election at the very end may have called for another snapshot, which a slow disk takes its time for.
+        // An election at the very end may have triggered another snapshot, which takes time on a slow disk.
         world.RunUntil(world.Queue.Now + quiet, () => AtRest(world) && !LeftoverJudge.IsSnapshotDue(world, plan));
         string leftover = LeftoverJudge.FindLeftoversAfterSaves(world, plan, quiet);
         if (leftover.Length > 0) return leftover;
@@ -133,7 +133,7 @@ internal static class Phases
         return Operate(world, plan, bound, quiet);
     }
 
-    /// <summary>What operators and single faults do to a cluster at peace; then the end.</summary>
+    /// <summary>Applies operator actions and single faults to the settled cluster, and then runs the final checks.</summary>
     private static string Operate(SimulatedWorld world, RunPlan plan, TimeSpan bound, TimeSpan quiet)
     {
         if (new PriceJudge(world, plan, quiet).FindExcess() is { } excess) return $"PRICE {excess}: {Describe(world)}";
@@ -158,12 +158,12 @@ internal static class Phases
 
     private static ArchiveJudge? JudgeOfArchive(SimulatedWorld world, RunPlan plan) => world.Archive is { } archive ? new ArchiveJudge(world, plan, archive) : null;
 
-    /// <summary>In a cluster at peace an operator moves leadership, and no client writes: the new leader must take over at once and answer reads.</summary>
+    /// <summary>Transfers leadership in a settled cluster while no client writes. The new leader must take over immediately and serve reads.</summary>
     private static string HandOver(SimulatedWorld world, RunPlan plan, TimeSpan bound)
     {
-        // Where disks are slower than elections, most transfers fail for want of time, though not all: each takes two writes of up to an election timeout.
-        // Nor does the next election succeed at once there, if it needs every node that is left and each vote waits for such a write. And the node that
-        // wins it may be one that cannot reach the first target.
+        // If disks are slower than elections, most transfers time out, though not all, because each needs two writes that take up to an election timeout. The
+        // next election may not succeed immediately either, if it needs every remaining node and each vote waits for such a write. Its winner may also be
+        // unable to reach the first target.
         TimeSpan elections = plan.Node.Raft.ElectionTimeoutMax * (ExcuseBook.DisksMayHang(plan) ? 240 : 60);
         string failed = "";
         SimulatedNode? target = null;
@@ -183,11 +183,17 @@ internal static class Phases
         return failed;
     }
 
-    /// <summary>An election is two writes and three messages; where that may take longer than followers wait, it is a matter of luck.</summary>
+    /// <summary>
+    /// Returns how often to attempt the transfer. An election takes two writes and three messages. If that can exceed the election timeout, success is a matter
+    /// of luck.
+    /// </summary>
     private static int AttemptsAtHandOver(RunPlan plan) =>
         (plan.Disk.LatencyMax * 2) + (plan.Network.DelayMax * 3) > plan.Node.Raft.ElectionTimeoutMin ? 30 : 6;
 
-    /// <summary>A node that is whole and has a link to and from the leader; null: there is none, or the leader is not one to ask.</summary>
+    /// <summary>
+    /// Returns a healthy voter that is connected to the leader in both directions, or null if there is none or the leader is not in a state to transfer
+    /// leadership.
+    /// </summary>
     public static SimulatedNode? SuccessorOf(SimulatedWorld world, SimulatedNode leader)
     {
         if (leader.Aftermath is not (Aftermath.Whole or Aftermath.OneLink)) return null;
@@ -207,8 +213,8 @@ internal static class Phases
     }
 
     /// <summary>
-    /// How long the slowest node may take for what it has not applied, at the slowest pace that the plan allows: one message at a time, there and
-    /// back, through a disk that stalls: for example, 155 entries at 80 ms each.
+    /// Returns how long the slowest node may need to apply its backlog at the slowest rate that the plan allows: one message per round trip, through a disk
+    /// that stalls. An example is 155 entries at 80 ms each.
     /// </summary>
     private static TimeSpan BacklogTime(SimulatedWorld world, RunPlan plan)
     {
@@ -227,7 +233,7 @@ internal static class Phases
         return perMessage * (Math.Max(0, last - first) + owed);
     }
 
-    /// <summary>How long the largest snapshot may take to get to a node, a chunk at a time, at the slowest pace that the plan allows.</summary>
+    /// <summary>Returns how long it may take to transfer the largest snapshot, one chunk at a time, at the slowest rate that the plan allows.</summary>
     private static TimeSpan TransferTime(SimulatedWorld world, RunPlan plan)
     {
         long bytes = 0;
@@ -252,8 +258,8 @@ internal static class Phases
     }
 
     /// <summary>
-    /// Every node that is whole and hears the leader has applied everything any of them has, and nothing waits anywhere. A leader that a minority cannot
-    /// hear is a leader all the same.
+    /// Returns whether every healthy node that receives the leader's messages has applied everything that any of them has, and has no pending work. A leader
+    /// still counts if a minority does not receive its messages.
     /// </summary>
     public static bool AtRest(SimulatedWorld world)
     {
@@ -271,7 +277,7 @@ internal static class Phases
         return true;
     }
 
-    /// <summary>Nodes that have applied as far are in the same state.</summary>
+    /// <summary>Checks that nodes that have applied the same entries have the same state.</summary>
     public static void CompareDigests(SimulatedWorld world)
     {
         MachineOperator.CompareReplicas(world);
@@ -292,7 +298,7 @@ internal static class Phases
         }
     }
 
-    /// <summary>What is in the counters at the end, at the node that has applied most.</summary>
+    /// <summary>Checks the final values of the counters, on the node that has applied the most entries.</summary>
     private static void JudgeCounters(SimulatedWorld world)
     {
         SimulatedNode? best = null;
@@ -317,7 +323,7 @@ internal static class Phases
         return "";
     }
 
-    /// <summary>The state of every node, for the reason why nothing goes on.</summary>
+    /// <summary>Describes the state of every node and client, to explain a lack of progress.</summary>
     public static string Describe(SimulatedWorld world)
     {
         var parts = new List<string>();
@@ -339,7 +345,7 @@ internal static class Phases
         return string.Join("; ", parts);
     }
 
-    /// <summary>Those that a leader has not brought up to date, or does not count, and how far it is with them.</summary>
+    /// <summary>Lists the node's files and their lengths.</summary>
     private static string DescribeFiles(SimulatedNode node)
     {
         using SimulatedDisk copy = node.Disk.Copy();

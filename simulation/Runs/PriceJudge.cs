@@ -9,28 +9,33 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Runs;
 
-/// <summary>What a request, and one fault at a time, may cost a healthy cluster. Asked where links and disks are quick beside an election timeout.</summary>
-/// <param name="world">At peace.</param>
-/// <param name="plan">Its plan.</param>
+/// <summary>
+/// Checks the cost of a request, and of one fault at a time, in a healthy cluster. The checks run only if links and disks are fast compared with an election
+/// timeout.
+/// </summary>
+/// <param name="world">A cluster whose faults have ended.</param>
+/// <param name="plan">The plan of the run.</param>
 /// <param name="patience">How long the slowest node may take to catch up.</param>
 internal sealed class PriceJudge(SimulatedWorld world, RunPlan plan, TimeSpan patience)
 {
     private const int MissedEntries = 8;
 
-    /// <summary>Of a frame with one of those entries, or beside a part of a snapshot.</summary>
+    /// <summary>
+    /// The maximum size of a frame that carries one of the missed entries, and the maximum overhead of a frame that carries a snapshot chunk.
+    /// </summary>
     private const int FrameBytesMax = 160;
 
-    /// <summary>Votes may split by chance, again and again.</summary>
+    /// <summary>The maximum number of terms for one election. Votes may split repeatedly by chance.</summary>
     private const int TermsMax = 12;
 
     private TimeSpan Timeout => plan.Node.Raft.ElectionTimeoutMax;
 
-    /// <summary>A frame, and the pass that takes it in.</summary>
+    /// <summary>The maximum time for a frame's delivery and the pass that processes it.</summary>
     private TimeSpan Hop => plan.Network.DelayMax + TimeSpan.FromMicroseconds(100);
 
     private TimeSpan DiskJob => plan.Disk.LatencyMax * (plan.Disk.Stall > 0 ? 10 : 1);
 
-    /// <returns>What has cost too much; null: nothing, or the cluster is not one to ask.</returns>
+    /// <returns>A description of what cost too much, or null if nothing did or the cluster is not suitable for the checks.</returns>
     public string? FindExcess()
     {
         SimulatedNode[] voters = [.. world.Nodes.ToArray().Where(node => world.Members.IsVoter(node.Id))];
@@ -43,8 +48,8 @@ internal sealed class PriceJudge(SimulatedWorld world, RunPlan plan, TimeSpan pa
     }
 
     /// <summary>
-    /// A read takes four hops, a write four and the jobs of two disks, each of which may be busy. Either may linger for a batch. A follower may learn of the
-    /// commit only with the next heartbeat.
+    /// Checks request latency. A read takes four hops. A write takes four hops and a job on each of two disks, either of which may be busy. Both may wait for a
+    /// batch to form. A follower may learn of the commit only with the next heartbeat.
     /// </summary>
     private string? FindSlowRequest(SimulatedNode node)
     {
@@ -65,7 +70,10 @@ internal sealed class PriceJudge(SimulatedWorld world, RunPlan plan, TimeSpan pa
         return Rest();
     }
 
-    /// <summary>A follower that was cut off costs no term, and gets what it lacks once, or a snapshot and the one that replaces it meanwhile.</summary>
+    /// <summary>
+    /// Checks that isolating a follower causes no new term, and that the follower then receives its missing entries only once. Alternatively it may receive a
+    /// snapshot, and a second one that replaces the first in the meantime.
+    /// </summary>
     private string? FindDearAbsence(SimulatedNode leader, SimulatedNode follower)
     {
         long term = world.HighestTerm();
@@ -80,12 +88,15 @@ internal sealed class PriceJudge(SimulatedWorld world, RunPlan plan, TimeSpan pa
         long snapshot = leader.Node!.Raft.Snapshot.Bytes;
         long needed = (MissedEntries * FrameBytesMax) + (snapshots * (snapshot + ((2 + (snapshot / plan.Node.Snapshots.ChunkBytes)) * FrameBytesMax)));
 
-        // A frame that overtakes another is refused and sent again, which no connection of production brings about.
+        // A frame that overtakes another is rejected and resent, which never happens on a production connection.
         bool isDear = snapshots > 2 || (plan.Network.KeepsOrder && bytes > 2 * needed);
         return isDear ? $"{follower.Id} has lacked {MissedEntries} entries, and got {snapshots} snapshots and {bytes} bytes" : null;
     }
 
-    /// <summary>A follower that freezes costs no lease, also one that is over before the router would leave a silent node by itself.</summary>
+    /// <summary>
+    /// Checks that a frozen follower does not cause the loss of a lease, even if the lease would expire before the router would abandon a silent node on its
+    /// own.
+    /// </summary>
     private string? FindLostLease(SimulatedNode follower, SimulatedNode[] voters)
     {
         if (plan.Workload is not { LockHolders: > 0, ClientCount: > 0 } || !world.States.At(world.States.LastIndex).Store.HasHistory) return null;
@@ -94,7 +105,7 @@ internal sealed class PriceJudge(SimulatedWorld world, RunPlan plan, TimeSpan pa
         int[] nodes = [.. voters.OrderBy(node => node != follower).Select(node => node.Position)];
         LockHolder holder = world.Holders.Start(new HolderPlan(nodes, router, timeToLive, HoldTimeMax: null));
 
-        // A quota may refuse its key.
+        // A quota may reject the holder's key.
         if (IsWithin(timeToLive, () => holder.HeldKey is not null) && holder.Node == follower.Id)
         {
             string? key = holder.HeldKey;
@@ -116,7 +127,7 @@ internal sealed class PriceJudge(SimulatedWorld world, RunPlan plan, TimeSpan pa
         return IsWithin(Timeout, () => follower.IsLeader) && world.HighestTerm() == term + 1 ? Rest() : $"a transfer to {follower.Id} takes more than one term";
     }
 
-    /// <summary>A leader that is cut off is replaced, steps down, and costs nothing when it is back.</summary>
+    /// <summary>Checks that an isolated leader is replaced, steps down, and causes no new term when it reconnects.</summary>
     private string? FindDearElection(SimulatedNode leader)
     {
         long term = world.HighestTerm();

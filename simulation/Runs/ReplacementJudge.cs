@@ -8,16 +8,19 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Runs;
 
 /// <summary>
-/// In a cluster at peace an operator can have a node take its place again whose disk was wiped. Then its vote is needed, because others are cut off: a write is
-/// committed all the same. A node that needs no replacement stays what it is.
+/// Checks that, after the faults have ended, an operator can restore the membership of a node whose disk was wiped. Other nodes are then isolated so that the
+/// node's vote is needed, and a write must still commit. A node that needs no replacement must stay unchanged.
 /// </summary>
 internal static class ReplacementJudge
 {
     private const int Attempts = 8;
 
-    /// <param name="world">At peace.</param>
-    /// <param name="patience">How long the slowest node may take to catch up, and to be heard.</param>
-    /// <returns>A node that is not replaced, or does not count then; empty: all is well, or there is no node to try it with.</returns>
+    /// <param name="world">A cluster whose faults have ended.</param>
+    /// <param name="patience">How long the slowest node may take to catch up, and to reach the leader.</param>
+    /// <returns>
+    /// A description of a node that is not replaced or does not count toward the quorum afterward. An empty string if the check passes or there is no suitable
+    /// node.
+    /// </returns>
     public static string FindUnreplaced(SimulatedWorld world, TimeSpan patience)
     {
         foreach (SimulatedNode node in world.Nodes)
@@ -28,7 +31,7 @@ internal static class ReplacementJudge
             bool hasVote = world.Members.IsVoter(node.Id) && world.TakesPart(node);
             if (!hasVote && !node.WasWiped && node.HasOwnDirectory) continue;
 
-            // The witnesses would be a majority in between, or with it: an operator has to change the other members first.
+            // Skip the node if witnesses would be a majority during or after its replacement. An operator has to change the other members first.
             NodeId[] others = [.. world.Members.Voters.ToArray().Where(voter => voter != node.Id)];
             int witnesses = others.Count(world.Members.IsWitness);
             if (2 * witnesses > others.Length || (node.IsWitness && 2 * (witnesses + 1) > others.Length + 1)) continue;
@@ -36,15 +39,16 @@ internal static class ReplacementJudge
             Membership before = world.Members;
             ReplacementStep outcome = Ask(world, node, patience);
 
-            // A wrong effect has waited for its first command, and the node has stopped for it, as it should.
+            // An injected wrong effect was waiting for its first command, and the node has now correctly stopped because of it.
             if (node.Aftermath == Aftermath.Down) continue;
 
-            // Replaced by a leader that had to go before it could say so, and has been elected since: the next answer is that there is nothing to replace.
+            // The node may have been replaced by a leader that lost leadership before it could respond, and may have been elected since. The next response is
+            // then that there is nothing to replace.
             bool isThere = hasVote || (world.Members.IsVoter(node.Id) && world.TakesPart(node));
             bool isRight = outcome.Stage == ReplacementStage.Done || (isThere && outcome.Reason is ReplacementReason.NotReplaced or ReplacementReason.IsLeader);
             if (!isRight) return $"LIVE {node.Id} is to be replaced, and is not, at peace ({outcome}): {Phases.Describe(world)}";
 
-            // The leader may enter another node's new life meanwhile.
+            // Compare only this member, because the leader may record another node's new incarnation in the meantime.
             if (hasVote && world.Members.Find(node.Id) != before.Find(node.Id))
                 return $"LIVE {node.Id} has nothing to be replaced, and the members were {before}: {Phases.Describe(world)}";
             if (!hasVote && FindSilence(world, node, patience) is { Length: > 0 } silence) return silence;
@@ -53,7 +57,7 @@ internal static class ReplacementJudge
         return "";
     }
 
-    /// <summary>Asks again where the directory of before is still heard: what it has sent may be late.</summary>
+    /// <summary>Requests the replacement, and retries while the leader still receives delayed messages from the node's previous data directory.</summary>
     private static ReplacementStep Ask(SimulatedWorld world, SimulatedNode node, TimeSpan patience)
     {
         ReplacementStep outcome = default;
@@ -65,7 +69,7 @@ internal static class ReplacementJudge
             outcome = world.Operator.OutcomeOf(node.Position);
             world.Operator.GiveUp();
 
-            // The leader goes by what it has last heard of the node, which may be an old program.
+            // The leader relies on the last message that it received from the node, which may have come from an old release.
             if (outcome.Reason is not (ReplacementReason.WrongDirectory or ReplacementReason.Outdated)) break;
             world.RunUntil(world.Queue.Now + (patience / Attempts));
         }
@@ -73,7 +77,7 @@ internal static class ReplacementJudge
         return outcome;
     }
 
-    /// <summary>Cuts off as many others as a quorum can do without when it has the node.</summary>
+    /// <summary>Isolates as many other voters as possible while leaving a quorum that includes the node, and checks that a write still commits.</summary>
     private static string FindSilence(SimulatedWorld world, SimulatedNode node, TimeSpan patience)
     {
         int leader = world.LeaderOr(-1);

@@ -3,21 +3,21 @@ using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Runs;
 
-/// <summary>How a run is done; changes nothing about what happens but for the script.</summary>
+/// <summary>Options for executing a run. Apart from the script and the presets, they do not affect what happens.</summary>
 internal sealed record RunOptions
 {
-    /// <summary>What is done to the world; null: the swarm decides.</summary>
+    /// <summary>The steps that are applied to the world, or null to generate them at random.</summary>
     public RunScript? Script { get; init; }
 
-    /// <summary>What nodes hold before they first start.</summary>
+    /// <summary>The data that nodes have before their first startup.</summary>
     public IReadOnlyList<Preset> Presets { get; init; } = [];
 
-    /// <summary>Where everything that is done is noted.</summary>
+    /// <summary>The script in which all applied steps are recorded.</summary>
     public RunScript? Recording { get; init; }
 
-    /// <summary>Told what happens.</summary>
+    /// <summary>An observer that is notified of all events.</summary>
     public IWorldWatcher? Watcher { get; init; }
 
-    /// <summary>Given the world when the run is over, however it has ended.</summary>
+    /// <summary>A callback that receives the world when the run is over, however it ended.</summary>
     public Action<SimulatedWorld>? OnEnd { get; init; }
 }

@@ -53,7 +53,7 @@ public sealed record RunResult(
 
     internal IReadOnlyCollection<Excuse> Excuses { get; init; } = [];
 
-    /// <summary>The exception behind a violation; null: a checker has found the violation by itself.</summary>
+    /// <summary>The exception that caused a violation, or null if a checker found the violation directly.</summary>
     internal Exception? Cause { get; init; }
 
     internal RunContents Contents { get; init; } = new();

@@ -7,11 +7,12 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Runs;
 
 /// <summary>
-/// A node that reads again what it has on disk finds all damage and gets rid of it, without a restart. Asked in a cluster at peace, of every whole node.
+/// Checks that a node with scrubbing enabled finds and removes all corruption without a restart. The check covers every healthy node, after the faults have
+/// ended.
 /// </summary>
 internal static class ScrubJudge
 {
-    /// <returns>What a start would still find; empty: nothing.</returns>
+    /// <returns>A description of the corruption that remains, or an empty string if there is none.</returns>
     public static string FindRot(SimulatedWorld world, RunPlan plan)
     {
         if (plan.Disk.Scrub is not { } limits) return "";
@@ -26,7 +27,7 @@ internal static class ScrubJudge
             return $"LIVE the scrub of {string.Join(", ", late)} has not been over everything within {bound.TotalSeconds:F3} s: {Phases.Describe(world)}";
         }
 
-        // A snapshot may be on its way that is to take the place of what was found.
+        // A snapshot that replaces the corrupted data may still be in transit.
         world.RunUntil(world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 40));
         foreach (SimulatedNode node in rotten)
         {
@@ -34,7 +35,7 @@ internal static class ScrubJudge
             DiskTruth truth = node.ReadTruth(node.Disk);
             (DiskFinding finding, string left) = node.TryStart();
 
-            // A start may put a bit right in a dropped segment before it removes the file.
+            // A startup may repair a bit in a dropped segment before it removes the file.
             if (left.Length > 0 && !(finding == DiskFinding.Whole && truth.Dropped.Any(place => place.WrongBits > 0)))
                 return $"SCRUB {node.Id} has read again all that it has on disk, and there is still: {left}";
             if (truth.Places.Except(truth.Dropped).FirstOrDefault(place => place.WrongBits > 0) is { } missed)
@@ -45,17 +46,20 @@ internal static class ScrubJudge
 
         return "";
 
-        // A node waits for its state while the others are no quorum without it.
+        // A node postpones receiving a new state while the other nodes are not a quorum without it.
         bool CanBeMended(SimulatedNode node) => world.TakesPart(node) && Array.FindAll(world.Nodes.ToArray(), other => other != node && world.TakesPart(other)) is var others
             && Array.Exists(others, other => !other.IsWitness && !other.HasLostValue && world.Members.IsVoter(other.Id))
             && (world.Members.IsQuorum(voter => Array.Exists(others, other => other.Id == voter)) || !world.Members.IsQuorum(voter => voter != node.Id));
 
-        // No leader gives such a node back what it has lost, or tells it that its entries are committed, without which no snapshot takes their place.
+        // No leader restores such a node's lost data, or tells it that its entries are committed. Until they are committed, no snapshot replaces them.
         bool WaitsOutside(SimulatedNode node) => (node.IsIncomplete || node.Node!.AppliedIndex < node.Node.Raft.Log.LastIndex)
             && (!world.TakesPart(node) || world.Network.IsCut(world.LeaderOr(node.Position), node.Position));
     }
 
-    /// <summary>Where nothing is damaged, one bit is turned over at the end of each closed segment of one node: a scrub that skips a part leaves it.</summary>
+    /// <summary>
+    /// In a run without corruption, flips one bit at the end of each closed segment of one node. A scrubber that skips part of the log would leave such a bit
+    /// unrepaired.
+    /// </summary>
     private static string FindSkipped(SimulatedWorld world, TimeSpan bound)
     {
         if (Array.Find(world.Nodes.ToArray(), node => world.TakesPart(node) && node is { IsRotten: false, Faults.HasFailedRead: false }) is not { } sound)

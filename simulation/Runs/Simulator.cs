@@ -9,16 +9,16 @@ using DEngine.Simulation.World;
 namespace DEngine.Simulation.Runs;
 
 /// <summary>
-/// Runs one seed: a safety phase with faults, a liveness phase in which a quorum is up and nothing goes wrong any more, a quiet phase in which everything
-/// must come to rest; then the history is judged. A pure function of the seed and the code.
+/// Runs one seed. A run has a safety phase with faults, a liveness phase in which a quorum is up and no further faults occur, and a quiet phase in which
+/// everything must settle. Then the history is checked. The result is a pure function of the seed and the code.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Simulator
 {
-    /// <summary>Runs what the seed's swarm draws.</summary>
+    /// <summary>Runs the plan that the seed generates.</summary>
     public static RunResult Run(ulong seed) => Run(RunPlan.Draw(seed));
 
-    /// <summary>Runs a plan; the swarm decides what goes wrong.</summary>
+    /// <summary>Runs a plan with randomly generated faults.</summary>
     public static RunResult Run(RunPlan plan) => Run(plan, new RunOptions());
 
     internal static RunResult Run(RunPlan plan, RunOptions options)
@@ -30,7 +30,7 @@ public static class Simulator
         return result;
     }
 
-    /// <summary>Carries a run out and says how it has ended, whatever ends it.</summary>
+    /// <summary>Executes a run and returns its result, whether it ends normally or with an exception.</summary>
     internal static RunResult Judge(SimulatedWorld world, RunPlan plan, Func<Ending> run)
     {
         Ending ending;
@@ -51,7 +51,7 @@ public static class Simulator
         }
         catch (Exception unforeseen) when (unforeseen is not OutOfMemoryException)
         {
-            // A sweep of thousands must say which seed it was.
+            // Catch everything else too, because a sweep of thousands of seeds must report which seed failed.
             string where = unforeseen.TargetSite is { } method ? $"{method.DeclaringType?.Name}.{method.Name}" : "an unknown place";
             ending = new Ending(RunVerdict.Violation, $"CRASH {unforeseen.GetType().Name} in {where}: {unforeseen.Message}");
             cause = unforeseen;
@@ -72,7 +72,7 @@ public static class Simulator
         foreach (Preset preset in options.Presets) world.Nodes[preset.Node].Preset(preset.Terms, preset.HardState);
         world.Begin();
 
-        // As in a scenario, what happens by itself at the very beginning comes before the first step.
+        // As in a scenario, the events that occur by themselves at time zero come before the first step.
         if (options.Script is not null) world.RunUntil(TimeSpan.Zero);
         foreach ((TimeSpan at, Step step) in options.Script?.Steps ?? [])
         {

@@ -14,20 +14,23 @@ using DEngine.Storage.Pages;
 namespace DEngine.Simulation.Runs;
 
 /// <summary>
-/// Deleted data gives its room back: in a cluster at peace the files of a paged store shrink by themselves to what the manual allows for the model's data and
-/// history (K8).
+/// Checks that deleting data frees its disk space. After the faults have ended, the files of a paged store must shrink automatically to the size that the
+/// manual allows for the model's data and history (K8).
 /// </summary>
 internal static class SpaceJudge
 {
-    /// <summary>About what a version takes in a page beside its key and value.</summary>
+    /// <summary>The approximate size of a version in a page, in addition to its key and value.</summary>
     private const int VersionBytes = 24;
 
     private const int DeletionsMax = 16;
 
-    /// <summary>Between the numbers of the operations that a client draws.</summary>
+    /// <summary>The first number for this check's operations, in a range that a client's generated operations do not use.</summary>
     private const long FirstOperation = 1_800_000;
 
-    /// <summary>Few workloads end with less data than they had, so a client deletes the largest values and compacts. The smallest stay, and hold on to their pages.</summary>
+    /// <summary>
+    /// Makes a client delete the largest values and compact, and then checks for wasted space. Few workloads would otherwise end with less data than they had.
+    /// The smallest values remain, and keep their pages in use.
+    /// </summary>
     /// <inheritdoc cref="FindWaste(SimulatedWorld, RunPlan, TimeSpan)"/>
     public static string FindWasteAfterDeletions(SimulatedWorld world, RunPlan plan, TimeSpan patience)
     {
@@ -43,7 +46,7 @@ internal static class SpaceJudge
         return FindWaste(world, plan, patience);
     }
 
-    /// <returns>What takes too much space, and stays; empty: nothing.</returns>
+    /// <returns>A description of what persistently uses too much space, or an empty string if nothing does.</returns>
     public static string FindWaste(SimulatedWorld world, RunPlan plan, TimeSpan patience)
     {
         long deadBytesMin = plan.Pages.ToOptions(plan.Disk, plan.TreeFill).DeadBytesMin;
@@ -56,7 +59,9 @@ internal static class SpaceJudge
         return "";
     }
 
-    /// <summary>The bytes of the keys that exist after an entry, and of the versions that the changes from a revision on have replaced or deleted.</summary>
+    /// <summary>
+    /// Returns the total size of the keys that exist after an entry, and of the versions that were replaced or deleted from a given revision onward.
+    /// </summary>
     private static long BytesOfVersions(CommittedStates states, long index, long firstRevision)
     {
         ModelState state = states.At(index).Store;
@@ -79,7 +84,7 @@ internal static class SpaceJudge
         return null;
     }
 
-    /// <summary>A backlog and an offer are for a peer that lacks entries or values.</summary>
+    /// <summary>Finds a scratch file that is no longer needed. A backlog or an offer is needed only while a peer is missing entries or values.</summary>
     private static string? FindScratch(SimulatedWorld world, SimulatedNode node, RaftNode raft)
     {
         if (!raft.IsLeader || node.Disk.Shown().FirstOrDefault(PageName.IsScratch) is not { } scratch) return null;
@@ -99,14 +104,15 @@ internal static class SpaceJudge
         if (newest.FirstRevision == 0) return null;
         long saved = BytesOfVersions(node.Branch, CheckpointFile.IndexOf(name), newest.FirstRevision);
 
-        // The manual's factor. Small values take a little more in a file than they count as, and the second term allows for that.
+        // The factor of 2 is the one in the manual. Small values take slightly more space in a file than they are counted as, and the second term allows for
+        // that.
         if (newest.PageBytes > (2 * saved) + (deadBytesMin * 5 / 4)) return $"keeps {newest.PageBytes} bytes of pages for {saved} bytes of data and history, in {name}";
 
         long dropped = saved - BytesOfVersions(node.Branch, node.Node!.AppliedIndex, long.MaxValue);
         if (dropped > node.Disk.LengthOf(name) + Math.Max(deadBytesMin, newest.PageBytes / 4))
             return $"writes no checkpoint after {name}, although {dropped} of its {saved} bytes of data and history are gone";
 
-        // A crash, or a snapshot from the leader, may keep the older ones until the next checkpoint.
+        // After a crash or a snapshot from the leader, older checkpoints may remain until the next checkpoint.
         if (node.Life > 1 || node.SnapshotsReceived > 0 || node.IsRotten) return null;
         long older = node.Disk.Shown().Where(CheckpointFile.IsSnapshot).SelectMany(other => CheckpointFile.Read(node.Disk, other).Pages).Except(newest.Pages).Sum(page => page.Bytes);
         return older > SpareChecker.OlderBytesMax(newest, deadBytesMin) ? $"keeps {older} bytes of pages that only checkpoints before {name} need" : null;

@@ -8,18 +8,22 @@ using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Runs;
 
-/// <summary>A store that no client uses tends itself: its leases end although leaders keep changing, and its history returns within its bounds.</summary>
+/// <summary>
+/// Checks that an idle store maintains itself: its leases expire although the leader keeps changing, and its history shrinks to within its bounds.
+/// </summary>
 internal static class StoreJudge
 {
     private const int ReignsMax = 40;
 
-    /// <summary>Shorter than the longer leases, which would never end if each leader began them anew.</summary>
+    /// <summary>
+    /// The time between leadership transfers. It is shorter than the longer leases, which would never expire if each new leader restarted them.
+    /// </summary>
     private static readonly TimeSpan Reign = TimeSpan.FromMilliseconds(600);
 
-    /// <summary>A run does not wait for a longer bound of age.</summary>
+    /// <summary>The longest history age limit that a run waits for.</summary>
     private static readonly TimeSpan AwaitedAgeMax = TimeSpan.FromSeconds(10);
 
-    /// <returns>What stays; empty: nothing.</returns>
+    /// <returns>A description of the lease or history that remains, or an empty string if there is none.</returns>
     public static string FindUntended(SimulatedWorld world, RunPlan plan, TimeSpan patience)
     {
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax;
@@ -31,7 +35,7 @@ internal static class StoreJudge
                 world.Nodes[leader].TransferLeadership(next.Id);
         }
 
-        // A leader without peers looks at its history once a second.
+        // A leader without peers checks its history once a second.
         StoreBounds bounds = plan.StoreBounds;
         if (bounds.YieldsToBudget && plan is { Pages.PageBytes: > 0, Node.Memory: not null }) bounds = bounds with { HistoryBytesMax = bounds.ClientHistoryBytesMax };
         bool awaitsAge = bounds.HistoryAgeMax > TimeSpan.Zero && bounds.HistoryAgeMax <= AwaitedAgeMax;
@@ -44,7 +48,7 @@ internal static class StoreJudge
         return "";
     }
 
-    /// <summary>The newest revision always stays.</summary>
+    /// <summary>Returns a description of the history that exceeds the bounds, or null if there is none. The newest revision is always kept.</summary>
     public static string? FindExcess(CommittedStates states, StoreBounds bounds, bool isAged)
     {
         if (!Newest(states).HasHistory) return null;
