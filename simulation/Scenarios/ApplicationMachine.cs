@@ -5,14 +5,14 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Scenarios;
 
-/// <summary>A scenario of an application's state machine proves nothing with another one in its place.</summary>
+/// <summary>Prevents a scenario that was recorded with an application's state machine from running with a different one, which would prove nothing.</summary>
 internal static class ApplicationMachine
 {
     /// <summary>What <c>own-machine application</c> stands for until <see cref="MachineSimulation.Replay"/> supplies the real one.</summary>
     public static OwnMachine Missing { get; } = Ledger.Own with { Create = () => throw new InvalidOperationException("the application's state machine is missing") };
 
     /// <summary>Reads a scenario that the simulator can run by itself.</summary>
-    /// <exception cref="ScenarioSyntaxException">It is none, or it needs an application's state machine.</exception>
+    /// <exception cref="ScenarioSyntaxException">The text is not a valid scenario, or it needs an application's state machine.</exception>
     public static Scenario ReadWithout(string name, string text)
     {
         Scenario scenario = ScenarioParser.Read(name, text);
@@ -23,7 +23,10 @@ internal static class ApplicationMachine
             "this scenario needs the state machine of the application that recorded it. Pass its text to MachineSimulation.Replay in that application's tests");
     }
 
-    /// <summary>Older recordings say <c>own-machine yes</c>. Their commands tell: those drawn for the built-in machine are one letter.</summary>
+    /// <summary>
+    /// Returns the line that requires the application's state machine, or null. Older recordings say only <c>own-machine yes</c>, so their commands are
+    /// inspected: the built-in state machine's commands are one letter long.
+    /// </summary>
     private static int? LineThatNeedsIt(Scenario scenario, string text)
     {
         if (scenario.Plan.Machine == Missing)

@@ -3,35 +3,35 @@ using DEngine.Simulation.Scenarios.Steps;
 namespace DEngine.Simulation.Scenarios;
 
 /// <summary>
-/// Everything that was done to a run from outside: with the plan and the code it determines the run. Recorded while the swarm decides, or read from a
-/// scenario; a run that follows the recording of another is the same run.
+/// All the external steps of a run. Together with the plan and the code, they determine the run. A script is either recorded during a random run or read from a
+/// scenario, and replaying a recording reproduces the same run.
 /// </summary>
 internal sealed class RunScript
 {
-    /// <summary>In order of time; those of one instant in order of the list, before anything else that happens then.</summary>
+    /// <summary>The steps in time order. Steps with the same time run in list order, before any other event at that time.</summary>
     public List<TimedStep> Steps { get; } = [];
 
-    /// <summary>Frames that do not simply arrive.</summary>
+    /// <summary>The frames that are not delivered normally, and what happens to each.</summary>
     public Dictionary<FrameName, FrameFate> Fates { get; } = [];
 
-    /// <summary>What waits for a node to lead a term.</summary>
+    /// <summary>The crashes that are triggered when a node becomes the leader of a term.</summary>
     public List<CrashNewLeaderStep> NewLeaders { get; } = [];
 
     /// <summary>
-    /// A pass that stood still went on before a decision was made. A script does not say where nothing came of a decision, so the step says for how long the
-    /// pass stood still.
+    /// Records that a stalled pass resumed before a decision was made. A script omits decisions that had no effect, so the read step has to state how long the
+    /// pass stalled.
     /// </summary>
-    /// <param name="read">For which it stood still.</param>
-    /// <param name="until">When the decision was made, from the beginning of the standstill.</param>
+    /// <param name="read">The read for which the pass stalled.</param>
+    /// <param name="until">The time of the decision, measured from the beginning of the stall.</param>
     public void EndBeforeDecision(ThreadReadStep read, TimeSpan until)
     {
         int at = Steps.FindLastIndex(timed => ReferenceEquals(timed.Step, read));
         if (at >= 0) Steps[at] = Steps[at] with { Step = read with { Stall = until - new TimeSpan(1) } };
     }
 
-    /// <summary>How many decisions there are.</summary>
+    /// <summary>The number of decisions in the script.</summary>
     public int Count => Steps.Count + Fates.Count + NewLeaders.Count;
 }
 
-/// <summary>A step and its instant, true time.</summary>
+/// <summary>A step, and the true time at which it is performed.</summary>
 internal readonly record struct TimedStep(TimeSpan At, Step Step);

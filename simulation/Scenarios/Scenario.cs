@@ -5,39 +5,39 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Scenarios;
 
-/// <summary>A scenario as read from its text: a world, and what is done to it and expected of it, in order.</summary>
+/// <summary>A parsed scenario: a simulated world, and an ordered list of actions and expectations.</summary>
 internal sealed class Scenario
 {
-    /// <summary>What the text is called in messages: the file's name.</summary>
+    /// <summary>The scenario's name in messages, normally its file name.</summary>
     public required string Name { get; init; }
 
     public required RunPlan Plan { get; set; }
 
-    /// <summary>What nodes hold before they first start.</summary>
+    /// <summary>The data that nodes have before their first startup.</summary>
     public List<Preset> Presets { get; } = [];
 
-    /// <summary>Nodes that do not start by themselves, by position.</summary>
+    /// <summary>The positions of the nodes that do not start automatically.</summary>
     public HashSet<int> DownAtFirst { get; } = [];
 
-    /// <summary>Frames that do not simply arrive, and what waits for a new leader.</summary>
+    /// <summary>The frames that are not delivered normally, and the crashes that are triggered by a new leader.</summary>
     public RunScript Script { get; } = new();
 
-    /// <summary>What happens, in order.</summary>
+    /// <summary>The statements, in execution order.</summary>
     public List<Statement> Statements { get; } = [];
 
-    /// <summary>The verdict that is right, such as <c>violation LIN</c>; null: passed.</summary>
+    /// <summary>The expected result, such as <c>violation LIN</c>, or null if the run is expected to pass.</summary>
     public string? ExpectedVerdict { get; set; }
 
-    /// <summary>The simulator wrote the text, so any line may be without effect.</summary>
+    /// <summary>Whether the simulator wrote the text, in which case any line may have no effect.</summary>
     public bool IsRecorded { get; set; }
 
-    /// <summary>The lines that begin with <c>maybe</c>: they may be without effect.</summary>
+    /// <summary>The lines that begin with <c>maybe</c>, which are allowed to have no effect.</summary>
     public HashSet<int> OptionalLines { get; } = [];
 
-    /// <summary>Where the fates of <see cref="Script"/> are written.</summary>
+    /// <summary>The lines that define the frame fates in <see cref="Script"/>.</summary>
     public List<(int Line, FrameName Frame, FrameFate Fate)> FateLines { get; } = [];
 
-    /// <summary>Where the crashes of new leaders in <see cref="Script"/> are written.</summary>
+    /// <summary>The lines that define the crashes of new leaders in <see cref="Script"/>.</summary>
     public List<(int Line, CrashNewLeaderStep Crash)> CrashLines { get; } = [];
 
     public void AddFate(int line, FrameName frame, FrameFate fate)
@@ -52,7 +52,7 @@ internal sealed class Scenario
         CrashLines.Add((line, crash));
     }
 
-    /// <summary>A text says that there is an own state machine, but not which.</summary>
+    /// <summary>Sets the scenario's custom state machine. The text may say that there is one without identifying it.</summary>
     public Scenario With(OwnMachine? own)
     {
         Plan = Plan with { Machine = own };
@@ -60,8 +60,8 @@ internal sealed class Scenario
     }
 }
 
-/// <summary>What one node holds before it first starts.</summary>
-/// <param name="Node">By position.</param>
-/// <param name="Terms">Of its entries, by index from 1.</param>
+/// <summary>The data that one node has before its first startup.</summary>
+/// <param name="Node">The node's position.</param>
+/// <param name="Terms">The terms of the node's log entries, starting at index 1.</param>
 /// <param name="HardState">Term and vote.</param>
 internal sealed record Preset(int Node, IReadOnlyList<long> Terms, HardState HardState);

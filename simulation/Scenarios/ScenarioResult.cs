@@ -3,16 +3,16 @@ using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.Scenarios;
 
-/// <summary>What came out of a scenario.</summary>
+/// <summary>The result of a scenario.</summary>
 /// <param name="Name">The scenario's name.</param>
-/// <param name="IsAsExpected">Every line held, and the verdict is the one that is right.</param>
-/// <param name="Run">The run.</param>
-/// <param name="Line">The line that did not hold; 0: none.</param>
-/// <param name="Problem">What did not hold; empty: nothing.</param>
+/// <param name="IsAsExpected">Whether every line held, and the run had the expected result.</param>
+/// <param name="Run">The result of the run.</param>
+/// <param name="Line">The number of the line that failed, or 0 if none did.</param>
+/// <param name="Problem">A description of the unmet expectation, or an empty string if there is none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ScenarioResult(string Name, bool IsAsExpected, RunResult Run, int Line, string Problem)
 {
-    /// <summary>What <c>scenario</c> prints.</summary>
+    /// <summary>Returns the text that the <c>scenario</c> command prints.</summary>
     public override string ToString()
     {
         if (IsAsExpected) return $"{Name}: as expected ({Run.Summary})";

@@ -14,16 +14,18 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Scenarios;
 
 /// <summary>
-/// Carries out a scenario, line by line. Every invariant is checked after every event, as in any run; at the end the clients' history is judged.
+/// Runs a scenario line by line. As in any run, every invariant is checked after every event, and the clients' history is checked at the end.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ScenarioRunner
 {
-    /// <summary>Reads a scenario and carries it out.</summary>
-    /// <param name="name">What it is called in messages: the file's name.</param>
-    /// <param name="text">The scenario; docs/internals/scenarios.md says how it is written.</param>
-    /// <param name="trace">Where everything that happens is written, a line each; null: nowhere.</param>
-    /// <exception cref="FormatException">The text is not a scenario, or needs an application's state machine; the message names file and line.</exception>
+    /// <summary>Parses and runs a scenario.</summary>
+    /// <param name="name">The scenario's name in messages, normally its file name.</param>
+    /// <param name="text">The scenario, in the syntax that docs/internals/scenarios.md describes.</param>
+    /// <param name="trace">The writer that receives one line for each event, or null for no trace.</param>
+    /// <exception cref="FormatException">
+    /// The text is not a valid scenario, or needs an application's state machine. The message names the file and the line.
+    /// </exception>
     public static ScenarioResult Run(string name, string text, TextWriter? trace = null)
     {
         try
@@ -97,7 +99,7 @@ internal sealed class UnmetException(int line, string message) : Exception(messa
     public int Line { get; } = line;
 }
 
-/// <summary>One scenario on its way.</summary>
+/// <summary>The execution of one scenario.</summary>
 internal sealed class ScenarioRun
 {
     private readonly Scenario _scenario;
@@ -118,10 +120,10 @@ internal sealed class ScenarioRun
 
     public SimulatedWorld World { get; }
 
-    /// <summary>The line that is being carried out.</summary>
+    /// <summary>The number of the line that is being executed.</summary>
     public int Line { get; private set; }
 
-    /// <summary>Carries everything out; the answer says what the cluster failed to do in the end, or nothing.</summary>
+    /// <summary>Executes all statements, and returns how the run ended.</summary>
     public Ending Do()
     {
         foreach (Preset preset in _scenario.Presets) World.Nodes[preset.Node].Preset(preset.Terms, preset.HardState);
@@ -149,7 +151,7 @@ internal sealed class ScenarioRun
         return hasFinished ? Ending.Passed : Ending.StuckIf(Phases.JudgeHistory(World));
     }
 
-    /// <summary>Carries out one line. A test may call this after <see cref="Do"/>, to continue the scenario.</summary>
+    /// <summary>Executes one statement. A test may call this after <see cref="Do"/>, to continue the scenario.</summary>
     public void Carry(Statement statement)
     {
         switch (statement)
@@ -188,10 +190,13 @@ internal sealed class ScenarioRun
         }
     }
 
-    /// <summary>First the other nodes have to give up the leader that they heard from last: until then they vote for no other.</summary>
+    /// <summary>
+    /// Makes a node win an election. The other nodes' clocks are advanced first, because a node votes for no other candidate while it has recently heard from a
+    /// leader.
+    /// </summary>
     private void Elect(ElectStatement elect)
     {
-        // Nor does a node that has just been started know yet which life of a peer is the real one.
+        // Also wait for connections to settle, because a node that has just started does not know yet which incarnation of a peer is the current one.
         if (World.Dials.SettledAt is var settled && settled > World.Queue.Now) Go(settled - World.Queue.Now);
         RaftOptions raft = _scenario.Plan.Node.Raft;
         foreach (SimulatedNode other in World.Nodes)
@@ -200,7 +205,7 @@ internal sealed class ScenarioRun
                 World.Perform(new ClockJumpStep(other.Position, raft.ElectionTimeoutMin - new TimeSpan(1)));
         }
 
-        // The first attempt may only teach the node a later term.
+        // The first attempt may do no more than inform the node of a later term.
         var leads = new LeaderCondition($"n{elect.Node + 1} leads", elect.Node);
         for (int attempt = 0; attempt < 3 && !leads.Holds(_scene); attempt++)
         {

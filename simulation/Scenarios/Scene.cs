@@ -2,7 +2,7 @@ using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Scenarios;
 
-/// <summary>What conditions look at.</summary>
-/// <param name="World">As it is now.</param>
-/// <param name="Tally">What has been counted on the way here.</param>
+/// <summary>The state that conditions are evaluated against.</summary>
+/// <param name="World">The world in its current state.</param>
+/// <param name="Tally">The counts that have been collected so far.</param>
 internal sealed record Scene(SimulatedWorld World, Tally Tally);

@@ -3,25 +3,24 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Scenarios;
 
-/// <summary>One line of a scenario that is carried out in its turn.</summary>
-/// <param name="Line">Where it is written, from 1.</param>
-/// <param name="At">Time moves on to this instant first; null: now.</param>
+/// <summary>One executable line of a scenario.</summary>
+/// <param name="Line">The one-based line number.</param>
+/// <param name="At">The time to advance to before the statement is executed, or null to execute it immediately.</param>
 internal abstract record Statement(int Line, TimeSpan? At);
 
-/// <summary>Does something to the world.</summary>
+/// <summary>Applies a step to the world.</summary>
 internal sealed record DoStatement(int Line, TimeSpan? At, Step Step) : Statement(Line, At);
 
 /// <summary>Makes a node campaign, and waits until it leads.</summary>
 internal sealed record ElectStatement(int Line, TimeSpan? At, int Node) : Statement(Line, At);
 
-/// <summary>Makes a node campaign: its clock jumps to the end of its election timeout.</summary>
+/// <summary>Makes a node campaign, by advancing its clock to the end of its election timeout.</summary>
 internal sealed record CampaignStatement(int Line, TimeSpan? At, int Node) : Statement(Line, At);
 
-/// <summary>Frames and new leaders are counted from here.</summary>
+/// <summary>Resets the counts of frames and new leaders.</summary>
 internal sealed record CountStatement(int Line, TimeSpan? At) : Statement(Line, At);
 
 /// <summary>
-/// Ends the scenario as a run of the swarm ends: what is broken heals but for the aftermath, the cluster must make progress, come to rest and stay in
-/// peace.
+/// Ends the scenario in the same way as a random run. All faults end except those of the aftermath, and the cluster must make progress, settle and stay stable.
 /// </summary>
 internal sealed record FinishStatement(int Line, TimeSpan? At, IReadOnlyDictionary<int, Aftermath> Left) : Statement(Line, At);

@@ -6,8 +6,10 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Scenarios;
 
-/// <summary>Counts what conditions ask for: frames by link and kind, and leaders. Notes what shows that a line has had an effect.</summary>
-/// <param name="next">Told the same, if there is one.</param>
+/// <summary>
+/// Collects the counts that conditions use: frames by link and kind, and new leaders. It also records evidence that a line has had an effect.
+/// </summary>
+/// <param name="next">An optional watcher to which all notifications are forwarded.</param>
 internal sealed class Tally(IWorldWatcher? next) : IWorldWatcher
 {
     private readonly Dictionary<(Link Link, MessageKind Kind), long> _sent = [];
@@ -19,16 +21,16 @@ internal sealed class Tally(IWorldWatcher? next) : IWorldWatcher
     /// <summary>The id of the frame that was sent last.</summary>
     public long LastFrame { get; private set; }
 
-    /// <summary>When each frame, or a copy of it, last reached a running node; by id.</summary>
+    /// <summary>The time at which each frame, or a duplicate of it, last reached a running node. Keyed by frame id.</summary>
     public Dictionary<long, TimeSpan> ArrivedAt { get; } = [];
 
-    /// <summary>When each operation has begun.</summary>
+    /// <summary>The time at which each operation began.</summary>
     public Dictionary<OperationStep, TimeSpan> BegunAt { get; } = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>Frames of a kind sent on a link since counting began.</summary>
+    /// <summary>Returns the number of frames of a kind that were sent on a link since counting began.</summary>
     public long SentOn(Link link, MessageKind kind) => _sent.GetValueOrDefault((link, kind));
 
-    /// <summary>Everything counts from here.</summary>
+    /// <summary>Resets the counts of frames and new leaders.</summary>
     public void Reset()
     {
         _sent.Clear();
@@ -55,7 +57,7 @@ internal sealed class Tally(IWorldWatcher? next) : IWorldWatcher
 
     public void OnNode(TimeSpan now, SimulatedNode node, EventKind happened)
     {
-        // A leader of an older term, made by late votes, has no followers.
+        // Do not count a leader that late votes elected for an older term, because it has no followers.
         if (node.IsLeader && node.Node!.Raft.Term > _latestTerm)
         {
             _latestTerm = node.Node.Raft.Term;

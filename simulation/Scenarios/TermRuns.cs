@@ -3,7 +3,7 @@ using System.Text;
 
 namespace DEngine.Simulation.Scenarios;
 
-/// <summary>A log written as the terms of its entries in order; a run of N entries of term T as <c>TxN</c>.</summary>
+/// <summary>Reads and writes a log as the sequence of its entries' terms. A run of N entries of term T is written as <c>TxN</c>.</summary>
 internal static class TermRuns
 {
     public const int EntriesMax = 100_000;
@@ -24,7 +24,9 @@ internal static class TermRuns
         return text.Length == 0 ? "empty" : text.ToString();
     }
 
-    /// <summary>False: a word is not a term or a run, or there are more than <see cref="EntriesMax"/> entries.</summary>
+    /// <summary>
+    /// Parses a list of terms. Returns false if a word is neither a term nor a run, or if there are more than <see cref="EntriesMax"/> entries.
+    /// </summary>
     public static bool TryRead(IEnumerable<string> words, out List<long> terms)
     {
         terms = [];

@@ -9,12 +9,16 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Scenarios;
 
-/// <summary>Writes what happens, a line each, for people who write scenarios: steps, roles, logs, commit indices, operations. Frames are left out.</summary>
+/// <summary>
+/// Writes a trace for scenario authors, with one line for each step, operation, and change of a role, log or commit index. Frames are omitted.
+/// </summary>
 internal sealed class TraceWriter(TextWriter output) : IWorldWatcher
 {
     private readonly Dictionary<int, Seen> _seen = [];
 
-    /// <summary>False: operations are left out. Clients try until a stuck run ends, and would hide what the nodes did last.</summary>
+    /// <summary>
+    /// Whether client operations are shown. Clients keep retrying until a stuck run ends, so their operations would hide what the nodes did last.
+    /// </summary>
     public bool ShowsClients { get; init; } = true;
 
     public void OnStep(TimeSpan now, Step step)

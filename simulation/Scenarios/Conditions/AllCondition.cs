@@ -1,6 +1,6 @@
 namespace DEngine.Simulation.Scenarios.Conditions;
 
-/// <summary>All of several conditions.</summary>
+/// <summary>Holds if all of several conditions hold.</summary>
 internal sealed record AllCondition(string Text, IReadOnlyList<Condition> Parts) : Condition(Text)
 {
     public override bool Holds(Scene scene)
@@ -20,7 +20,7 @@ internal sealed record AllCondition(string Text, IReadOnlyList<Condition> Parts)
     }
 }
 
-/// <summary>At least one of several conditions.</summary>
+/// <summary>Holds if at least one of several conditions holds.</summary>
 internal sealed record AnyCondition(string Text, IReadOnlyList<Condition> Parts) : Condition(Text)
 {
     public override bool Holds(Scene scene)

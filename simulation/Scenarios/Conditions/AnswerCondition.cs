@@ -5,7 +5,7 @@ using DEngine.Simulation.Workload;
 
 namespace DEngine.Simulation.Scenarios.Conditions;
 
-/// <summary>How a client's latest operation ended, and with which value if it is a read.</summary>
+/// <summary>Tests the outcome of a client's latest operation and, for a read, the value that it returned.</summary>
 internal sealed record AnswerCondition(string Text, int Client, HistoryEventType Type, string? Value) : Condition(Text)
 {
     public override bool Holds(Scene scene) => scene.World.Clients[Client].Latest is { } last && OutcomeOf(last) == Type
@@ -23,7 +23,7 @@ internal sealed record AnswerCondition(string Text, int Client, HistoryEventType
         operation.Outcome is { } outcome ? Enum.Parse<HistoryEventType>(outcome) : HistoryEventType.Invoke;
 }
 
-/// <summary>A client has nothing under way.</summary>
+/// <summary>Holds if a client has no operation in progress.</summary>
 internal sealed record DoneCondition(string Text, int Client) : Condition(Text)
 {
     public override bool Holds(Scene scene) => !scene.World.Clients[Client].IsBusy;

@@ -10,7 +10,7 @@ internal enum Comparison : byte
     AtMost,
 }
 
-/// <summary>What a number must be, such as <c>&gt;= 3</c>.</summary>
+/// <summary>A constraint on a number, such as <c>&gt;= 3</c>.</summary>
 internal readonly record struct Bound(Comparison Comparison, long Value)
 {
     public bool Allows(long number) => Comparison switch

@@ -1,11 +1,11 @@
 namespace DEngine.Simulation.Scenarios.Conditions;
 
-/// <summary>Something that a scenario waits for, expects, or excludes.</summary>
-/// <param name="Text">As it is written.</param>
+/// <summary>A condition that a scenario waits for, expects or forbids.</summary>
+/// <param name="Text">The condition as it is written in the scenario.</param>
 internal abstract record Condition(string Text)
 {
     public abstract bool Holds(Scene scene);
 
-    /// <summary>What is the case, for a message.</summary>
+    /// <summary>Describes the actual state, for a failure message.</summary>
     public abstract string Actual(Scene scene);
 }

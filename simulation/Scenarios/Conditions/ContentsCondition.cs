@@ -2,7 +2,7 @@ using DEngine.Simulation.Contents;
 
 namespace DEngine.Simulation.Scenarios.Conditions;
 
-/// <summary>How much of something the run has had so far.</summary>
+/// <summary>Tests the current value of one of the run's recorded quantities, which is a count or a maximum so far.</summary>
 internal sealed record ContentsCondition(string Text, Quantity Quantity, Bound Bound) : Condition(Text)
 {
     public override bool Holds(Scene scene) => Bound.Allows(Read(scene));

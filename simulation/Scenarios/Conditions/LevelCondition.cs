@@ -2,10 +2,13 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Simulation.Scenarios.Conditions;
 
-/// <summary>The cluster's feature level, as the node's log has it.</summary>
+/// <summary>Tests the cluster's feature level according to a node's log.</summary>
 internal sealed record LevelCondition(string Text, int Node, FeatureLevel Level) : Condition(Text)
 {
-    /// <summary>The level is above that of the old programs. A file of an earlier release then means what an upgrade reaches, so the newest level counts too.</summary>
+    /// <summary>
+    /// Whether the expected level is above that of the old nodes. A scenario file from an earlier release then means the level that an upgrade reaches, so the
+    /// newest level also satisfies the condition.
+    /// </summary>
     public bool IsOfNewPrograms { get; init; }
 
     public override bool Holds(Scene scene) =>
@@ -14,7 +17,10 @@ internal sealed record LevelCondition(string Text, int Node, FeatureLevel Level)
     public override string Actual(Scene scene) => scene.World.Nodes[Node].Node is { } node ? $"it is {node.Raft.Membership.Level}" : "the node is down";
 }
 
-/// <summary>Some node has reported that the program of this node's present life is too old for the cluster, or the node has refused to start for that.</summary>
+/// <summary>
+/// Holds if some node has reported that the release of this node's current incarnation is too old for the cluster, or if the node has failed to start for that
+/// reason.
+/// </summary>
 internal sealed record OutdatedCondition(string Text, int Node) : Condition(Text)
 {
     public override bool Holds(Scene scene) => scene.World.Levels.IsReported(scene.World.Nodes[Node]);

@@ -2,7 +2,7 @@ using DEngine.Core.Identity;
 
 namespace DEngine.Simulation.Scenarios.Conditions;
 
-/// <summary>The members, as far as a node knows.</summary>
+/// <summary>Tests the membership as a node knows it.</summary>
 internal sealed record MembersCondition(string Text, int Node, string Members) : Condition(Text)
 {
     public override bool Holds(Scene scene) => scene.World.Nodes[Node].Node is { } node && node.Raft.Membership.ToString() == Members;
@@ -10,7 +10,7 @@ internal sealed record MembersCondition(string Text, int Node, string Members) :
     public override string Actual(Scene scene) => scene.World.Nodes[Node].Node is { } node ? $"they are {node.Raft.Membership}" : "the node is down";
 }
 
-/// <summary>A node has found out that the members know it as another directory.</summary>
+/// <summary>Holds if a node has discovered that the cluster knows it by a different data directory.</summary>
 internal sealed record ReplacedCondition(string Text, int Node) : Condition(Text)
 {
     public override bool Holds(Scene scene) => scene.World.Nodes[Node].Node is { Raft.IsReplaced: true };
@@ -18,7 +18,7 @@ internal sealed record ReplacedCondition(string Text, int Node) : Condition(Text
     public override string Actual(Scene scene) => scene.World.Nodes[Node].Node is null ? "it is down" : Holds(scene) ? "it is" : "it is not";
 }
 
-/// <summary>A node has found out that its directory is an older image of the member's.</summary>
+/// <summary>Holds if a node has discovered that its data directory is a stale copy.</summary>
 internal sealed record OlderImageCondition(string Text, int Node) : Condition(Text)
 {
     public override bool Holds(Scene scene) => scene.World.Nodes[Node].Node is { Raft.Standing: DirectoryStanding.OlderImage };

@@ -5,7 +5,7 @@ using DEngine.Core.Raft;
 
 namespace DEngine.Simulation.Scenarios.Conditions;
 
-/// <summary>A number that a node has.</summary>
+/// <summary>The numeric properties of a node that a condition can test.</summary>
 internal enum JudgedNumber : byte
 {
     Term,
@@ -19,7 +19,7 @@ internal enum JudgedNumber : byte
     Missing,
 }
 
-/// <summary>A number of a node; a node that is down has none.</summary>
+/// <summary>Tests a numeric property of a node. The condition never holds for a node that is down.</summary>
 internal sealed record NumberCondition(string Text, int Node, JudgedNumber Number, Bound Bound) : Condition(Text)
 {
     public override bool Holds(Scene scene) => Read(scene) is { } number && Bound.Allows(number);
@@ -43,7 +43,7 @@ internal sealed record NumberCondition(string Text, int Node, JudgedNumber Numbe
         };
 }
 
-/// <summary>The leader: a node, by position; -1: there is none; -2: any.</summary>
+/// <summary>Tests which node is the leader. The node is given by its position, or is -1 for no leader or -2 for any leader.</summary>
 internal sealed record LeaderCondition(string Text, int Node) : Condition(Text)
 {
     public const int Nobody = -1;
@@ -62,7 +62,7 @@ internal sealed record LeaderCondition(string Text, int Node) : Condition(Text)
     }
 }
 
-/// <summary>A node answers reads by its lease at this instant.</summary>
+/// <summary>Holds if a node is currently serving reads from its lease.</summary>
 internal sealed record LeaseCondition(string Text, int Node) : Condition(Text)
 {
     public override bool Holds(Scene scene) => scene.World.Nodes[Node].HoldsLease();
@@ -70,7 +70,7 @@ internal sealed record LeaseCondition(string Text, int Node) : Condition(Text)
     public override string Actual(Scene scene) => Holds(scene) ? "it has one" : "it has none";
 }
 
-/// <summary>The role of a node; null: it is down.</summary>
+/// <summary>Tests the role of a node. A null role means that the node is down.</summary>
 internal sealed record RoleCondition(string Text, int Node, Role? Role) : Condition(Text)
 {
     public override bool Holds(Scene scene) => scene.World.Nodes[Node].Node?.Raft.Role == Role;
@@ -78,7 +78,7 @@ internal sealed record RoleCondition(string Text, int Node, Role? Role) : Condit
     public override string Actual(Scene scene) => scene.World.Nodes[Node].Node is { } node ? $"it is {node.Raft.Role}" : "it is down";
 }
 
-/// <summary>A node lacks what it has acknowledged, and knows.</summary>
+/// <summary>Holds if a node knows that it is missing data which it has acknowledged.</summary>
 internal sealed record RecoveringCondition(string Text, int Node) : Condition(Text)
 {
     public override bool Holds(Scene scene) => scene.World.Nodes[Node].Node is { Raft.IsRecovering: true };
@@ -86,7 +86,7 @@ internal sealed record RecoveringCondition(string Text, int Node) : Condition(Te
     public override string Actual(Scene scene) => scene.World.Nodes[Node].Node is null ? "it is down" : Holds(scene) ? "it is" : "it is not";
 }
 
-/// <summary>The terms of a node's log, as runs.</summary>
+/// <summary>Tests the terms of the entries in a node's log.</summary>
 internal sealed record LogCondition(string Text, int Node, IReadOnlyList<long> Terms) : Condition(Text)
 {
     public override bool Holds(Scene scene) => scene.World.Nodes[Node].Node is { } node && Read(node).SequenceEqual(Terms);
@@ -103,7 +103,7 @@ internal sealed record LogCondition(string Text, int Node, IReadOnlyList<long> T
     }
 }
 
-/// <summary>What a node's store holds under a key; null: nothing.</summary>
+/// <summary>Tests the value of a key in a node's store. A null value means that the key is absent.</summary>
 internal sealed record ValueCondition(string Text, int Node, string Key, string? Value) : Condition(Text)
 {
     public override bool Holds(Scene scene) => scene.World.Nodes[Node].Node is not null && scene.World.Nodes[Node].ValueOf(Key) == Value;

@@ -4,7 +4,7 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Scenarios.Conditions;
 
-/// <summary>How many frames of a kind have been sent on some links, those that got lost included.</summary>
+/// <summary>Tests how many frames of a kind have been sent on some links, including frames that were lost.</summary>
 internal sealed record SentCondition(string Text, IReadOnlyList<Link> Links, MessageKind Kind, Bound Bound) : Condition(Text)
 {
     public override bool Holds(Scene scene) => Bound.Allows(Count(scene));
@@ -14,7 +14,7 @@ internal sealed record SentCondition(string Text, IReadOnlyList<Link> Links, Mes
     private long Count(Scene scene) => Links.Sum(link => scene.Tally.SentOn(link, Kind));
 }
 
-/// <summary>How many leaders have been elected.</summary>
+/// <summary>Tests how many leaders have been elected.</summary>
 internal sealed record LeadersCondition(string Text, Bound Bound) : Condition(Text)
 {
     public override bool Holds(Scene scene) => Bound.Allows(scene.Tally.NewLeaders);

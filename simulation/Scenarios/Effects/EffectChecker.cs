@@ -5,8 +5,8 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Scenarios.Effects;
 
 /// <summary>
-/// Fails a scenario in which a line has no effect, because such a scenario proves less than it says. A line that acts at once is judged at once; one that
-/// waits for a frame, a job of a disk or a pass is judged at the end.
+/// Fails a scenario in which a line has no effect, because such a scenario proves less than it claims. A line that acts immediately is checked immediately. A
+/// line that waits for a frame, a disk job or a pass is checked at the end.
 /// </summary>
 internal sealed class EffectChecker
 {
@@ -33,7 +33,7 @@ internal sealed class EffectChecker
     }
 
     /// <summary>Performs the step of a line.</summary>
-    /// <exception cref="UnmetException">It has no effect.</exception>
+    /// <exception cref="UnmetException">The step has no effect.</exception>
     public void Perform(int line, Step step)
     {
         Reject(line, Obstacles.To(step, _world));
@@ -58,22 +58,22 @@ internal sealed class EffectChecker
             Reject(line, $"the disk of n{step.Subject + 1} has nothing there, or nothing that is known to be synced");
     }
 
-    /// <summary>Every fault ends: what 'finish' leaves broken is no effect of an earlier line.</summary>
+    /// <summary>Ends the tracking of all ongoing faults, so that what 'finish' leaves broken does not count as the effect of an earlier line.</summary>
     public void OnFinish() => _hindrances.ForEach(hindrance => hindrance.End());
 
-    /// <summary>Ends the run if there is a reason why the line has no effect, unless the line need not have one.</summary>
+    /// <summary>Fails the run if a reason is given why the line has no effect, unless the line is allowed to have none.</summary>
     public void Reject(int line, string? reason)
     {
         if (reason is not null && NeedsEffect(line)) throw new UnmetException(line, Explain(reason));
     }
 
-    /// <summary>Notes what must have happened by the end. For a line that runs several times, once is enough.</summary>
+    /// <summary>Registers an effect that must have happened by the end of the run. For a line that runs several times, one occurrence is enough.</summary>
     public void Await(int line, Func<bool> hasHappened, string reason)
     {
         if (NeedsEffect(line)) _awaited.Add((line, hasHappened, reason));
     }
 
-    /// <summary>The first line whose effect has not come; null: there is none.</summary>
+    /// <summary>Returns the first line whose effect has not happened, or null if there is none.</summary>
     public (int Line, string Problem)? FindMissed()
     {
         HashSet<int> effective = [.. _awaited.Where(awaited => awaited.HasHappened()).Select(awaited => awaited.Line)];
@@ -127,7 +127,7 @@ internal sealed class EffectChecker
         }
     }
 
-    /// <summary>Every operation of a line, and so its last one, has to begin, and time has to pass behind that.</summary>
+    /// <summary>Requires the last operation of a line, and therefore all of them, to begin. Some time must also pass after it has begun.</summary>
     private void AwaitOperation(int line, OperationStep operation)
     {
         string reason = $"c{operation.Client} did not start all of the line's operations; add 'until c{operation.Client} done'";

@@ -4,10 +4,10 @@ using DEngine.Simulation.World.Network;
 
 namespace DEngine.Simulation.Scenarios.Effects;
 
-/// <summary>A fault that lasts, and has an effect only if something runs into it meanwhile.</summary>
-/// <param name="count">Grows whenever something runs into such a fault there.</param>
-/// <param name="lasts">Whether there still is one.</param>
-/// <param name="reason">What to say if nothing has.</param>
+/// <summary>Tracks an ongoing fault, which has an effect only if something runs into it while it lasts.</summary>
+/// <param name="count">Returns a counter that increases whenever something runs into such a fault on the affected links or node.</param>
+/// <param name="lasts">Returns whether the fault is still active.</param>
+/// <param name="reason">The message to report if nothing ran into the fault.</param>
 internal sealed class Hindrance(Func<long> count, Func<bool> lasts, string reason)
 {
     private readonly long _before = count();
@@ -17,7 +17,7 @@ internal sealed class Hindrance(Func<long> count, Func<bool> lasts, string reaso
 
     public bool HasHindered => (_after ?? count()) > _before;
 
-    /// <summary>Null: the step is no such fault.</summary>
+    /// <summary>Creates a tracker for a step, or returns null if the step is not an ongoing fault.</summary>
     public static Hindrance? Of(Step step, SimulatedWorld world)
     {
         SimulatedNetwork network = world.Network;
@@ -35,7 +35,9 @@ internal sealed class Hindrance(Func<long> count, Func<bool> lasts, string reaso
         };
     }
 
-    /// <summary>Ends the count if the fault is over, so that a later one does not speak for it.</summary>
+    /// <summary>
+    /// Stops counting if the fault is over, so that it does not get credit for the effects of a later fault. Returns whether counting has stopped.
+    /// </summary>
     public bool TryEnd()
     {
         if (!lasts()) End();

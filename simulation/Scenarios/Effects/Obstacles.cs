@@ -6,7 +6,7 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Scenarios.Effects;
 
-/// <summary>Says why a line can have no effect on the world as it is now; null: it can have one.</summary>
+/// <summary>Explains why a line cannot have an effect in the current state of the world. The methods return null if the line can have an effect.</summary>
 internal static class Obstacles
 {
     public static string? To(Step step, SimulatedWorld world) => step switch

@@ -9,7 +9,7 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Scenarios.Language;
 
-/// <summary>Reads what a scenario waits for, expects, or excludes.</summary>
+/// <summary>Parses the conditions that a scenario waits for, expects or forbids.</summary>
 internal sealed class ConditionParser(RunPlan plan)
 {
     /// <summary>Reads conditions with <c>and</c> or <c>or</c> between them, up to the end of the line, or up to <c>within</c>.</summary>
@@ -72,7 +72,7 @@ internal sealed class ConditionParser(RunPlan plan)
         return new AnswerCondition($"{name} {word}{(value is null ? "" : $" {value}")}", client, type, value);
     }
 
-    /// <summary>What is said, of whichever node.</summary>
+    /// <summary>Parses a node condition, and returns a function that creates the condition for any node.</summary>
     private Func<int, Condition> ReadOfNode(Words words, int example)
     {
         string word = words.Next($"a condition for n{example + 1}");
@@ -134,7 +134,7 @@ internal sealed class ConditionParser(RunPlan plan)
             : throw words.Wrong($"a log is written as terms and runs of terms, such as 1x3 4 4 5, or 'empty'; it has at most {TermRuns.EntriesMax} entries");
     }
 
-    /// <summary>As a configuration is written: n1 n2 (n3), with + and - in front of nodes that join and leave.</summary>
+    /// <summary>Parses a membership, which is written like a configuration: n1 n2 (n3), with + or - in front of nodes that are joining or leaving.</summary>
     private static Func<int, Condition> ReadMembers(Words words)
     {
         var members = new List<string>();
@@ -151,7 +151,7 @@ internal sealed class ConditionParser(RunPlan plan)
         return new Bound(comparison, words.Number("number", 0, long.MaxValue));
     }
 
-    /// <summary>The condition ends here.</summary>
+    /// <summary>Returns whether the condition ends at the current word.</summary>
     private static bool IsOver(Words words) => words.AtEnd || words.Peek is "within" or "and" or "or";
 
     private static string Name(int node) => $"n{node + 1}";

@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Scenarios.Language;
 /// <summary>Reads and writes hand-made frames.</summary>
 internal static class FrameText
 {
-    /// <summary>The kinds of message between nodes, each with its fields. A term must be given, and comes first.</summary>
+    /// <summary>The kinds of messages between nodes, each with its fields. If a kind has a term, the term is required and comes first.</summary>
     public static SortedDictionary<MessageKind, string[]> Fields { get; } = new()
     {
         [MessageKind.PreVoteRequest] = ["term", "last"],

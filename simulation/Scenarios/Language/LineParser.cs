@@ -5,7 +5,7 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Scenarios.Language;
 
-/// <summary>Reads the lines that say what happens, one at a time, into a scenario.</summary>
+/// <summary>Parses a scenario's statement lines one at a time, and adds them to the scenario.</summary>
 internal sealed class LineParser(Scenario scenario)
 {
     private const string Beginnings = "wait, until, expect, never, elect, campaign, count, repeat, finish, or a step";
@@ -14,7 +14,7 @@ internal sealed class LineParser(Scenario scenario)
     private readonly OperationParser _operations = new(scenario.Plan);
     private readonly ConditionParser _conditions = new(scenario.Plan);
 
-    /// <summary>The words that begin a line about one frame, each with the reader of what follows the frame's name.</summary>
+    /// <summary>The keywords that begin a line about a single frame, each with the parser for what follows the frame's name.</summary>
     public static Dictionary<string, Func<Words, FrameFate>> Fates { get; } = new()
     {
         ["lose"] = _ => new FrameFate(FateKind.Lost),
@@ -23,7 +23,7 @@ internal sealed class LineParser(Scenario scenario)
         ["damage"] = words => new FrameFate(FateKind.Corrupted, Bit: (int)words.Expect("at").Expect("bit").Number("bit", 0, int.MaxValue)),
     };
 
-    /// <summary>The words that begin a line about order and time, each with the reader of the rest.</summary>
+    /// <summary>The keywords that begin a line about sequencing and time, each with the parser for the rest of the line.</summary>
     public Dictionary<string, Func<Words, TimeSpan?, Statement>> Verbs => field ??= new()
     {
         ["wait"] = (words, at) => new WaitStatement(words.Line, at, words.Time("the time to wait")),

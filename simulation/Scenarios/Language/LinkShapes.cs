@@ -3,11 +3,14 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Scenarios.Language;
 
-/// <summary>A cut in the words of a scenario: which nodes it isolates, deafens or silences, which groups it parts; or link by link.</summary>
+/// <summary>
+/// Writes a set of cut links in the scenario language. If possible, it names the node that is isolated, deafened or silenced, or the groups that are
+/// partitioned. Otherwise it lists the links.
+/// </summary>
 internal static class LinkShapes
 {
-    /// <param name="links">What is cut.</param>
-    /// <param name="nodes">How many nodes there are; 0: not known, so that only links can be named.</param>
+    /// <param name="links">The links that are cut.</param>
+    /// <param name="nodes">The number of nodes, or 0 if it is unknown, in which case only links can be listed.</param>
     public static string Write(IReadOnlyList<Link> links, int nodes)
     {
         var cut = new HashSet<Link>(links);
@@ -29,7 +32,7 @@ internal static class LinkShapes
         return Sides(cut, nodes) ?? $"cut {StepWriter.WriteLinks(links)}";
     }
 
-    /// <summary>Two groups without a link between them; null: it is not that.</summary>
+    /// <summary>Writes the cut as two groups with no link between them, or returns null if the cut does not have that shape.</summary>
     private static string? Sides(HashSet<Link> cut, int nodes)
     {
         if (cut.Count == 0 || nodes == 0) return null;

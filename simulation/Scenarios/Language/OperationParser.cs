@@ -6,7 +6,7 @@ using DEngine.Simulation.Workload;
 
 namespace DEngine.Simulation.Scenarios.Language;
 
-/// <summary>Reads what clients do.</summary>
+/// <summary>Parses client operations.</summary>
 internal sealed class OperationParser(RunPlan plan)
 {
     private readonly Dictionary<int, long> _numbers = [];
@@ -29,7 +29,7 @@ internal sealed class OperationParser(RunPlan plan)
         ["store"] = (ClientFunction.Write, ReadConsistency.Linearizable),
     };
 
-    /// <summary>Reads one operation, or the many of a client that works; null: the line does not begin with a client.</summary>
+    /// <summary>Parses one operation, or the series of operations of a <c>works</c> line. Returns null if the line does not begin with a client.</summary>
     public IReadOnlyList<OperationStep>? TryRead(Words words)
     {
         string[] name = words.Peek.Split('#');
@@ -39,7 +39,7 @@ internal sealed class OperationParser(RunPlan plan)
         return words.Skip("works") ? ReadWork(words, client) : [ReadOne(words, client, name)];
     }
 
-    /// <summary>Operations as the swarm draws them, one after the other.</summary>
+    /// <summary>Generates a sequence of operations in the same way as a random run.</summary>
     private List<OperationStep> ReadWork(Words words, int client)
     {
         int count = words.Times();
@@ -101,7 +101,10 @@ internal sealed class OperationParser(RunPlan plan)
         return step with { FromFollower = fromFollower, ThroughNode = throughNode, Via = via, Patience = patience };
     }
 
-    /// <summary>The checks tell by its value that a write is applied twice, so two writes of one value would be taken for that (XO).</summary>
+    /// <summary>
+    /// Rejects a value that another write also uses. The checkers detect a write that is applied twice by its value, so they would mistake two writes of the
+    /// same value for that (XO).
+    /// </summary>
     private void CheckUnique(Words words, string value, (int Client, long Number) writer)
     {
         if (!_writers.TryAdd(value, writer) && _writers[value] != writer)

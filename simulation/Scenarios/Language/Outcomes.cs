@@ -2,7 +2,7 @@ using DEngine.Simulation.Checking.Histories;
 
 namespace DEngine.Simulation.Scenarios.Language;
 
-/// <summary>How a client's operation can end, as it is written.</summary>
+/// <summary>Reads and writes the words for the outcomes of a client operation.</summary>
 internal static class Outcomes
 {
     public static string Write(HistoryEventType type) => type switch
@@ -13,7 +13,7 @@ internal static class Outcomes
         _ => "busy",
     };
 
-    /// <summary>False: the word is none of these.</summary>
+    /// <summary>Parses an outcome. Returns false if the word is not an outcome.</summary>
     public static bool TryRead(string word, out HistoryEventType type)
     {
         foreach (HistoryEventType candidate in Enum.GetValues<HistoryEventType>())

@@ -18,14 +18,14 @@ using DEngine.Storage.Wal;
 namespace DEngine.Simulation.Scenarios.Language;
 
 /// <summary>One setting of a scenario's world: how it is written, and how it changes a plan.</summary>
-/// <param name="Name">The word that begins it.</param>
-/// <param name="Write">The setting's value in a plan, as it is written.</param>
-/// <param name="Read">The plan with the value that follows in the text.</param>
+/// <param name="Name">The keyword that begins the setting.</param>
+/// <param name="Write">Formats the setting's value in a plan.</param>
+/// <param name="Read">Parses the value that follows the keyword, and returns the plan with that value.</param>
 internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Func<RunPlan, Words, RunPlan> Read)
 {
     private const int CountMax = 1_000_000_000, WeightMax = 1_000_000;
 
-    /// <summary><c>finish</c> waits for multiples of these times.</summary>
+    /// <summary>The upper limit for time settings, because <c>finish</c> waits for multiples of them.</summary>
     private static readonly TimeSpan TimeMax = TimeSpan.FromHours(1);
 
     private static readonly FlushLimits DefaultFlush = new(1000, TimeSpan.FromSeconds(1), 10_000);
@@ -189,7 +189,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Time("longest-fault", p => p.Faults.DurationMax, (p, t) => p with { Faults = p.Faults with { DurationMax = t } }),
     ];
 
-    /// <summary>Settings that released scenario files may have. They are read, and change nothing.</summary>
+    /// <summary>Obsolete settings that released scenario files may contain. They are parsed, but have no effect.</summary>
     public static IReadOnlyList<PlanSetting> Retired { get; } =
     [
         Count("trials", _ => 0, (p, _) => p, 0, 1000),
@@ -198,7 +198,9 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
 
     public static PlanSetting? Find(string name) => All.Concat(Retired).FirstOrDefault(setting => setting.Name == name);
 
-    /// <summary>A snapshot begins where so much is free: the log's reserve, and its own first portion.</summary>
+    /// <summary>
+    /// Sets the log's reserve and the snapshot portion. A snapshot starts only if there is free space for both the reserve and the snapshot's first portion.
+    /// </summary>
     private static RunPlan WithReserve(RunPlan plan, long reserve, long portion) =>
         WithSnapshots(plan, plan.Node.Snapshots with { ReserveBytes = reserve + portion }) with
         {
@@ -208,7 +210,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     private static PlanSetting Time(string name, Func<RunPlan, TimeSpan> get, Func<RunPlan, TimeSpan, RunPlan> set) =>
         new(name, p => Times.Write(get(p)), (p, w) => set(p, Bounded(name, w.Time(name), w)));
 
-    /// <summary>A time after which something is done again or given up: with 0 no time would pass.</summary>
+    /// <summary>Defines a setting for an interval or a timeout. It must be positive, because with 0 no time would pass.</summary>
     private static PlanSetting Period(string name, Func<RunPlan, TimeSpan> get, Func<RunPlan, TimeSpan, RunPlan> set) =>
         new(name, p => Times.Write(get(p)), (p, w) =>
             w.Time(name) is { Ticks: > 0 } time ? set(p, Bounded(name, time, w)) : throw w.Wrong($"'{name}' must be above 0s"));
@@ -269,7 +271,9 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         : own == Meter.Releases ? "releases" : own == Meter.Faults ? "faults"
         : own == AlarmService.Plain ? "service" : own == AlarmService.Faults ? "service-faults" : own == RelayService.Pair ? "two-services" : "application";
 
-    /// <summary>Slow commands need a state machine, which the scenarios of earlier releases do not name.</summary>
+    /// <summary>
+    /// Sets the lasting fault. Slow commands need a state machine, so one is added for scenarios from earlier releases, which do not name any.
+    /// </summary>
     private static RunPlan WithHardship(RunPlan plan, Hardship hardship) =>
         plan with { Hardship = hardship, Machine = plan.Machine ?? (hardship == Hardship.SlowCommands ? Ledger.Own : null) };
 

@@ -3,12 +3,17 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Scenarios.Language;
 
-/// <summary>Reads what a disk holds at first. What no cluster can have written is refused: the checkers would blame the engine for it.</summary>
+/// <summary>
+/// Parses the initial contents of a node's disk. Contents that no cluster could have written are rejected, because the checkers would blame the engine for
+/// them.
+/// </summary>
 internal static class PresetParser
 {
     private const long TermMax = 1L << 48, TermsApartMax = 1L << 31;
 
-    /// <summary>Of a record without payload; and of identity, the copy of the vote, and a segment's header and zeros.</summary>
+    /// <summary>
+    /// The size of a record without a payload, and the fixed size of a directory: the identity, the vote copy, and a segment's header and zero padding.
+    /// </summary>
     private const int EntryBytes = 48, DirectoryBytes = 16 << 10;
 
     public static void Read(Scenario scenario, Words words)
@@ -35,7 +40,10 @@ internal static class PresetParser
         scenario.Presets.Add(preset);
     }
 
-    /// <summary>After the last preset. A node takes a frame for damaged whose term is very far ahead of its own.</summary>
+    /// <summary>
+    /// Checks that the nodes' terms are not too far apart, because a node treats a frame as corrupted if its term is very far ahead of the node's own. Call it
+    /// after the last preset.
+    /// </summary>
     public static void CheckTerms(Scenario scenario, Words last)
     {
         long TermOf(int node) => scenario.Presets.Find(preset => preset.Node == node)?.HardState.Term ?? 0;
@@ -59,7 +67,7 @@ internal static class PresetParser
         if (bytes > scenario.Plan.Disk.CapacityBytes) throw words.Wrong($"this preset needs more disk space; set 'disk-bytes' to {bytes} or more");
     }
 
-    /// <summary>Log Matching (Raft, figure 3).</summary>
+    /// <summary>Checks the Log Matching property (Raft, figure 3).</summary>
     private static void CheckMatching(IReadOnlyList<long> terms, Preset other, Words words)
     {
         int differs = 0;

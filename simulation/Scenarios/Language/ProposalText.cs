@@ -6,22 +6,23 @@ using DEngine.Simulation.Machines;
 namespace DEngine.Simulation.Scenarios.Language;
 
 /// <summary>
-/// The words after <c>proposing</c>. A command of a JSON state machine ends in a checksum. <c>json {...}</c> leaves that out, so people can read and edit it.
+/// Reads and writes the words after <c>proposing</c>. A JSON state machine's command ends in a checksum. The form <c>json {...}</c> omits the checksum, so that
+/// people can read and edit the command.
 /// </summary>
 internal static class ProposalText
 {
     private const string Json = "json", Skipping = "skipping", Aiming = "aiming";
 
-    /// <summary>By <see cref="DeadlineAim"/>.</summary>
+    /// <summary>The keywords, indexed by <see cref="DeadlineAim"/>.</summary>
     private static readonly string[] Aims = ["", "before", "at", "after"];
 
-    /// <summary>A command's bytes for people.</summary>
+    /// <summary>Formats a command's bytes for display.</summary>
     public static string Show(ReadOnlySpan<byte> command) => OwnMachine.Escape([.. HasChecksum(command) ? command[..^sizeof(uint)] : command]);
 
-    /// <param name="escaped">The whole command, by <see cref="OwnMachine.Escape"/>.</param>
+    /// <param name="escaped">The complete command, escaped with <see cref="OwnMachine.Escape"/>.</param>
     public static string WriteCommand(string escaped) => OwnMachine.Unescape(escaped) is var command && HasChecksum(command) ? $"{Json} {Show(command)}" : escaped;
 
-    /// <param name="timeSkip">What the state machine's clock skips before the addition.</param>
+    /// <param name="timeSkip">How far the state machine's clock skips ahead before the <c>add</c> operation.</param>
     public static string WriteSkip(TimeSpan timeSkip) => timeSkip > TimeSpan.Zero ? $" {Skipping} {Times.Write(timeSkip)}" : "";
 
     public static TimeSpan ReadSkip(Words words) => words.Skip(Skipping) ? words.Time($"the time after '{Skipping}'") : TimeSpan.Zero;
@@ -35,7 +36,7 @@ internal static class ProposalText
         return Array.IndexOf(Aims, word) is > 0 and var aim ? (DeadlineAim)aim : throw words.Wrong($"'{word}' is not an aim; use 'before', 'at' or 'after'");
     }
 
-    /// <returns>The whole command, by <see cref="OwnMachine.Escape"/>.</returns>
+    /// <returns>The complete command, escaped with <see cref="OwnMachine.Escape"/>.</returns>
     public static string ReadCommand(Words words)
     {
         string word = words.Next("a command");

@@ -1,6 +1,6 @@
 namespace DEngine.Simulation.Scenarios.Language;
 
-/// <summary>Reads scenarios. Settings and presets come first, then what happens, line by line.</summary>
+/// <summary>Parses scenarios. Settings and presets come first, followed by one statement on each line.</summary>
 internal sealed class ScenarioParser
 {
     private const int StatementsMax = 200_000;
@@ -19,7 +19,7 @@ internal sealed class ScenarioParser
         }
     }
 
-    /// <summary>The words that begin a line between settings and steps, each with the reader of the rest.</summary>
+    /// <summary>The keywords that begin a line between the settings and the steps, each with the parser for the rest of the line.</summary>
     public static Dictionary<string, Action<Scenario, Words>> Presets { get; } = new()
     {
         ["preset"] = PresetParser.Read,
@@ -29,8 +29,8 @@ internal sealed class ScenarioParser
 
     /// <summary>Reads a scenario.</summary>
     /// <param name="name">The file's name, for messages.</param>
-    /// <param name="text">Its content.</param>
-    /// <exception cref="ScenarioSyntaxException">It is not one.</exception>
+    /// <param name="text">The text of the scenario.</param>
+    /// <exception cref="ScenarioSyntaxException">The text is not a valid scenario.</exception>
     public static Scenario Read(string name, string text) => new ScenarioParser(name, text).Read();
 
     private Scenario Read()
@@ -50,7 +50,10 @@ internal sealed class ScenarioParser
         throw new ScenarioSyntaxException(_name, _lines.Count == 0 ? 1 : _lines[^1].Line, "nothing happens in this scenario; add steps, or 'finish'");
     }
 
-    /// <summary>Reads lines up to the <c>end</c> of the <paramref name="repeat"/> that they belong to, or all of them; gives where that is.</summary>
+    /// <summary>
+    /// Parses lines up to the <c>end</c> of the given <paramref name="repeat"/>, or all remaining lines if it is null. Returns the index at which parsing
+    /// stopped.
+    /// </summary>
     private int ReadBlock(Scenario scenario, LineParser parser, int next, Words? repeat)
     {
         for (; next < _lines.Count; next++)
@@ -70,7 +73,7 @@ internal sealed class ScenarioParser
         return repeat is null ? next : throw repeat.Wrong("this 'repeat' has no 'end' below it");
     }
 
-    /// <summary>Reads the lines of a block as often as they are to be carried out; each time anew, so that operations have numbers of their own.</summary>
+    /// <summary>Parses a block once for each repetition, so that every operation gets its own number.</summary>
     private int ReadRepeat(Scenario scenario, LineParser parser, int next)
     {
         Words repeat = _lines[next];

@@ -3,15 +3,15 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Scenarios.Language;
 
-/// <summary>Writes a plan and what was done to it as a scenario, which does the same again.</summary>
+/// <summary>Writes a plan and its script as a scenario that replays the run.</summary>
 internal static class ScenarioWriter
 {
     private const int SettingsPerLine = 4;
 
-    /// <param name="plan">The world.</param>
-    /// <param name="presets">What disks hold at first.</param>
-    /// <param name="script">What was done to it.</param>
-    /// <param name="remarks">Lines of comment to put on top.</param>
+    /// <param name="plan">The plan of the run.</param>
+    /// <param name="presets">The initial contents of the disks.</param>
+    /// <param name="script">The steps of the run.</param>
+    /// <param name="remarks">Comment lines to put at the top.</param>
     public static string Write(RunPlan plan, IReadOnlyList<Preset> presets, RunScript script, IEnumerable<string> remarks)
     {
         IEnumerable<string> lines = remarks.Select(remark => $"# {remark}")
@@ -22,7 +22,7 @@ internal static class ScenarioWriter
         return string.Join('\n', lines.Append(Finish(plan))) + "\n";
     }
 
-    /// <summary>The settings that are not plain, several to a line, and the line that marks a recorded run.</summary>
+    /// <summary>Returns the lines with the non-default settings, several on each line, followed by the line that marks a recorded run.</summary>
     public static IEnumerable<string> Head(RunPlan plan)
     {
         RunPlan plain = PlainPlan.Create();
@@ -30,7 +30,10 @@ internal static class ScenarioWriter
         return settings.Chunk(SettingsPerLine).Select(some => string.Join(", ", some)).Append("recorded");
     }
 
-    /// <summary>What lies in wait for a frame or a new leader, in an order of its own; where such a line stands does not matter.</summary>
+    /// <summary>
+    /// Returns the lines for the faults that are triggered by a frame or a new leader, in a fixed order. The position of such a line in the scenario does not
+    /// matter.
+    /// </summary>
     public static IEnumerable<(FrameName? Frame, CrashNewLeaderStep? Leader, string Line)> Waiting(RunPlan plan, RunScript script)
     {
         foreach ((FrameName frame, FrameFate fate) in script.Fates.OrderBy(f => (f.Key.Term, f.Key.From, f.Key.To, f.Key.Kind, f.Key.Ordinal)))
@@ -38,7 +41,7 @@ internal static class ScenarioWriter
         foreach (CrashNewLeaderStep waiting in script.NewLeaders) yield return (null, waiting, StepWriter.Write(waiting));
     }
 
-    /// <summary>The steps, in their order. An operation is numbered where its number is not the next of its client.</summary>
+    /// <summary>Returns the lines for the steps, in order. An operation's number is written only if it is not the next number of its client.</summary>
     public static IEnumerable<(TimeSpan At, string Line)> Timed(RunPlan plan, RunScript script)
     {
         var numbers = new Dictionary<int, long>();
@@ -56,7 +59,7 @@ internal static class ScenarioWriter
         }
     }
 
-    /// <summary>The last line.</summary>
+    /// <summary>Returns the <c>finish</c> line that ends the scenario.</summary>
     public static string Finish(RunPlan plan)
     {
         IEnumerable<string> left = plan.Aftermath

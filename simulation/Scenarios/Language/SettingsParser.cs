@@ -3,14 +3,14 @@ using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.Scenarios.Language;
 
-/// <summary>Reads the settings of a scenario, and refuses those that do not fit together.</summary>
+/// <summary>Parses the settings of a scenario, and rejects inconsistent combinations.</summary>
 internal sealed class SettingsParser
 {
     private readonly List<(PlanSetting Setting, string Value, Words Line)> _given = [];
 
     public RunPlan Plan { get; private set; } = PlainPlan.Create();
 
-    /// <summary>One or more settings, with commas between them.</summary>
+    /// <summary>Parses one or more comma-separated settings.</summary>
     public void Read(Words words)
     {
         while (!words.AtEnd)
@@ -28,7 +28,7 @@ internal sealed class SettingsParser
         }
     }
 
-    /// <summary>After the last setting: refuses a world that cannot be built.</summary>
+    /// <summary>Rejects settings from which no world can be built. Call it after the last setting.</summary>
     public void CheckTogether()
     {
         if (Plan.Spares >= Plan.NodeCount)
@@ -42,7 +42,7 @@ internal sealed class SettingsParser
             throw TooLong("lease", raft.LeaseDuration, raft.LeaseDurationMax, "the shortest 'election' timeout minus the drift bound");
     }
 
-    /// <summary>Refuses a witness that is not among the nodes.</summary>
+    /// <summary>Rejects a witness that is not one of the nodes.</summary>
     public void CheckWitnesses()
     {
         int last = (2 * Plan.Witnesses) + 1;
@@ -52,7 +52,7 @@ internal sealed class SettingsParser
     private ScenarioSyntaxException TooLong(string name, TimeSpan time, TimeSpan bound, string what) =>
         Wrong($"'{name}' is {Times.Write(time)}, and must be below {Times.Write(bound)}: {what}", name, "election");
 
-    /// <summary>At the last line with one of these settings. There is one, because the defaults fit together.</summary>
+    /// <summary>Creates an error for the last line that has one of the named settings. Such a line exists, because the defaults are consistent.</summary>
     private ScenarioSyntaxException Wrong(string message, params string[] names) =>
         _given.FindLast(given => names.Contains(given.Setting.Name)).Line.Wrong(message);
 }

@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Scenarios.Language;
 
-/// <summary>Lowered limits as one word: <c>DroppedChanges=2/WatchWork=5</c>, or <c>no</c>.</summary>
+/// <summary>Reads and writes lowered step limits as one word, such as <c>DroppedChanges=2/WatchWork=5</c>, or <c>no</c>.</summary>
 internal static class StepLimitsText
 {
     private const string None = "no";

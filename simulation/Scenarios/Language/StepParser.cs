@@ -11,10 +11,10 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Scenarios.Language;
 
-/// <summary>Reads what is done to the world.</summary>
+/// <summary>Parses the steps that are applied to the world.</summary>
 internal sealed class StepParser(RunPlan plan)
 {
-    /// <summary>The words that begin a step, each with the reader of the rest of its line.</summary>
+    /// <summary>The keywords that begin a step, each with the parser for the rest of its line.</summary>
     public Dictionary<string, Func<Words, Step>> Verbs => field ??= new()
     {
         ["crash"] = ReadCrash,
@@ -66,7 +66,7 @@ internal sealed class StepParser(RunPlan plan)
         ["copy"] = words => new RuleStep(words.Links(plan), ReadKind(words), RuleAction.Copy),
     };
 
-    /// <summary>Reads a step; null: the line begins with a word that begins no step.</summary>
+    /// <summary>Parses a step. Returns null if the line's first word does not begin a step.</summary>
     public Step? TryRead(Words words)
     {
         if (!Verbs.ContainsKey(words.Peek)) return null;
@@ -75,7 +75,7 @@ internal sealed class StepParser(RunPlan plan)
         return step;
     }
 
-    /// <summary>A node, and the one whose directory it gets.</summary>
+    /// <summary>Parses a node, and the node whose data directory it gets.</summary>
     private Step ReadMisplaced(Words words, bool isSwap)
     {
         int node = words.Node(plan);
@@ -149,7 +149,7 @@ internal sealed class StepParser(RunPlan plan)
         return DiskPart.Snapshots;
     }
 
-    /// <summary>A place by its position among all bytes, by its role, or by its name.</summary>
+    /// <summary>Parses a corruption step. The location is given by its position among all bytes, by its role, or by its name.</summary>
     private static Step ReadDamage(int node, Words words)
     {
         if (words.Skip("value")) return new BitRotStep(node, words.Number("number", 0, long.MaxValue), ReadExtent(words), IsInValue: true);
@@ -234,7 +234,7 @@ internal sealed class StepParser(RunPlan plan)
         return new DiskFaultStep(node, fault, kind, count, kept, words.For(), isDropped);
     }
 
-    /// <summary>A file of the directory, or so many bytes at its end.</summary>
+    /// <summary>Parses the loss of a file in the data directory, or of a number of bytes at the end of the file.</summary>
     private static PartLossStep ReadLoss(int node, Words words)
     {
         if (words.Skip("all"))
@@ -255,7 +255,7 @@ internal sealed class StepParser(RunPlan plan)
         return new PartLossStep(node, part, bytes, words.For());
     }
 
-    /// <summary>The last record, or so many; or a long one.</summary>
+    /// <summary>Parses which records to garble: the last record, the last several records, or a long record.</summary>
     private static PartLossStep ReadGarbage(int node, Words words)
     {
         if (!words.Skip("last"))
@@ -283,7 +283,7 @@ internal sealed class StepParser(RunPlan plan)
         return kept;
     }
 
-    /// <summary>The node that is asked, and then pairs: a node, and what becomes of it.</summary>
+    /// <summary>Parses an admin request: the node that receives it, followed by the action and the nodes that it affects.</summary>
     private OrderStep ReadOrder(Words words)
     {
         int asked = words.Node(plan);
@@ -319,7 +319,7 @@ internal sealed class StepParser(RunPlan plan)
             : throw words.Wrong("a membership change must name a node and its new role, such as n4 learner");
     }
 
-    /// <summary>A node, what is read there and how, and where in a pass.</summary>
+    /// <summary>Parses a thread read: the node, the kind of read, the key, and the point in a pass.</summary>
     private ThreadReadStep ReadThread(Words words)
     {
         int node = words.Node(plan);
@@ -340,7 +340,7 @@ internal sealed class StepParser(RunPlan plan)
         return new ThreadReadStep(node, consistency, key, point) { Count = count, Stall = stall };
     }
 
-    /// <summary>The link from the node that says it to the one that hears it, what is said, and by how much it is wrong.</summary>
+    /// <summary>Parses a forgery: the link from the sender to the receiver, the kind of forgery, and by how much it is wrong.</summary>
     private ForgeStep ReadForgery(Words words)
     {
         Link link = words.Link(plan, words.Next("a link"));
@@ -370,7 +370,7 @@ internal sealed class StepParser(RunPlan plan)
         return new ClockRateStep(node, words.Fraction("rate", 100), words.For());
     }
 
-    /// <summary>Links, or groups of nodes with <c>|</c> between them.</summary>
+    /// <summary>Parses either links, or groups of nodes that are separated by <c>|</c>.</summary>
     private List<Link> ReadCut(Words words)
     {
         if (words.Skip("nothing")) return [];

@@ -9,12 +9,12 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Scenarios.Language;
 
-/// <summary>Steps as they are written in scenarios.</summary>
+/// <summary>Formats steps in the scenario language.</summary>
 internal static class StepWriter
 {
-    /// <summary>A step in words.</summary>
-    /// <param name="step">What is done.</param>
-    /// <param name="nodes">How many nodes there are, where that is known: sets of links are named by their shape then.</param>
+    /// <summary>Formats a step.</summary>
+    /// <param name="step">The step to format.</param>
+    /// <param name="nodes">The number of nodes, if it is known. Sets of links are then named by their shape.</param>
     public static string Write(Step step, int nodes = 0) => step switch
     {
         CrashStep crash => $"crash n{crash.Node + 1}{Suffix(crash.Unsynced)}{For(crash.Down)}",
@@ -93,7 +93,7 @@ internal static class StepWriter
 
     public static string Write(StoreAction action) => string.Concat(action.ToString().Select(char.ToLowerInvariant));
 
-    /// <summary>With a hyphen before each further word, as in second-heartbeat.</summary>
+    /// <summary>Formats the name in lowercase with hyphens between the words, as in second-heartbeat.</summary>
     public static string Write(Forgery what) =>
         string.Concat(what.ToString().Select((letter, i) => (i > 0 && char.IsAsciiLetterUpper(letter) ? "-" : "") + char.ToLowerInvariant(letter)));
 
@@ -182,7 +182,7 @@ internal static class StepWriter
         return text.ToString();
     }
 
-    /// <summary>A long value is a short one, filled up with dots.</summary>
+    /// <summary>Formats a value. A long value is a short one that is padded with dots, so only its start and its length are written.</summary>
     private static string WriteValue(string value)
     {
         string core = value.TrimEnd('.');

@@ -3,7 +3,7 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Scenarios.Language;
 
-/// <summary>Times as they are written: a number and s, ms or us. To a tenth of a microsecond, and what is written reads back the same.</summary>
+/// <summary>Reads and writes times as a number followed by s, ms or us. The precision is a tenth of a microsecond, and values round-trip exactly.</summary>
 internal static class Times
 {
     public static string Write(TimeSpan time)

@@ -5,7 +5,9 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Scenarios.Language;
 
-/// <summary>The words of one line, read from the left. Whatever does not fit ends in a <see cref="ScenarioSyntaxException"/> that says what would.</summary>
+/// <summary>
+/// Reads the words of one line from left to right. Unexpected input throws a <see cref="ScenarioSyntaxException"/> that says what was expected.
+/// </summary>
 internal sealed class Words
 {
     private readonly string _file;
@@ -25,12 +27,12 @@ internal sealed class Words
 
     public bool AtEnd => _next == _words.Length;
 
-    /// <summary>The word after the one that was read last; empty at the end.</summary>
+    /// <summary>The next unread word, or an empty string at the end of the line.</summary>
     public string Peek => AtEnd ? "" : _words[_next];
 
     public string Next(string what) => AtEnd ? throw Wrong($"{what} is missing at the end of the line") : _words[_next++];
 
-    /// <summary>Reads a word if it is this one.</summary>
+    /// <summary>Consumes the next word if it equals the given one, and returns whether it did.</summary>
     public bool Skip(string word)
     {
         if (Peek != word) return false;
@@ -38,10 +40,10 @@ internal sealed class Words
         return true;
     }
 
-    /// <summary>To the first word.</summary>
+    /// <summary>Moves back to the first word.</summary>
     public void Rewind() => _next = 0;
 
-    /// <summary>Gives the word that was read last back.</summary>
+    /// <summary>Moves back by one word.</summary>
     public void Back() => _next--;
 
     public Words Expect(string word)
@@ -72,7 +74,7 @@ internal sealed class Words
             : throw Wrong($"'{word}' is not a valid time; write {what} as a number with s, ms or us, such as 150ms");
     }
 
-    /// <summary>An optional <c>for TIME</c>; without it, for ever.</summary>
+    /// <summary>Reads an optional <c>for TIME</c> clause. Without the clause, the duration is forever.</summary>
     public TimeSpan For() => Skip("for") ? Time("the time after 'for'") : Lasting.Forever;
 
     public long Number(string what, long min, long max)
@@ -89,21 +91,21 @@ internal sealed class Words
         return reads && number <= max ? number : throw Wrong($"invalid {what}: '{word}' is not a number from 0 to {max}");
     }
 
-    /// <summary>A node, such as n1, by position.</summary>
+    /// <summary>Reads a node name, such as n1, and returns its zero-based position.</summary>
     public int Node(RunPlan plan) => Node(plan, Next("a node, such as n1,"));
 
     public int Node(RunPlan plan, string word) => Position(word, 'n') is { } position && position >= 1 && position <= plan.NodeCount
         ? position - 1
         : throw Wrong($"'{word}' is not a node; the nodes are n1 to n{plan.NodeCount}");
 
-    /// <summary>A client, such as c0.</summary>
+    /// <summary>Parses a client name, such as c0.</summary>
     public int Client(RunPlan plan, string word) => Position(word, 'c') is { } position && position < plan.Workload.ClientCount
         ? position
         : throw Wrong(plan.Workload.ClientCount == 0
             ? $"'{word}' is not a client; set 'clients' to 1 or more"
             : $"'{word}' is not a client; the clients are c0 to c{plan.Workload.ClientCount - 1}");
 
-    /// <summary>The two ends of a link such as n1&gt;n2; clients have the positions after those of the nodes.</summary>
+    /// <summary>Parses the two ends of a link such as n1&gt;n2. Clients have the positions after those of the nodes.</summary>
     public (int From, int To) Ends(RunPlan plan, string word)
     {
         string[] ends = word.Split('>');
@@ -118,7 +120,7 @@ internal sealed class Words
         return new Link(from, to);
     }
 
-    /// <summary>One or more links between nodes; <c>n1&lt;&gt;n2</c> stands for both directions.</summary>
+    /// <summary>Reads one or more links between nodes. <c>n1&lt;&gt;n2</c> stands for both directions.</summary>
     public List<Link> Links(RunPlan plan)
     {
         var links = new List<Link>();
@@ -140,7 +142,7 @@ internal sealed class Words
         return links.Count > 0 ? links : throw Wrong($"expected a link such as n1>n2 {(AtEnd ? "at the end of the line" : $"instead of '{Peek}'")}");
     }
 
-    /// <summary>How many times, such as x3.</summary>
+    /// <summary>Reads a repetition count, such as x3.</summary>
     public int Times()
     {
         string word = Next("a count, such as x3,");
@@ -160,7 +162,9 @@ internal sealed class Words
 
     public static bool IsClient(string word) => Position(word, 'c') is not null;
 
-    /// <summary>A comment begins with a # that begins a word; #12 is the number of a frame.</summary>
+    /// <summary>
+    /// Removes the comment from a line. A comment starts with a # at the beginning of a word, unless a digit follows, as in the frame number #12.
+    /// </summary>
     private static string WithoutComment(string text)
     {
         for (int i = text.IndexOf('#', StringComparison.Ordinal); i >= 0; i = text.IndexOf('#', i + 1))

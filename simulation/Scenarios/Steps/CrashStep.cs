@@ -1,30 +1,30 @@
 namespace DEngine.Simulation.Scenarios.Steps;
 
-/// <summary>What a crash does with what was not synced.</summary>
+/// <summary>What happens to unsynced data in a crash.</summary>
 internal enum Unsynced : byte
 {
-    /// <summary>The process ends, the machine does not: everything handed over stays.</summary>
+    /// <summary>Only the process crashes, so everything that it handed to the operating system survives.</summary>
     Stays,
 
-    /// <summary>The power goes: all of it is lost.</summary>
+    /// <summary>The power fails, and all unsynced data is lost.</summary>
     Lost,
 
-    /// <summary>The power goes: all of it happens to have been written.</summary>
+    /// <summary>The power fails, but all unsynced data happens to have been written.</summary>
     Kept,
 
-    /// <summary>The power goes: any subset survives, some of it torn.</summary>
+    /// <summary>The power fails, and an arbitrary subset of the unsynced data survives, some of it torn.</summary>
     Shuffled,
 }
 
-/// <summary>The process ends, and starts again after a while.</summary>
+/// <summary>The process crashes, and restarts after a while.</summary>
 internal sealed record CrashStep(int Node, Unsynced Unsynced, TimeSpan Down) : NodeStep(Node);
 
-/// <summary>The process ends between two effects of a pass: before its <paramref name="Effects"/>-th from now.</summary>
+/// <summary>The process crashes between two effects of a pass, just before the <paramref name="Effects"/>-th effect from now.</summary>
 internal sealed record CrashInPassStep(int Node, long Effects, TimeSpan Down) : NodeStep(Node);
 
 /// <summary>
-/// The process ends as soon as the node leads <paramref name="Term"/>, before the <paramref name="Effects"/>-th effect of that very pass: its first entry is
-/// with some of the others, or with none. Waits for that moment, whenever it comes.
+/// The process crashes as soon as the node becomes the leader of <paramref name="Term"/>, just before the <paramref name="Effects"/>-th effect of that same
+/// pass. Its first entry has then been sent to some of the other nodes, or to none. The step waits for that moment, whenever it comes.
 /// </summary>
 internal sealed record CrashNewLeaderStep(int Node, long Term, long Effects, TimeSpan Down) : NodeStep(Node);
 
@@ -32,7 +32,6 @@ internal sealed record CrashNewLeaderStep(int Node, long Term, long Effects, Tim
 internal sealed record RestartStep(int Node) : NodeStep(Node);
 
 /// <summary>
-/// The process is asked to stop, and does so in order: it finishes what is under way, hands leadership over, waits for its disk; then it starts again after a
-/// while.
+/// The process shuts down gracefully: it finishes the work in progress, transfers leadership and waits for its disk. It restarts after a while.
 /// </summary>
 internal sealed record StopStep(int Node, TimeSpan Down) : NodeStep(Node);

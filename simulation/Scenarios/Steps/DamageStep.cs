@@ -2,31 +2,34 @@ using DEngine.Simulation.Oracle;
 
 namespace DEngine.Simulation.Scenarios.Steps;
 
-/// <summary>What becomes of a place.</summary>
+/// <summary>How a region of a file is corrupted.</summary>
 internal enum Harm : byte
 {
-    /// <summary>One bit turns over.</summary>
+    /// <summary>One bit is flipped.</summary>
     Bit,
 
-    /// <summary>Some of its bytes become garbage.</summary>
+    /// <summary>Some of the region's bytes become garbage.</summary>
     Garbage,
 
-    /// <summary>It reads as zeros, as after a write that went elsewhere.</summary>
+    /// <summary>The region reads as zeros, as if its write had gone elsewhere.</summary>
     Zeros,
 
-    /// <summary>It has the bytes that lie before or behind it, as after a write that was meant for there.</summary>
+    /// <summary>The region gets the bytes that precede or follow it, as if it had received a write that was meant for there.</summary>
     Misdirected,
 }
 
-/// <summary>Damage by what a place is for, however few bytes that takes.</summary>
-/// <param name="Node">Whose disk.</param>
-/// <param name="Role">Null: the first record of a segment, of any kind.</param>
-/// <param name="Back">0: the newest of that role, 1: the one before it, and so on round.</param>
-/// <param name="Harm">What becomes of it.</param>
+/// <summary>Corrupts a region that is selected by its role, so that even very small regions can be targeted.</summary>
+/// <param name="Node">The node whose disk is corrupted.</param>
+/// <param name="Role">The role of the region, or null for the first record of a segment, of any kind.</param>
+/// <param name="Back">Which region with that role is corrupted: 0 is the newest, 1 is the one before it, and so on, wrapping around.</param>
+/// <param name="Harm">How the region is corrupted.</param>
 internal sealed record DamageStep(int Node, PlaceRole? Role, int Back, Harm Harm) : NodeStep(Node);
 
-/// <summary>The next write of records to the log is missing at its place, and lands so many sectors before it, or at the beginning of the segment.</summary>
+/// <summary>
+/// The next write of log records is misdirected. It lands the given number of sectors too early, or at the beginning of the segment, and is missing from its
+/// intended location.
+/// </summary>
 internal sealed record MisdirectStep(int Node, int Sectors) : NodeStep(Node);
 
-/// <summary>The next command that the node applies has another effect there than elsewhere: its memory, or its processor, is at fault.</summary>
+/// <summary>The next command that the node applies has a different effect there than on the other nodes, as if its memory or processor were faulty.</summary>
 internal sealed record WrongEffectStep(int Node) : NodeStep(Node);

@@ -1,6 +1,6 @@
 namespace DEngine.Simulation.Scenarios.Steps;
 
-/// <summary>What of a disk a fault befalls.</summary>
+/// <summary>The part of a disk that a fault affects.</summary>
 internal enum DiskPart : byte
 {
     Whole,
@@ -8,8 +8,8 @@ internal enum DiskPart : byte
     Snapshots,
 }
 
-/// <summary>A part of a disk that hangs without a time limit works again.</summary>
+/// <summary>Resumes a part of a disk that is hanging indefinitely.</summary>
 internal sealed record DiskResumeStep(int Node, DiskPart Part) : NodeStep(Node);
 
-/// <summary>A part of a disk that hangs without a time limit completes the one job that waits, and hangs again.</summary>
+/// <summary>Lets an indefinitely hanging part of a disk complete the one job that is waiting, and then hang again.</summary>
 internal sealed record DiskAdvanceStep(int Node, DiskPart Part) : NodeStep(Node);

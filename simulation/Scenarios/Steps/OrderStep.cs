@@ -1,11 +1,11 @@
 namespace DEngine.Simulation.Scenarios.Steps;
 
-/// <summary>What an operator orders.</summary>
+/// <summary>The kinds of admin requests.</summary>
 internal enum OrderVerb
 {
     Join,
 
-    /// <summary>A join with an address at which no node is.</summary>
+    /// <summary>A join with an address at which there is no node.</summary>
     Misjoin,
 
     Change,
@@ -13,9 +13,9 @@ internal enum OrderVerb
     Transfer,
 }
 
-/// <summary>An operator gives an order at any node, which carries it to the leader.</summary>
+/// <summary>An operator sends an admin request to any node, which forwards it to the leader.</summary>
 /// <param name="Node">The node that is asked.</param>
-/// <param name="Verb">What is ordered.</param>
-/// <param name="Changes">The nodes that it is about; only a change looks at what they become.</param>
+/// <param name="Verb">The kind of admin request.</param>
+/// <param name="Changes">The nodes that the request is about. Only a membership change uses their target roles.</param>
 /// <param name="Patience">How long the node tries.</param>
 internal sealed record OrderStep(int Node, OrderVerb Verb, IReadOnlyList<MemberChange> Changes, TimeSpan Patience) : NodeStep(Node);

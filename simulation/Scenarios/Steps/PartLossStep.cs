@@ -9,34 +9,36 @@ internal enum DirectoryPart : byte
     /// <summary>All segments of the log.</summary>
     AllSegments,
 
-    /// <summary>The copy of term and vote.</summary>
+    /// <summary>The file with the copy of the term and vote.</summary>
     HardState,
 
-    /// <summary>The newest whole snapshot.</summary>
+    /// <summary>The newest complete snapshot.</summary>
     NewestSnapshot,
 
     /// <summary>The last records of the log that are known to have been synced.</summary>
     LastRecords,
 
-    /// <summary>A record that is too long for one bit of it to be put right.</summary>
+    /// <summary>A record that is too long for a flipped bit in it to be repaired.</summary>
     LongRecord,
 }
 
 /// <summary>
-/// The process ends, part of its directory is lost, and it starts again after a while. Of the log only what the copy of term and vote says was durable: the
-/// rest nothing promises to miss (docs/internals/wal-format.md).
+/// The process is terminated, part of its data directory is lost, and the process restarts after a while. In the log, only data that the vote copy records as
+/// durable is targeted, because there is no guarantee that a loss of the rest is detected (docs/internals/wal-format.md).
 /// </summary>
-/// <param name="Node">Whose directory.</param>
-/// <param name="Part">What is lost, or made garbage.</param>
-/// <param name="Bytes">Of a segment or a snapshot: so many bytes at the end of what is used; 0: the whole file. Of the last records: how
-/// many. Of long records: which.</param>
+/// <param name="Node">The node whose data directory is affected.</param>
+/// <param name="Part">The part that is lost or overwritten with garbage.</param>
+/// <param name="Bytes">
+/// For a segment or a snapshot, the number of bytes that are lost from the end of the used part, or 0 for the whole file. For the last records, how many are
+/// affected. For a long record, which one is affected.
+/// </param>
 /// <param name="Down">How long the process is down.</param>
 internal sealed record PartLossStep(int Node, DirectoryPart Part, int Bytes, TimeSpan Down) : NodeStep(Node);
 
-/// <summary>The record of an entry, the copy of term and vote, or the identity is damaged. The process goes on.</summary>
-/// <param name="Node">Whose directory.</param>
-/// <param name="Entry">The entry's index; null: one of the two files.</param>
-/// <param name="Offset">The first damaged byte, from the beginning of the record or the file.</param>
-/// <param name="Bytes">So many bytes are inverted, up to the end of the record or the file; 0: one bit is.</param>
-/// <param name="IsIdentity">The file is the one that says which directory it is.</param>
+/// <summary>Corrupts the record of an entry, the copy of the term and vote, or the identity file. The process keeps running.</summary>
+/// <param name="Node">The node whose data directory is affected.</param>
+/// <param name="Entry">The index of the entry, or null to corrupt one of the two files.</param>
+/// <param name="Offset">The offset of the first corrupted byte, from the beginning of the record or file.</param>
+/// <param name="Bytes">The number of bytes to invert, up to the end of the record or file, or 0 to flip one bit.</param>
+/// <param name="IsIdentity">Whether the corrupted file is the identity file.</param>
 internal sealed record NamedDamageStep(int Node, long? Entry, int Offset, int Bytes, bool IsIdentity = false) : NodeStep(Node);

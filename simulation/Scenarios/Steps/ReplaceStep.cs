@@ -1,4 +1,4 @@
 namespace DEngine.Simulation.Scenarios.Steps;
 
-/// <summary>An operator says that the node is to be replaced by what is there now under its number, and goes on asking for so long.</summary>
+/// <summary>An operator asks for a member to be replaced by the node that now runs under its id, and keeps asking for the given time.</summary>
 internal sealed record ReplaceStep(int Node, TimeSpan Patience) : NodeStep(Node);

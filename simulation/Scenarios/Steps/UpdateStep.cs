@@ -2,7 +2,9 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Simulation.Scenarios.Steps;
 
-/// <summary>From its next start on the node runs a program that knows this feature level. A node that has refused its data as too new starts again.</summary>
+/// <summary>
+/// From its next startup, the node runs a release that supports the given feature level. A node that has rejected its data as too new is restarted.
+/// </summary>
 internal sealed record InstallStep(int Node, FeatureLevel Level) : NodeStep(Node);
 
 /// <summary>An operator asks the node to raise the cluster's feature level.</summary>
