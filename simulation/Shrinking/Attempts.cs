@@ -3,10 +3,10 @@ using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.Shrinking;
 
-/// <summary>Runs candidates, and keeps the last one that failed as the first run did.</summary>
+/// <summary>Runs shrinking candidates, and keeps the latest one that failed in the same way as the original run.</summary>
 internal sealed class Attempts(RunResult failure, Candidate first, Func<bool> isTimeUp, Action<int, int>? onProgress)
 {
-    /// <summary>Seeds that are tried beside the one that there is, where what is left hangs on chance.</summary>
+    /// <summary>The number of alternative seeds that are tried when the remaining failure depends on chance.</summary>
     public const ulong OtherSeeds = 24;
 
     private const long EventsSpare = 20_000;
@@ -19,18 +19,18 @@ internal sealed class Attempts(RunResult failure, Candidate first, Func<bool> is
 
     public Candidate Best { get; private set; } = first;
 
-    /// <summary>Runs so far.</summary>
+    /// <summary>The number of runs so far.</summary>
     public int Runs { get; private set; }
 
-    /// <summary>Events of nodes in those runs: what they have cost.</summary>
+    /// <summary>The total number of node events in those runs, as a measure of their cost.</summary>
     public long Events { get; private set; }
 
     public bool IsTimeUp => isTimeUp();
 
-    /// <summary>Runs are short enough by now to be tried under other seeds.</summary>
+    /// <summary>Whether the best candidate is now short enough to be tried with other seeds.</summary>
     public bool IsShort => Best.Decisions.Count <= DecisionsOfShortRun;
 
-    /// <summary>Whether it fails in the same way; then it is the best from now on.</summary>
+    /// <summary>Runs a candidate, and returns whether it fails in the same way. If it does, it becomes the best candidate.</summary>
     public bool Try(Candidate candidate)
     {
         if (isTimeUp()) return false;
@@ -39,7 +39,7 @@ internal sealed class Attempts(RunResult failure, Candidate first, Func<bool> is
         if (FailsInSafetyPhase) last += plan.Node.Raft.ElectionTimeoutMax * ElectionsSpare;
         plan = plan with { SafetyPhase = last };
 
-        // As the scenario will be written. An empty preset is not, and would count as a start of its directory.
+        // Run the candidate exactly as its scenario will be written. Empty presets are not written, and would count as a startup of their directory.
         var options = new RunOptions { Presets = [.. candidate.PresetsNotEmpty], Script = candidate.Script };
         if (Run(plan, options) is not { } result || !IsSame(result)) return false;
         Best = WithoutTheEnd(candidate with { Plan = plan }, result.SimulatedTime);
@@ -47,10 +47,10 @@ internal sealed class Attempts(RunResult failure, Candidate first, Func<bool> is
         return true;
     }
 
-    /// <summary>The same for one that is easier to read than the best one.</summary>
+    /// <summary>Tries a candidate only if it is easier to read than the best one.</summary>
     public bool TryCheaper(Candidate candidate) => candidate.Cost() < Best.Cost() && Try(candidate);
 
-    /// <summary>The same, under the seed that it has or under another one.</summary>
+    /// <summary>Tries a candidate that is easier to read than the best one, first with its own seed and then, if runs are short, with other seeds.</summary>
     public bool TryCheaperUnderAnySeed(Candidate candidate)
     {
         if (TryCheaper(candidate)) return true;
@@ -62,17 +62,18 @@ internal sealed class Attempts(RunResult failure, Candidate first, Func<bool> is
         return false;
     }
 
-    /// <summary>Whether a run fails in the same way, with the faults drawn or from a script.</summary>
+    /// <summary>Returns whether a run fails in the same way. Its faults may be random or scripted.</summary>
     public bool Fails(RunPlan plan, RunOptions options) => Run(plan, options) is { } result && IsSame(result);
 
     /// <summary>
-    /// What broke while faults went on must do so again: in the end of a run everything heals and clients draw what they do, of which a scenario says nothing.
+    /// Whether the original run failed while faults were being injected. A candidate must then fail in that phase too, because in the final phases everything
+    /// heals and clients generate operations that the scenario does not list.
     /// </summary>
     public bool FailsInSafetyPhase { get; } = failure.SimulatedTime < first.Plan.SafetyPhase;
 
     private bool IsSame(RunResult result) => FailureKind.Of(result) == _kind;
 
-    /// <summary>Null: it took too long, or broke the simulator, and is no failure of this kind.</summary>
+    /// <summary>Runs a plan. Returns null if the run took too long or broke the simulator, neither of which counts as the same failure.</summary>
     private RunResult? Run(RunPlan plan, RunOptions options)
     {
         Runs++;
@@ -91,7 +92,7 @@ internal sealed class Attempts(RunResult failure, Candidate first, Func<bool> is
         }
     }
 
-    /// <summary>What came after the failure had no part in it.</summary>
+    /// <summary>Removes everything after the failure, which cannot have contributed to it.</summary>
     private static Candidate WithoutTheEnd(Candidate candidate, TimeSpan failedAt)
     {
         Candidate cut = candidate.Where(d => d.Timed is not { } timed || timed.At <= failedAt);

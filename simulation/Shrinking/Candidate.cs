@@ -4,7 +4,7 @@ using DEngine.Simulation.Scenarios.Language;
 
 namespace DEngine.Simulation.Shrinking;
 
-/// <summary>A run that may still fail: a world, what its disks hold at first, and what is done to it.</summary>
+/// <summary>A reduced run that may still fail. It consists of a plan, the initial disk contents, and the decisions that are applied.</summary>
 internal sealed record Candidate(RunPlan Plan, IReadOnlyList<Preset> Presets, IReadOnlyList<Decision> Decisions)
 {
     private const int DecisionCost = 200;
@@ -16,8 +16,8 @@ internal sealed record Candidate(RunPlan Plan, IReadOnlyList<Preset> Presets, IR
     public IEnumerable<Preset> PresetsNotEmpty => Presets.Where(p => p.Terms.Count > 0 || p.HardState != default);
 
     /// <summary>
-    /// What it takes to read this as a scenario: its decisions, presets and settings, and the signs that they are written with. Zeros count half, so that
-    /// round numbers are cheaper.
+    /// Returns the effort of reading this candidate as a scenario, based on its decisions, presets, settings and characters. Zeros count half, so that round
+    /// numbers are cheaper.
     /// </summary>
     public int Cost()
     {
@@ -43,7 +43,7 @@ internal sealed record Candidate(RunPlan Plan, IReadOnlyList<Preset> Presets, IR
 
     public Candidate Replace(Decision old, Decision changed) => Map(d => ReferenceEquals(d, old) ? changed : d);
 
-    /// <summary>One frame has two fates, which no scenario can say.</summary>
+    /// <summary>Returns whether one frame has two fates, which no scenario can express.</summary>
     public bool HasDouble() => Decisions.Where(d => d.Framed is not null).GroupBy(d => d.Framed!.Value.Frame).Any(same => same.Count() > 1);
 
     public Candidate WithSeed(ulong seed) => this with { Plan = Plan with { Seed = seed } };

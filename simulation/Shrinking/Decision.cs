@@ -3,7 +3,10 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Shrinking;
 
-/// <summary>One thing that a run would go without: a step, a frame's fate, or what waits for a new leader. One of the three is set.</summary>
+/// <summary>
+/// One element that the shrinker can remove from a run: a step, a frame's fate, or a crash that is triggered by a new leader. Exactly one of the three
+/// properties is set.
+/// </summary>
 internal sealed record Decision
 {
     public TimedStep? Timed { get; init; }
@@ -14,10 +17,10 @@ internal sealed record Decision
 
     public bool IsOperation => Timed is { Step: OperationStep };
 
-    /// <summary>What it has in common with others that may all be unnecessary.</summary>
+    /// <summary>The category of the decision. The shrinker tries to remove all decisions of a category together.</summary>
     public string Category => Timed is { } timed ? timed.Step.GetType().Name : Framed is { } framed ? framed.Fate.Kind.ToString() : nameof(CrashNewLeaderStep);
 
-    /// <summary>Takes a script apart.</summary>
+    /// <summary>Splits a script into decisions.</summary>
     public static List<Decision> Of(RunScript script) =>
     [
         .. script.Fates.OrderBy(f => (f.Key.Term, f.Key.From, f.Key.To, f.Key.Kind, f.Key.Ordinal)).Select(f => new Decision { Framed = (f.Key, f.Value) }),
@@ -25,7 +28,7 @@ internal sealed record Decision
         .. script.Steps.Select(t => new Decision { Timed = t }),
     ];
 
-    /// <summary>Puts a script together.</summary>
+    /// <summary>Builds a script from decisions.</summary>
     public static RunScript Join(IEnumerable<Decision> decisions)
     {
         var script = new RunScript();

@@ -3,13 +3,14 @@ using DEngine.Simulation.Runs;
 namespace DEngine.Simulation.Shrinking;
 
 /// <summary>
-/// When two runs have failed in the same way: the same promise is broken; of invariants of the code, the same one; of progress, the same want of it.
+/// Decides whether two runs failed in the same way. They must violate the same guarantee. For an invariant of the code it must be the same invariant, and for
+/// liveness the same lack of progress.
 /// </summary>
 internal static class FailureKind
 {
     private const int WordsOfStuck = 2;
 
-    /// <summary>Equal for runs that have failed in the same way.</summary>
+    /// <summary>Returns a key that is equal for runs that failed in the same way.</summary>
     public static string Of(RunResult result) => result.Tag switch
     {
         "INV" => $"{result.Verdict} INV {NumberOf(result.Reason)}",
@@ -17,10 +18,10 @@ internal static class FailureKind
         _ => $"{result.Verdict} {result.Tag}",
     };
 
-    /// <summary>Words without the numbers and names that differ from run to run.</summary>
+    /// <summary>Returns the words of a reason, without the numbers and names that differ from run to run.</summary>
     private static IEnumerable<string> WordsOf(string reason) => reason.Split(' ').Where(word => !word.Any(char.IsAsciiDigit));
 
-    /// <summary>The invariant's number, such as X2, which stands in brackets; or its words, when it has none.</summary>
+    /// <summary>Returns the invariant's number, such as X2, which appears in parentheses. If there is no number, returns the words of the message.</summary>
     private static string NumberOf(string reason)
     {
         foreach (string part in reason.Split('(').Skip(1))

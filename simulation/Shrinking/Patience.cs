@@ -3,15 +3,15 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Shrinking;
 
-/// <summary>Ends a run that has become longer than it is worth.</summary>
-/// <param name="eventsMax">Events of nodes that a run may have.</param>
-/// <param name="onlySafetyPhase">It ends with its safety phase.</param>
-/// <param name="isTimeUp">Whether there is no time for any run any more.</param>
+/// <summary>Aborts a run that has become too long to be worthwhile.</summary>
+/// <param name="eventsMax">The maximum number of node events in the run.</param>
+/// <param name="onlySafetyPhase">Whether to abort the run at the end of its safety phase.</param>
+/// <param name="isTimeUp">Returns whether the shrinker's total time is used up.</param>
 internal sealed class Patience(long eventsMax, bool onlySafetyPhase, Func<bool> isTimeUp) : IWorldWatcher
 {
     private const int EventsBetweenLooks = 1024;
 
-    /// <summary>Events of nodes so far.</summary>
+    /// <summary>The number of node events so far.</summary>
     public long Events { get; private set; }
 
     public void OnNode(TimeSpan now, SimulatedNode node, EventKind happened)
@@ -25,7 +25,7 @@ internal sealed class Patience(long eventsMax, bool onlySafetyPhase, Func<bool> 
     }
 }
 
-/// <summary>A run was not worth its time.</summary>
+/// <summary>The exception that aborts a run that is not worth continuing.</summary>
 internal sealed class OutOfPatienceException : Exception
 {
 }

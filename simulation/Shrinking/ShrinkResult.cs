@@ -4,20 +4,20 @@ using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.Shrinking;
 
-/// <summary>How far a failing run could be shrunk.</summary>
+/// <summary>The result of shrinking a failing run.</summary>
 /// <param name="Seed">The seed of the failing run.</param>
 /// <param name="Failure">The failing run itself.</param>
-/// <param name="Scenario">What is left, as a scenario that fails in the same way; empty when the seed does not fail.</param>
-/// <param name="Before">Decisions in the failing run.</param>
-/// <param name="After">Decisions in the scenario.</param>
-/// <param name="Runs">Runs that were tried.</param>
+/// <param name="Scenario">The reduced run, as a scenario that fails in the same way. It is empty if the seed does not fail.</param>
+/// <param name="Before">The number of decisions in the failing run.</param>
+/// <param name="After">The number of decisions in the scenario.</param>
+/// <param name="Runs">The number of runs that were tried.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShrinkResult(ulong Seed, RunResult Failure, string Scenario, int Before, int After, int Runs)
 {
-    /// <summary>Lines of the scenario that are not remarks.</summary>
+    /// <summary>The number of lines in the scenario, excluding comments.</summary>
     public int Lines => Scenario.Split('\n').Count(line => line.Length > 0 && line[0] != '#');
 
-    /// <summary>What <c>shrink</c> prints.</summary>
+    /// <summary>Returns the text that the <c>shrink</c> command prints.</summary>
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture, $"seed {Seed}: shrunk from {Before} random decisions to {After}, in {Lines} lines; {Runs} runs tried");
 }

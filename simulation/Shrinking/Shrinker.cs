@@ -7,8 +7,8 @@ using DEngine.Simulation.Shrinking.Passes;
 namespace DEngine.Simulation.Shrinking;
 
 /// <summary>
-/// Makes a failing run small: leaves out faults, operations, nodes and clients, makes the world plain, shortens and rounds times, for as long as the run
-/// still fails in the same way. What is left is written as a scenario.
+/// Minimizes a failing run. It removes faults, operations, nodes and clients, resets settings to their defaults, and shortens and rounds times, for as long as
+/// the run still fails in the same way. The result is written as a scenario.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Shrinker
@@ -33,9 +33,9 @@ public sealed class Shrinker
     }
 
     /// <summary>Shrinks the run of a seed.</summary>
-    /// <param name="seed">A seed that fails; one that passes gives an empty scenario.</param>
-    /// <param name="isTimeUp">Asked before every run and within; what has been reached then is the result.</param>
-    /// <param name="onProgress">Told the decisions that are left and the runs so far, after each success.</param>
+    /// <param name="seed">A failing seed. A seed that passes produces an empty scenario.</param>
+    /// <param name="isTimeUp">Called before and during every run. When it returns true, the best result so far is returned.</param>
+    /// <param name="onProgress">Called after each successful reduction, with the number of remaining decisions and the number of runs so far.</param>
     public static ShrinkResult Shrink(ulong seed, Func<bool> isTimeUp, Action<int, int>? onProgress = null) =>
         Shrink(RunPlan.Draw(seed), isTimeUp, onProgress);
 
@@ -59,7 +59,7 @@ public sealed class Shrinker
         return again.Result(failure, recording.Count, attempts.Runs);
     }
 
-    /// <summary>Round after round, until nothing gets easier to read.</summary>
+    /// <summary>Repeats the shrinking passes until the scenario stops getting easier to read.</summary>
     private void Run()
     {
         int before;

@@ -6,8 +6,8 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Shrinking;
 
 /// <summary>
-/// Notes what every disk holds whenever a leader is elected. A run that begins there has behind it whatever led there: terms that fought over an index, votes,
-/// logs of different lengths.
+/// Samples the contents of every disk whenever a leader is elected. A run that begins from such a sample inherits the outcome of everything before it: terms
+/// that competed for an index, votes, and logs of different lengths.
 /// </summary>
 internal sealed class StateSampler : IWorldWatcher
 {
@@ -17,10 +17,10 @@ internal sealed class StateSampler : IWorldWatcher
     private readonly Queue<IReadOnlyList<Preset>> _samples = new();
     private long _term;
 
-    /// <summary>The last ones first; each in the fewest entries and the smallest terms that say the same.</summary>
+    /// <summary>The samples, newest first. Each is reduced to the fewest entries and the smallest terms that are equivalent.</summary>
     public IEnumerable<IReadOnlyList<Preset>> Samples => _samples.Reverse().Select(state => new TermRanks(state).Presets);
 
-    /// <summary>What every disk holds now.</summary>
+    /// <summary>Returns the current contents of every disk.</summary>
     public IReadOnlyList<Preset> Now() =>
         [.. _nodes.Values.Select(n => new Preset(n.Position, [.. n.Durable.Log.Select(p => p.Term)], n.Durable.HardState))];
 

@@ -9,8 +9,8 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Shrinking;
 
 /// <summary>
-/// Writes what is left of a run as a scenario that can be read from top to bottom: each line stands where what it says happens, and remarks between them name
-/// the nodes that were elected and the processes that ended, and say what clients were told.
+/// Writes a shrunk run as a scenario that reads from top to bottom. Each line is placed where its event happens. Comments between the lines name the elected
+/// leaders, the processes that exited, and the outcomes that clients saw.
 /// </summary>
 internal sealed class Story : IWorldWatcher
 {
@@ -28,10 +28,10 @@ internal sealed class Story : IWorldWatcher
 
     private Story(Candidate candidate) => _candidate = candidate;
 
-    /// <summary>Writes it.</summary>
-    /// <param name="candidate">What is left.</param>
-    /// <param name="remark">The first line.</param>
-    /// <param name="run">The scenario's own run.</param>
+    /// <summary>Runs the candidate, and returns its annotated scenario.</summary>
+    /// <param name="candidate">The shrunk run.</param>
+    /// <param name="remark">The comment for the first line.</param>
+    /// <param name="run">The result of running the scenario.</param>
     public static string Tell(Candidate candidate, string remark, out RunResult run)
     {
         var story = new Story(candidate);
@@ -86,7 +86,9 @@ internal sealed class Story : IWorldWatcher
         return leader is null ? TimeSpan.Zero : _struck.GetValueOrDefault(leader);
     }
 
-    /// <summary>When and why it fails, in lines that are not too long; what a long reason says at its end is about the other nodes.</summary>
+    /// <summary>
+    /// Formats the time and reason of the failure as wrapped comment lines. A long reason is truncated, because its end only describes the other nodes.
+    /// </summary>
     private static IEnumerable<string> Verdict(RunResult run)
     {
         string[] words = $"{Clock(run.SimulatedTime)}: {run.Verdict.ToString().ToUpperInvariant()} {run.Reason.Split('\n')[0]}".Split(' ');
@@ -112,6 +114,6 @@ internal sealed class Story : IWorldWatcher
         yield return line;
     }
 
-    /// <summary>To a tenth of a millisecond.</summary>
+    /// <summary>Formats a time, rounded to a tenth of a millisecond.</summary>
     private static string Clock(TimeSpan now) => Times.Write(TimeSpan.FromMilliseconds(Math.Round(now.TotalMilliseconds, 1)));
 }

@@ -6,15 +6,15 @@ using DEngine.Simulation.World;
 namespace DEngine.Simulation.Shrinking.Passes;
 
 /// <summary>
-/// After <c>finish</c> clients draw operations that no line names. If one of those breaks a promise, everything else can be left out, and the scenario would
-/// not show the cause. This pass writes them down as steps.
+/// Turns the operations that clients generate after <c>finish</c> into explicit steps. No line lists those operations, so if one of them violates a guarantee,
+/// everything else could be removed and the scenario would not show the cause.
 /// </summary>
 internal sealed class LateOperations : IWorldWatcher
 {
     private readonly List<Decision> _operations = [];
     private bool _isSettled;
 
-    /// <summary>A run that fails in the same way before <c>finish</c>; null: the failure needs what happens there.</summary>
+    /// <summary>Returns a run that fails in the same way before <c>finish</c>, or null if the failure depends on what happens there.</summary>
     public static (Candidate Candidate, RunResult Failure)? WriteDown(Candidate candidate, RunResult failure)
     {
         if (failure.Verdict != RunVerdict.Violation) return null;
@@ -22,7 +22,7 @@ internal sealed class LateOperations : IWorldWatcher
         RunResult ended = Run(candidate, late);
         if (late._operations.Count == 0) return null;
 
-        // Steps and drawn operations are not timed quite alike, so the same failure may come a little later.
+        // Steps and generated operations are timed slightly differently, so the same failure may occur a little later.
         Candidate written = candidate with
         {
             Plan = candidate.Plan with { SafetyPhase = ended.SimulatedTime + (candidate.Plan.Node.Raft.ElectionTimeoutMax * 5) },

@@ -6,7 +6,9 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Shrinking.Passes;
 
-/// <summary>Begins in the middle of the run, with what the disks hold there, where that says it shorter than what led there.</summary>
+/// <summary>
+/// Tries to start in the middle of the run, with the disk contents at that point as presets, if that is shorter than the steps that led there.
+/// </summary>
 internal sealed class LaterBegin(Attempts attempts)
 {
     private static readonly double[] ElectionsBefore = [0, 1, 2];
@@ -24,7 +26,7 @@ internal sealed class LaterBegin(Attempts attempts)
         }
     }
 
-    /// <summary>What disks hold before each step.</summary>
+    /// <summary>Samples the contents of the disks before each step.</summary>
     private static List<(TimeSpan At, IReadOnlyList<Preset> State)> Sample(Candidate candidate)
     {
         var sampler = new StepSampler();
@@ -33,9 +35,9 @@ internal sealed class LaterBegin(Attempts attempts)
     }
 
     /// <param name="candidate">The whole run.</param>
-    /// <param name="at">Where it is to begin.</param>
-    /// <param name="state">What disks hold there.</param>
-    /// <param name="elections">Time that is left before the first step, for an election.</param>
+    /// <param name="at">The time at which the shortened run begins.</param>
+    /// <param name="state">The contents of the disks at that time.</param>
+    /// <param name="elections">The time that is left for an election before the first step, in election timeouts.</param>
     private static Candidate From(Candidate candidate, TimeSpan at, IReadOnlyList<Preset> state, double elections)
     {
         var ranks = new TermRanks(state);

@@ -3,7 +3,9 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Shrinking.Passes;
 
-/// <summary>Short names for what is left: clients and operations from the first one on, values by their number, and the node that is asked.</summary>
+/// <summary>
+/// Simplifies the names in a shrunk run. It numbers clients, operations and values consecutively, and names the node that each operation goes to.
+/// </summary>
 internal sealed class Naming(Attempts attempts)
 {
     private Candidate Best => attempts.Best;
@@ -49,7 +51,7 @@ internal sealed class Naming(Attempts attempts)
         return Each(candidate, operation => operation with { Number = numbers[operation.Client] = numbers.GetValueOrDefault(operation.Client) + 1 });
     }
 
-    /// <summary>Values are written once in a run: the first one is 1. What is appended keeps its mark.</summary>
+    /// <summary>Renames values to consecutive numbers from 1. Each value is written only once in a run. An appended value keeps its terminator.</summary>
     private static Candidate Values(Candidate candidate)
     {
         var names = new Dictionary<string, string>();
@@ -70,7 +72,7 @@ internal sealed class Naming(Attempts attempts)
         }
     }
 
-    /// <summary>The node that a client asks is drawn unless the scenario names it; named, it is a part of the story.</summary>
+    /// <summary>Pins each operation to a node. Otherwise the node is chosen at random, and the scenario does not show it.</summary>
     private void NameNodes()
     {
         for (int i = 0; i < Best.Decisions.Count && !attempts.IsTimeUp; i++)

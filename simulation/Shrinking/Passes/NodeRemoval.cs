@@ -6,7 +6,7 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Shrinking.Passes;
 
-/// <summary>The same run with fewer nodes.</summary>
+/// <summary>Creates a variant of a run with fewer nodes.</summary>
 internal sealed class NodeRemoval
 {
     private readonly int _before;
@@ -18,7 +18,7 @@ internal sealed class NodeRemoval
         _kept = kept;
     }
 
-    /// <summary>Keeps some nodes, which are named anew, and of what is done what concerns them.</summary>
+    /// <summary>Keeps only the given nodes, renumbers them, and keeps the decisions that concern them.</summary>
     public static Candidate Keep(Candidate candidate, int[] kept)
     {
         RunPlan before = candidate.Plan;
@@ -91,7 +91,7 @@ internal sealed class NodeRemoval
         }
     }
 
-    /// <summary>Where a node or client is now; null: nowhere.</summary>
+    /// <summary>Returns the new position of a node or client, or null if the node was removed.</summary>
     private int? Moved(int position)
     {
         if (position >= _before) return position - _before + _kept.Length;

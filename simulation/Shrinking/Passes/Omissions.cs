@@ -3,7 +3,7 @@ using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.Shrinking.Passes;
 
-/// <summary>Leaves out what the failure does not need: decisions, nodes, clients, what disks hold.</summary>
+/// <summary>Removes the decisions, nodes, clients and initial disk contents that the failure does not need.</summary>
 internal sealed class Omissions(Attempts attempts)
 {
     private const int TriesInVainMax = 600;
@@ -12,7 +12,7 @@ internal sealed class Omissions(Attempts attempts)
 
     private Candidate Best => attempts.Best;
 
-    /// <summary>Every omission of one kind after the other, once.</summary>
+    /// <summary>Tries each kind of removal once, in turn.</summary>
     public void Systematic()
     {
         DropCategories();
@@ -25,8 +25,8 @@ internal sealed class Omissions(Attempts attempts)
     }
 
     /// <summary>
-    /// Where no single decision can go, several at once may, or some in a world whose delays and timeouts are drawn from another seed: what is left by then
-    /// hangs on chance.
+    /// Removes random sets of decisions. If no single decision can be removed, several together may be, possibly with delays and timeouts from another seed,
+    /// because the remaining failure depends on chance.
     /// </summary>
     public void AtRandom()
     {
@@ -49,7 +49,7 @@ internal sealed class Omissions(Attempts attempts)
             attempts.Try(Best.Where(d => d.Category != category));
     }
 
-    /// <summary>Leaves out ever smaller runs of decisions, from the end, down to single ones.</summary>
+    /// <summary>Removes progressively smaller chunks of consecutive decisions, starting from the end, down to single decisions.</summary>
     private void DropChunks(Func<Decision, bool> isWanted)
     {
         for (int size = Math.Max(1, Best.Decisions.Count(isWanted) / 2); size > 0; size /= 2)
@@ -63,7 +63,7 @@ internal sealed class Omissions(Attempts attempts)
         }
     }
 
-    /// <summary>Fewer nodes, whichever of them it takes; but no fewer than can lose one.</summary>
+    /// <summary>Tries subsets of the nodes, smallest first. It keeps at least three, which is the smallest cluster that can lose a node.</summary>
     private void DropNodes()
     {
         if (Best.Plan.Aftermath.Any(a => a != Aftermath.Whole))
@@ -79,7 +79,7 @@ internal sealed class Omissions(Attempts attempts)
         }
     }
 
-    /// <summary>Only as many clients as do something.</summary>
+    /// <summary>Reduces the number of clients to those that are used.</summary>
     private void DropClients()
     {
         int clients = 1 + Best.Decisions.Select(ClientOf).DefaultIfEmpty(0).Max();
@@ -93,7 +93,7 @@ internal sealed class Omissions(Attempts attempts)
         }
     }
 
-    /// <summary>Disks that are empty at first, or hold less.</summary>
+    /// <summary>Tries initial disks that are empty or contain less.</summary>
     private void DropPresets()
     {
         if (!Best.PresetsNotEmpty.Any()) return;
@@ -107,7 +107,9 @@ internal sealed class Omissions(Attempts attempts)
         foreach (Candidate less in PresetRemoval.Of(Best)) attempts.TryCheaper(less);
     }
 
-    /// <summary>A frame's fate may befall an earlier one of its kind, when something that sent others before it is left out.</summary>
+    /// <summary>
+    /// Tries to apply a frame's fate to an earlier frame of the same kind. That may be necessary when an operation that sent earlier frames is removed.
+    /// </summary>
     private void LowerOrdinals()
     {
         if (!attempts.IsShort) return;

@@ -3,14 +3,16 @@ using DEngine.Simulation.Scenarios.Language;
 
 namespace DEngine.Simulation.Shrinking.Passes;
 
-/// <summary>Makes the world plain: settings that need not be said, round ones where they must, and the first seeds.</summary>
+/// <summary>Simplifies the settings. It prefers defaults, which need not be written, then round values, and the lowest seeds.</summary>
 internal sealed class PlainSettings(Attempts attempts)
 {
     private const int DigitsMax = 2;
 
     private Candidate Best => attempts.Best;
 
-    /// <summary>At a lower feature level an application's commands would fail too, but for another reason.</summary>
+    /// <summary>
+    /// Whether the run must form a new cluster. At a lower feature level, the application's commands would also fail, but for a different reason.
+    /// </summary>
     private bool MustForm => Best.Plan is { IsForming: true, Machine.NeedsNewCluster: true };
 
     public void Run()
@@ -48,14 +50,14 @@ internal sealed class PlainSettings(Attempts attempts)
         }
         catch (ScenarioSyntaxException)
         {
-            // Rounded, it is no value of this setting any more.
+            // The rounded value is not valid for this setting.
             return false;
         }
     }
 
     private bool Try(RunPlan changed) => IsValid(changed) && attempts.TryCheaperUnderAnySeed(Best with { Plan = changed });
 
-    /// <summary>One value for a range, then fewer digits.</summary>
+    /// <summary>Returns simpler forms of a setting's value: a single value instead of a range, and fewer significant digits.</summary>
     private static IEnumerable<string> Simpler(string value)
     {
         string[] ends = value.Split("..");

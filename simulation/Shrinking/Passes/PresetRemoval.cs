@@ -4,10 +4,13 @@ using DEngine.Simulation.Scenarios;
 
 namespace DEngine.Simulation.Shrinking.Passes;
 
-/// <summary>The same run from disks that hold less.</summary>
+/// <summary>Creates variants of a run whose initial disks contain less.</summary>
 internal static class PresetRemoval
 {
-    /// <summary>Without an entry that all have, one node's last entry or one vote; each with terms as small as they can be.</summary>
+    /// <summary>
+    /// Returns variants that each omit one thing: the entry at one index on all nodes, one node's last entry, or one vote. A node's term may also be lowered to
+    /// that of its last entry.
+    /// </summary>
     public static IEnumerable<Candidate> Of(Candidate candidate)
     {
         IReadOnlyList<Preset> presets = candidate.Presets;

@@ -2,12 +2,12 @@ using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.Shrinking.Passes;
 
-/// <summary>One thing less that goes wrong, or goes on, in a drawn world.</summary>
+/// <summary>Creates variants of a generated plan that have one fault or activity less.</summary>
 internal static class QuieterPlans
 {
     private const int ClientsKept = 2;
 
-    /// <summary>The plan without one of the things that it has, each in turn.</summary>
+    /// <summary>Returns a variant of the plan for each fault or activity, with that one removed or reduced.</summary>
     public static IEnumerable<RunPlan> Of(RunPlan plan)
     {
         NetworkPlan network = plan.Network;

@@ -4,19 +4,19 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Shrinking.Passes;
 
-/// <summary>Rounder numbers for those that chance has drawn.</summary>
+/// <summary>Produces rounder alternatives to randomly generated numbers.</summary>
 internal static class Rounding
 {
     private const int DigitsMax = 2;
 
-    /// <summary>To one digit that counts, then to two; what lasts for ever stays.</summary>
+    /// <summary>Returns the time rounded to one significant digit, and then to two. Returns nothing for a zero or infinite duration.</summary>
     public static IEnumerable<TimeSpan> Of(TimeSpan time)
     {
         if (time >= Lasting.Forever || time <= TimeSpan.Zero) yield break;
         for (int digits = 1; digits <= DigitsMax; digits++) yield return new TimeSpan((long)ToDigits(time.Ticks, digits));
     }
 
-    /// <summary>The smallest ones, half of it, one less, and fewer digits.</summary>
+    /// <summary>Returns alternatives to a number: the smallest allowed values, the number with fewer significant digits, half of it, and one less.</summary>
     public static IEnumerable<long> Smaller(long number, long smallest)
     {
         for (long small = smallest; small < Math.Min(number, smallest + 3); small++) yield return small;
@@ -30,7 +30,7 @@ internal static class Rounding
         if (number - 1 > smallest) yield return number - 1;
     }
 
-    /// <summary>A number with so many digits that count.</summary>
+    /// <summary>Rounds a number to the given number of significant digits.</summary>
     public static double ToDigits(double number, int digits)
     {
         if (number == 0) return 0;
@@ -39,7 +39,7 @@ internal static class Rounding
         return round;
     }
 
-    /// <summary>A text with all its numbers rounded to so many digits.</summary>
+    /// <summary>Rounds every number in a text to the given number of significant digits.</summary>
     public static string InText(string text, int digits)
     {
         var rounded = new StringBuilder();
@@ -55,7 +55,7 @@ internal static class Rounding
         return rounded.ToString();
     }
 
-    /// <summary>A point between two digits; those between the ends of a range stand beside each other.</summary>
+    /// <summary>Returns whether the character is a decimal point between two digits. The two dots of a range are adjacent, so they do not match.</summary>
     private static bool IsPoint(string text, int at) =>
         text[at] == '.' && at > 0 && at + 1 < text.Length && char.IsAsciiDigit(text[at - 1]) && char.IsAsciiDigit(text[at + 1]);
 

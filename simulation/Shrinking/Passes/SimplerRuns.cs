@@ -6,14 +6,14 @@ using DEngine.Simulation.Scenarios.Language;
 namespace DEngine.Simulation.Shrinking.Passes;
 
 /// <summary>
-/// Looks for the same failure where less is going on: a run that failed after a few decisions is a better start for leaving things out than one that did after
+/// Searches for the same failure in simpler runs. A run that fails after a few decisions is a better starting point for shrinking than one that fails after
 /// hundreds.
 /// </summary>
 internal sealed class SimplerRuns(Attempts attempts)
 {
     private const int SeedsPerWorld = 150;
 
-    /// <summary>What is rare is not found there, and the time is needed for leaving things out.</summary>
+    /// <summary>The event budget of one search. A rare failure would not be found anyway, and the time is needed for removing decisions.</summary>
     private const long EventsPerSearchMax = 1_500_000;
 
     private const int SeedsPerStep = 40;
@@ -23,14 +23,16 @@ internal sealed class SimplerRuns(Attempts attempts)
 
     private bool IsOver => attempts.Events > _eventsMax || attempts.IsTimeUp;
 
-    /// <summary>What a scenario says of a plan is all that a scenario can keep of it.</summary>
+    /// <summary>Round-trips a plan through the scenario language, so that the candidate has only what a scenario can express.</summary>
     public static Candidate AsScenario(RunPlan plan, IReadOnlyList<Preset> presets, RunScript recording)
     {
         Scenario said = ScenarioParser.Read("recording", ScenarioWriter.Write(plan, presets, recording, [])).With(plan.Machine);
         return new Candidate(said.Plan with { SafetyPhase = plan.SafetyPhase, Aftermath = plan.Aftermath }, presets, Decision.Of(recording));
     }
 
-    /// <summary>From nothing or from what disks held along the failing run, in worlds with next to nothing going on; one seed of each in turn.</summary>
+    /// <summary>
+    /// Searches simpler worlds, which start either from empty disks or from disk samples of the failing run. It tries one seed of each world in turn.
+    /// </summary>
     public bool FindInSimplerWorlds(RunPlan plan, IEnumerable<IReadOnlyList<Preset>> samples)
     {
         List<(RunPlan Plan, IReadOnlyList<Preset> Presets)> worlds = [.. SimplerWorlds.Of(plan).Select(w => (w, (IReadOnlyList<Preset>)[]))];
@@ -45,7 +47,9 @@ internal sealed class SimplerRuns(Attempts attempts)
         return false;
     }
 
-    /// <summary>From the failing world itself, one thing less at a time, for as long as some seed still fails and there is a lot left.</summary>
+    /// <summary>
+    /// Starts from the failing plan, and removes one fault or activity at a time, for as long as some seed still fails and many decisions remain.
+    /// </summary>
     public void FindStepByStep(RunPlan plan)
     {
         _eventsMax = attempts.Events + EventsPerSearchMax;

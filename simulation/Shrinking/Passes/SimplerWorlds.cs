@@ -4,14 +4,14 @@ using DEngine.Simulation.Plans;
 namespace DEngine.Simulation.Shrinking.Passes;
 
 /// <summary>
-/// Worlds in which the same thing may go wrong with less going on: no frame is harmed, one kind of fault or none, few nodes and clients, no snapshots, a
-/// short time. A failure found in one of them is a far better start for leaving things out than the one that was met first.
+/// Creates simpler worlds in which the same failure may occur. They are short and have few nodes and clients. Most have no frame faults and at most one kind of
+/// fault, and some have no snapshots. A failure in such a world is a far better starting point for shrinking than the original one.
 /// </summary>
 internal static class SimplerWorlds
 {
     private static readonly SnapshotPolicy Plain = PlainPlan.Create().Node.Snapshots;
 
-    /// <summary>Simple ones first.</summary>
+    /// <summary>Returns the simpler worlds for a plan, simplest first.</summary>
     public static List<RunPlan> Of(RunPlan plan)
     {
         var found = new List<RunPlan>();
@@ -34,7 +34,7 @@ internal static class SimplerWorlds
         return found;
     }
 
-    /// <summary>Worlds that begin with what disks held in the middle of a run: a short time will do.</summary>
+    /// <summary>Returns worlds that start from disk contents that were sampled in the middle of a run, and therefore need only a short duration.</summary>
     public static List<RunPlan> From(RunPlan plan)
     {
         RunPlan calm = Calm(plan, 10) with { NodeCount = plan.NodeCount, Spares = plan.Spares, Aftermath = new Aftermath[plan.NodeCount] };
@@ -57,11 +57,14 @@ internal static class SimplerWorlds
         Faults = plan.Faults with { RottingNode = 0 },
     };
 
-    /// <summary>Whether a snapshot may be due within a run.</summary>
+    /// <summary>Returns whether a snapshot threshold may be reached within a run.</summary>
     internal static bool HasSnapshots(RunPlan plan) =>
         plan.Node.Snapshots is { IsEnabled: true } policy && (policy.EntriesMax < Plain.EntriesMax || policy.LogBytesMax < Plain.LogBytesMax);
 
-    /// <summary>The same world as far as a plain one goes with snapshots: they are on, and none is due within a run. That takes no line to say.</summary>
+    /// <summary>
+    /// Returns the plan with the default snapshot settings, under which snapshots are enabled but none is triggered within a run. Defaults need no line in a
+    /// scenario.
+    /// </summary>
     internal static RunPlan WithoutSnapshots(RunPlan plan) =>
         plan with { Node = plan.Node with { Snapshots = Plain }, Disk = plan.Disk with { SnapshotsRetained = SnapshotWork.RetainCount } };
 

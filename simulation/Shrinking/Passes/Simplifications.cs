@@ -7,12 +7,12 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Shrinking.Passes;
 
-/// <summary>Plainer decisions in the place of one, the plainest first. Which of them are easier to read is for their cost to say.</summary>
+/// <summary>Proposes simpler replacements for a decision, simplest first. Their cost decides which of them are actually easier to read.</summary>
 internal static class Simplifications
 {
     private static readonly DiskOperationKind?[] Operations = [DiskOperationKind.Sync, DiskOperationKind.Write];
 
-    /// <summary>Of a torn write: next to nothing, within the first record, some records.</summary>
+    /// <summary>The lengths to try for a torn write: almost nothing, part of the first record, or several records.</summary>
     private static readonly int[] KeptBytes = [1, 9, 30, 50, 100, 300, 1000];
 
     public static IEnumerable<Decision> Of(Decision decision, int nodes)
@@ -105,10 +105,12 @@ internal static class Simplifications
 
     private static IEnumerable<long> OfEffects(long effects) => Rounding.Smaller(effects, 1);
 
-    /// <summary>What ends by itself too late to matter needs no end.</summary>
+    /// <summary>Returns simpler durations. The first is forever, because a fault that ends too late to matter needs no end.</summary>
     private static IEnumerable<TimeSpan> OfDuration(TimeSpan duration) => Rounding.Of(duration).Prepend(Lasting.Forever);
 
-    /// <summary>One node alone, both directions of a link less, one direction less.</summary>
+    /// <summary>
+    /// Returns simpler sets of links: those that isolate one node, the set without both directions of a link, and the set without one direction.
+    /// </summary>
     private static IEnumerable<IReadOnlyList<Link>> OfLinks(IReadOnlyList<Link> links, int nodes)
     {
         for (int node = 0; node < nodes; node++) yield return Nemesis.Shapes.Isolate(nodes, node);

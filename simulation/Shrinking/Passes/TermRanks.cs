@@ -3,12 +3,14 @@ using DEngine.Simulation.Scenarios;
 
 namespace DEngine.Simulation.Shrinking.Passes;
 
-/// <summary>What disks hold, in the fewest entries and the smallest terms that say the same.</summary>
+/// <summary>Reduces disk contents to the fewest entries and the smallest terms that are equivalent.</summary>
 internal sealed class TermRanks
 {
     private readonly List<long> _terms;
 
-    /// <summary>Of what all logs begin with, one entry is enough; and terms need only keep their order.</summary>
+    /// <summary>
+    /// Keeps only one entry of the prefix that all logs share, and replaces each term with its rank, because only the order of terms matters.
+    /// </summary>
     public TermRanks(IReadOnlyList<Preset> state)
     {
         int common = 0;
@@ -20,7 +22,7 @@ internal sealed class TermRanks
 
     public IReadOnlyList<Preset> Presets { get; }
 
-    /// <summary>What a term is now; later ones follow the last one that a disk knows, as they did.</summary>
+    /// <summary>Maps an original term to its new value. Terms after the last one on any disk keep their distance from it.</summary>
     public long Of(long term)
     {
         if (_terms.Count == 0 || term <= 0) return term;

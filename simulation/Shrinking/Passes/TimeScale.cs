@@ -6,7 +6,7 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Shrinking.Passes;
 
-/// <summary>The same run with all its times longer or shorter: so its settings come closer to those that need not be said.</summary>
+/// <summary>Scales all the times in a run by one factor, to bring its settings closer to the defaults, which need not be written.</summary>
 internal static class TimeScale
 {
     public static Candidate Of(Candidate candidate, double factor) =>

@@ -2,7 +2,7 @@ using DEngine.Simulation.Scenarios;
 
 namespace DEngine.Simulation.Shrinking.Passes;
 
-/// <summary>Shortens the time between steps, and rounds their instants; steps keep their order.</summary>
+/// <summary>Shortens the gaps between steps, and rounds their times. Steps keep their order.</summary>
 internal sealed class Timing(Attempts attempts)
 {
     private static readonly double[] Units = [100, 10, 1, 0.1];
@@ -10,7 +10,7 @@ internal sealed class Timing(Attempts attempts)
 
     private Candidate Best => attempts.Best;
 
-    /// <summary>Where nothing is done for a while, less time passes.</summary>
+    /// <summary>Shortens the periods in which no step happens.</summary>
     public void ShortenGaps()
     {
         for (int i = 0; i <= Best.Script.Steps.Count && !attempts.IsTimeUp; i++)
@@ -28,7 +28,7 @@ internal sealed class Timing(Attempts attempts)
         }
     }
 
-    /// <summary>Instants to whole tenths of a second, or hundredths, or milliseconds.</summary>
+    /// <summary>Rounds times to tenths or hundredths of a second, or to whole or tenths of milliseconds.</summary>
     public void Round()
     {
         foreach (double unit in Units)
@@ -48,7 +48,7 @@ internal sealed class Timing(Attempts attempts)
         }
     }
 
-    /// <summary>The last instant, when it has nothing to do with the failure.</summary>
+    /// <summary>Returns the best candidate with its end time rounded up. Use it only if the end time does not affect the failure.</summary>
     public Candidate WithRoundEnd()
     {
         long ends = (Best.Plan.SafetyPhase.Ticks / EndsOn.Ticks) + 1;
@@ -56,7 +56,8 @@ internal sealed class Timing(Attempts attempts)
     }
 
     /// <summary>
-    /// The step at a place moved to round instants nearby, with those of the same instant or alone; but nowhere where it would change places with another one.
+    /// Returns variants in which the step at the given index is moved to a nearby round time, either alone or with the other steps of the same time. Variants
+    /// that would reorder steps are omitted.
     /// </summary>
     internal static IEnumerable<Candidate> Rounded(Candidate candidate, int place, double unit)
     {
@@ -86,7 +87,7 @@ internal sealed class Timing(Attempts attempts)
         return true;
     }
 
-    /// <summary>The round instants below and above, the nearer one first; none for one that is round.</summary>
+    /// <summary>Returns the round times below and above the given one, the nearer one first. Returns nothing if the time is already round.</summary>
     private static IEnumerable<TimeSpan> Near(TimeSpan instant, double unit)
     {
         double units = instant.TotalMilliseconds / unit;
