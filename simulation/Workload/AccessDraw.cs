@@ -6,7 +6,10 @@ using DEngine.Simulation.Model;
 
 namespace DEngine.Simulation.Workload;
 
-/// <summary>Draws changes of users and roles, and the callers of commands. It goes by what is committed now, which may be outdated when the command's turn comes.</summary>
+/// <summary>
+/// Generates changes to users and roles, and the callers of commands. It uses the currently committed state, which may be outdated by the time that the command
+/// is applied.
+/// </summary>
 internal static class AccessDraw
 {
     private const string Root = "root", User = "user", Role = "role";
@@ -14,15 +17,18 @@ internal static class AccessDraw
     public static readonly KeyRange[] Ranges =
         [KeyRange.All, KeyRange.Prefix("k"), "k0", KeyRange.Between("k1", "s/1"), KeyRange.From("s/1"), KeyRange.Prefix(StoreDraw.Prefix), KeyRange.From("l")];
 
-    /// <summary>Two services, because the case of a service's name matters.</summary>
+    /// <summary>Two service names that differ only in case, because service names are case-sensitive.</summary>
     public static readonly string[] Services = [OwnMachine.Name, OwnMachine.Name.ToUpperInvariant()];
 
-    /// <summary>All messages, one message in two spellings, and another.</summary>
+    /// <summary>The message names for permissions: all messages, one message in two spellings, and a second message.</summary>
     public static readonly string[] Messages = ["", nameof(AlarmService.Note), "NOTE", nameof(AlarmService.SetAlarm)];
 
     private static readonly AccessCommand[] Withdrawals = [new(AccessAction.RevokeRole, User, Root), new(AccessAction.DeleteUser, User), new(AccessAction.ChangePassword, User)];
 
-    /// <summary>First what is missing for a user with rights and a switch that is on, mostly; then anything.</summary>
+    /// <summary>
+    /// Generates an access change. It usually picks the next step toward enabling authentication and having a user with permissions. Otherwise it picks an
+    /// arbitrary change.
+    /// </summary>
     public static AccessCommand Change(AccessModel state, bool hasService, ref DeterministicRandom random)
     {
         AccessCommand[] missing =
@@ -52,7 +58,7 @@ internal static class AccessDraw
         return command.NamesKeys && random.Chance(hasService ? 0.8 : 0.25) ? OnService(command, ref random) : command;
     }
 
-    /// <summary>The command with a caller in front, as the node that serves it would put it there. Some have none, as from a node that lags.</summary>
+    /// <summary>Prefixes the command with a caller, as the serving node would. Some commands get no caller, as if they came from a lagging node.</summary>
     public static byte[] WithCaller(byte[] command, bool isChange, AccessModel state, ref DeterministicRandom random)
     {
         if (!state.IsEnabled || command.Length == 0 || random.Chance(0.1)) return command;

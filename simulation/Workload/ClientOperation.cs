@@ -8,20 +8,20 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Workload;
 
-/// <summary>What judges the answers to an operation.</summary>
+/// <summary>The checker that validates the responses to an operation.</summary>
 internal enum Judge : byte
 {
-    /// <summary>The history, at the end: an order of everything must exist.</summary>
+    /// <summary>The history is checked for linearizability at the end of the run.</summary>
     History,
 
-    /// <summary>The counter's books, at once.</summary>
+    /// <summary>The counter tracker checks the response immediately.</summary>
     Counter,
 
-    /// <summary>The committed log, at once: the answer names the index that it is from.</summary>
+    /// <summary>The response is checked immediately against the committed log, at the index that the response names.</summary>
     State,
 }
 
-/// <summary>What a client is at.</summary>
+/// <summary>The state of an operation that a client is performing.</summary>
 internal sealed class ClientOperation(OperationStep step, TimeSpan startedAt)
 {
     public OperationStep Step { get; } = step;
@@ -30,13 +30,13 @@ internal sealed class ClientOperation(OperationStep step, TimeSpan startedAt)
 
     public Judge Judge { get; } = JudgeOf(step);
 
-    /// <summary>Asks only, and may ask again anywhere.</summary>
+    /// <summary>Whether the operation is read-only, and so can be retried on any node.</summary>
     public bool IsRead { get; } = step.Function is ClientFunction.Read or ClientFunction.Scan;
 
-    /// <summary>Over a connection; the connection gives it back by <see cref="GiveUpAt"/>.</summary>
+    /// <summary>Whether the operation uses a connection, which must complete it by <see cref="GiveUpAt"/>.</summary>
     public bool IsNative { get; set; }
 
-    /// <summary>Of one that goes through a node's session: which node it asks, and whether it asks again.</summary>
+    /// <summary>For an operation that goes through a node's session, tracks which node to contact and whether to retry.</summary>
     public RequestTries? Tries { get; set; }
 
     public ulong Number => (ulong)Step.Number;
@@ -45,31 +45,31 @@ internal sealed class ClientOperation(OperationStep step, TimeSpan startedAt)
 
     public string Key => Step.Key;
 
-    /// <summary>Whether nothing older will do than what others have seen.</summary>
+    /// <summary>Whether the result must be at least as recent as anything that other clients have seen.</summary>
     public bool IsStrong => Step.Consistency != ReadConsistency.Eventual;
 
-    /// <summary>The newest entry that any client had been told of when it began.</summary>
+    /// <summary>The newest entry that had been acknowledged to any client when the operation began.</summary>
     public LogPosition Acknowledged { get; init; }
 
     /// <summary>The branch of the committed log on which <see cref="CountMin"/> holds.</summary>
     public CommittedStates? CountedOn { get; set; }
 
-    /// <summary>The lowest count that it may be told.</summary>
+    /// <summary>The lowest counter value that the operation may return.</summary>
     public long CountMin { get; set; }
 
-    /// <summary>What is to be applied; empty for one that only asks.</summary>
+    /// <summary>The command to apply. It is empty for a read-only operation.</summary>
     public byte[] Command { get; set; } = [];
 
     /// <summary>The state machine that a command or batch is for, and its record there. Null for the store and for a service.</summary>
     public (MachineBooks Machine, Proposal Record)? Proposal { get; set; }
 
-    /// <summary>The word for what came of it; null: it is under way.</summary>
+    /// <summary>The name of the outcome, or null while the operation is in progress.</summary>
     public string? Outcome { get; set; }
 
-    /// <summary>What a write was told; null: nothing yet.</summary>
+    /// <summary>The outcome that a write received, or null if it has not received one yet.</summary>
     public OperationOutcome? Answer { get; set; }
 
-    /// <summary>What a read was told; null: the key is absent.</summary>
+    /// <summary>The value that a read returned, or null if the key is absent.</summary>
     public string? ValueRead { get; set; }
 
     public long RequestNumber { get; set; }

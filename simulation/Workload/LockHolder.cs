@@ -13,16 +13,18 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Workload;
 
-/// <summary>What a <see cref="LockHolder"/> is like.</summary>
-/// <param name="Nodes">Those that it knows, by position. It dials the first one first.</param>
-/// <param name="Router">Of its connections.</param>
-/// <param name="TimeToLive">Of its leases.</param>
-/// <param name="HoldTimeMax">It releases the lock at a random time up to this; null: never.</param>
+/// <summary>The settings of a <see cref="LockHolder"/>.</summary>
+/// <param name="Nodes">The positions of the nodes that the holder knows. It dials the first one first.</param>
+/// <param name="Router">The options of the holder's router.</param>
+/// <param name="TimeToLive">The time to live of the holder's leases.</param>
+/// <param name="HoldTimeMax">
+/// The longest time for which the holder keeps the lock. It releases the lock at a random time up to this limit, or never if this is null.
+/// </param>
 internal sealed record HolderPlan(int[] Nodes, ClientRouterOptions Router, TimeSpan TimeToLive, TimeSpan? HoldTimeMax);
 
 /// <summary>
-/// A process that takes one lock again and again, with the router, the lease keeper and the poller of the real client. It believes in the lock from the answer
-/// that gives it until its keeper says that the lease is lost, or its poller that the key is gone or in doubt.
+/// A process that repeatedly acquires one lock, using the real client's router, lease renewal and poller. It believes that it holds the lock from the response
+/// that grants it, until its lease is reported lost or its poller reports that the key is gone or cannot be confirmed.
 /// </summary>
 internal sealed class LockHolder : IClientPort, IWireUser
 {
@@ -36,13 +38,13 @@ internal sealed class LockHolder : IClientPort, IWireUser
     private readonly Dictionary<ulong, (byte[] Command, Action<StoreReply?> OnEnd)> _asked = [];
     private readonly Dictionary<ulong, (string Key, KeyPoller Poller, TimeSpan SentAt)> _reads = [];
 
-    /// <summary>Outcomes that came in the middle of a call of the router.</summary>
+    /// <summary>The handlers of outcomes that arrived during a call into the router.</summary>
     private readonly Queue<Action> _ended = new();
 
-    /// <summary>The last one is in use unless it is lost; the others are owed their revocation.</summary>
+    /// <summary>The holder's leases. The last one is in use unless it is lost, and the others still have to be revoked.</summary>
     private readonly List<Lease> _leases = [];
 
-    /// <summary>Of <see cref="HeldKey"/>, in runs where locks are broken.</summary>
+    /// <summary>The poller of <see cref="HeldKey"/>, in runs in which locks are broken.</summary>
     private KeyPoller? _poller;
 
     private DeterministicRandom _random;
@@ -60,13 +62,13 @@ internal sealed class LockHolder : IClientPort, IWireUser
         Later(Grant);
     }
 
-    /// <summary>The lock's key, while it believes in it.</summary>
+    /// <summary>The lock's key, while the holder believes that it holds the lock.</summary>
     public string? HeldKey { get; private set; }
 
-    /// <summary>The node that it works with.</summary>
+    /// <summary>The node that the holder is currently using.</summary>
     public NodeId Node => _router.Node;
 
-    /// <summary>It has no lease, and no request is under way.</summary>
+    /// <summary>Whether the holder has no lease and no request in progress.</summary>
     public bool IsIdle => _leases.Count + _asked.Count == 0;
 
     private TimeSpan Now => _world.Queue.Now;
@@ -80,7 +82,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
         Step();
     }
 
-    /// <summary>The process ends, and its leases are left to expire.</summary>
+    /// <summary>Ends the process, and leaves its leases to expire.</summary>
     public void Stop()
     {
         Disbelieve();
@@ -88,14 +90,16 @@ internal sealed class LockHolder : IClientPort, IWireUser
         _router.Stop(Now);
     }
 
-    /// <summary>Gives up the lock, and asks for it no more.</summary>
+    /// <summary>Releases the lock, and stops trying to acquire it.</summary>
     public void Release()
     {
         _isDone = true;
         Step();
     }
 
-    /// <summary>Stands for a watch at a node that serves it: the holder learns of a deletion when the node that it works with has applied it.</summary>
+    /// <summary>
+    /// Simulates a watch on a node that accepts it. The holder learns of its key's deletion when the node that it is using has applied the deletion.
+    /// </summary>
     public void OnWatched(SimulatedNode node)
     {
         if (_poller is not { IsGone: false } poller || node.Id != Node || node.View().TryGet(Encoding.UTF8.GetBytes(HeldKey!), out _)) return;
@@ -128,7 +132,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
         _firstEndpoint ??= endpoint;
         int node = _plan.Nodes[(endpoint - _firstEndpoint.Value + _plan.Nodes.Length) % _plan.Nodes.Length];
 
-        // It runs on the machine of a client, and shares that one's links.
+        // The holder runs on a client's machine, and shares that client's links.
         _wires.Add(connection, _world.Wires.Dial(this, _index % _world.Clients.Length, connection, node));
     }
 
@@ -161,7 +165,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
         return true;
     }
 
-    /// <summary>The outcome is null unless the store has replied.</summary>
+    /// <summary>Submits a command. The callback receives null unless the store has replied.</summary>
     private void Ask(StoreCommand command, Action<StoreReply?> onEnd)
     {
         CommandBuffer buffer = _world.States.Access.IsEnabled ? CallerMark.Trusted.Before(command.Encode().Span) : command.Encode();
@@ -193,7 +197,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
     {
         string key = $"{Prefix}{lease.Id:x}";
 
-        // The value tells two tries apart, which would else look like one that was applied twice.
+        // The value makes each attempt unique. Two attempts would otherwise look like one that was applied twice.
         Txn take = Txn.If(Txn.CreateRevision(KeyRange.Prefix(Prefix)).Is(0)).Then(Txn.Put(key, $"{_index}.{_lastId}", new() { Lease = lease.Id }));
         Ask(new StoreCommand.Transact(take), reply =>
         {
@@ -216,7 +220,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
         });
     }
 
-    /// <summary>As an operator may. The condition only tells two such commands apart.</summary>
+    /// <summary>Deletes the lock's keys, as an operator might. The transaction's condition only makes each such command unique.</summary>
     private void BreakLock() =>
         Ask(new StoreCommand.Transact(Txn.If(Txn.Absent($"break {_index}.{_lastId}")).Then(Txn.Delete(KeyRange.Prefix(Prefix)))), static _ => { });
 
@@ -235,7 +239,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
         }
     }
 
-    /// <summary>A key is named after its lease and is put once, so any create revision will do.</summary>
+    /// <summary>Passes the result of a read to the poller. A key is named after its lease and is put only once, so any create revision will do.</summary>
     private void OnRead(ulong id, Answer answer)
     {
         if (!_reads.Remove(id, out (string Key, KeyPoller Poller, TimeSpan SentAt) read) || read.Poller != _poller || read.Poller.IsGone) return;
@@ -256,7 +260,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
         {
             Poll();
 
-            // The keepers come first: an answer gives no lock whose lease is lost by now.
+            // Process the leases first, so that a response does not grant a lock whose lease is already lost.
             foreach (Lease lease in _leases.ToArray()) Keep(lease);
         }
         while (TryAct());

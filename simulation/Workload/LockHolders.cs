@@ -8,7 +8,9 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Workload;
 
-/// <summary>The processes of a run that compete for one lock. What they do follows from the seed and from what befalls them, so it needs no recording.</summary>
+/// <summary>
+/// The processes of a run that compete for one lock. Their actions follow from the seed and from the faults that affect them, so they need no recording.
+/// </summary>
 internal sealed class LockHolders(SimulatedWorld world, RunPlan plan)
 {
     private readonly List<LockHolder> _holders = [];
@@ -20,10 +22,10 @@ internal sealed class LockHolders(SimulatedWorld world, RunPlan plan)
 
     public LockHolder this[long index] => _holders[(int)index];
 
-    /// <summary>Whole milliseconds, and no less than the store grants.</summary>
+    /// <summary>Returns a time to live in whole milliseconds, and no less than the store's minimum.</summary>
     public static TimeSpan TimeToLiveOf(TimeSpan wanted) => TimeSpan.FromMilliseconds(Math.Max(StoreLimits.TimeToLiveMsMin, (long)wanted.TotalMilliseconds));
 
-    /// <summary>Starts those that work under the faults.</summary>
+    /// <summary>Starts the holders that run while faults are injected.</summary>
     public void Begin()
     {
         for (int i = 0; i < plan.Workload.LockHolders && plan.Workload.ClientCount > 0; i++)
@@ -43,7 +45,7 @@ internal sealed class LockHolders(SimulatedWorld world, RunPlan plan)
         return _holders[^1];
     }
 
-    /// <summary>A node may have committed and applied entries.</summary>
+    /// <summary>Updates the checker and the holders' watches after a node may have committed and applied entries.</summary>
     public void Look(SimulatedNode node)
     {
         Checker.Look();

@@ -12,8 +12,9 @@ using DEngine.Simulation.World.Network;
 namespace DEngine.Simulation.Workload;
 
 /// <summary>
-/// The way of native clients to the cluster: the router that the real client has, over simulated connections. Several clients may share one, as callers of
-/// one process do. Judges what the router says: everything is given back by its deadline, and nothing is unknown that was certainly refused.
+/// Connects native clients to the cluster, by running the real client's router over simulated connections. Several clients may share one instance, as callers
+/// in one process do. It also checks the router: every operation must complete by its deadline, and an operation that was definitely rejected must not be
+/// reported as unknown.
 /// </summary>
 internal sealed class NativeWay : IClientPort, IWireUser
 {
@@ -32,16 +33,16 @@ internal sealed class NativeWay : IClientPort, IWireUser
     private Membership? _told;
     private TimeSpan? _leaderlessSince;
 
-    /// <param name="world">Where it lives.</param>
-    /// <param name="plan">What the client is like.</param>
-    /// <param name="index">The client that it belongs to, or the first of them.</param>
+    /// <param name="world">The simulated world.</param>
+    /// <param name="plan">The plan of the run.</param>
+    /// <param name="index">The index of the client that owns the instance, which is the first one if several share it.</param>
     public NativeWay(SimulatedWorld world, RunPlan plan, int index)
     {
         _world = world;
         _index = index;
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.NativeClients, index + 1, 1);
 
-        // Where nodes have addresses, a client is given the first one only.
+        // If nodes have addresses, a client is given only the first one.
         int endpoints = plan.HasAddresses ? 1 : plan.NodeCount + plan.Workload.Native.DeadEndpoints;
         _endpoints = new EndpointList<int>([.. Enumerable.Range(0, endpoints)], static (one, other) => one == other);
         _learns = plan.HasAddresses;
@@ -50,12 +51,12 @@ internal sealed class NativeWay : IClientPort, IWireUser
         _router = new ClientRouter(endpoints, options, this, random);
     }
 
-    /// <summary>The newest connection that has been greeted.</summary>
+    /// <summary>The newest connection that has completed its handshake.</summary>
     public SimulatedWire? Wire { get; private set; }
 
     private TimeSpan Now => _world.Queue.Now;
 
-    /// <summary>The world begins.</summary>
+    /// <summary>Starts the router when the run begins.</summary>
     public void Begin()
     {
         _router.Tick(Now);
@@ -163,7 +164,8 @@ internal sealed class NativeWay : IClientPort, IWireUser
     }
 
     /// <summary>
-    /// An attempt is open until it has been refused for certain. Of two deletions of one key at a time it is not known which one an attempt belongs to.
+    /// Records an attempt, which stays open until it is definitely rejected. If two deletions of the same key are in progress, it is unknown which of them an
+    /// attempt belongs to.
     /// </summary>
     private void NoteAttempt(ulong attempt, ReadOnlySpan<byte> payload)
     {
@@ -174,7 +176,7 @@ internal sealed class NativeWay : IClientPort, IWireUser
             if (!envelope.Command.SequenceEqual(asked.Operation.Command)) continue;
             asked.Open++;
 
-            // What is repeated without an answer stays open, whatever a late answer says: the session does not listen to it any more.
+            // An attempt that is retried before it gets a response stays open regardless of any late response, because the session ignores that response.
             _attempts.Remove(asked.LastAttempt);
             asked.LastAttempt = attempt;
             if (found++ == 0) _attempts.Add(attempt, asked);
@@ -190,7 +192,10 @@ internal sealed class NativeWay : IClientPort, IWireUser
         return true;
     }
 
-    /// <summary>The connected node names the members. When the faults are over an operator helps: every node that the client knows may have left.</summary>
+    /// <summary>
+    /// Updates the endpoints from the membership that the connected node reports. After the faults end, an operator supplies all endpoints, because every node
+    /// that the client knows may have left the cluster.
+    /// </summary>
     private void LearnMembers()
     {
         if (_world.IsSettled) _endpoints.Learn([.. Enumerable.Range(0, _world.Nodes.Length)], _router);
@@ -214,7 +219,7 @@ internal sealed class NativeWay : IClientPort, IWireUser
         _world.Queue.At(next, new SimulationEvent(EventKind.RouterWakes, Number: _index));
     }
 
-    /// <summary>Nothing is overdue: the router is asked in time, and gives everything back in time.</summary>
+    /// <summary>Checks that no operation is overdue. The router is ticked on time, so it must complete every operation on time.</summary>
     private void CheckDeadlines()
     {
         foreach (Asked asked in _asked.Values)
@@ -224,7 +229,10 @@ internal sealed class NativeWay : IClientPort, IWireUser
         }
     }
 
-    /// <summary>Only what a leader has had a part in shows that the node finds one: no eventual read, no attempt without an end.</summary>
+    /// <summary>
+    /// Tracks how long the connected node has been without a leader. Only a response that involved a leader shows that the node has one. An eventual read or an
+    /// attempt with an unknown outcome does not.
+    /// </summary>
     private void NoteLeader(Request request, SimulatedWire wire, Answer answer)
     {
         if (_answering != wire.Connection) (_answering, _leaderlessSince) = (wire.Connection, null);
@@ -249,7 +257,7 @@ internal sealed class NativeWay : IClientPort, IWireUser
             throw new ViolationException($"ANS client {_index} stays with a node that has found no leader since {since.TotalSeconds:0.000000} s");
     }
 
-    /// <summary>What a client waits for.</summary>
+    /// <summary>An operation that a client is waiting for.</summary>
     private sealed class Asked(ulong id, SimulatedClient client, ClientOperation operation)
     {
         public ulong Id { get; } = id;
@@ -260,7 +268,7 @@ internal sealed class NativeWay : IClientPort, IWireUser
 
         public ulong LastAttempt { get; set; }
 
-        /// <summary>Attempts that left and were not refused for certain.</summary>
+        /// <summary>The number of attempts that were sent and not definitely rejected.</summary>
         public int Open { get; set; }
     }
 }

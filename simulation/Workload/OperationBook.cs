@@ -19,7 +19,7 @@ using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Workload;
 
-/// <summary>Notes what one client asks and is told, where it is judged; and knows what the client knows.</summary>
+/// <summary>Reports one client's requests and responses to the checkers, and tracks what the client has learned.</summary>
 internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int client)
 {
     private const double SecondMachineShare = 0.4;
@@ -30,7 +30,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
 
     private string Client => $"client {client}";
 
-    /// <summary>A service's query is answered at once. Gives what is left of the operation: then only the addition that has carried the query.</summary>
+    /// <summary>Answers a service's query immediately. Returns the rest of the operation, which for a query is just the increment that carried it.</summary>
     public OperationStep AnswerQuery(OperationStep step)
     {
         if (!IsForService(step) || !world.Machine!.IsQuery(OwnMachine.Unescape(step.Value))) return step;
@@ -39,7 +39,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         return step with { Value = "", TimeSkip = TimeSpan.Zero, Aim = DeadlineAim.None };
     }
 
-    /// <summary>It begins; gives its command, which is empty for one that only asks.</summary>
+    /// <summary>Records that an operation begins. Returns its command, which is empty for a read-only operation.</summary>
     public byte[] Begin(ClientOperation operation, TimeSpan now)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.StoreRequest, -1 - client, operation.Step.Number);
@@ -56,7 +56,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         return operation.Command = AccessDraw.WithCaller(command, operation.Step.Store is StoreAction.Access or StoreAction.Quota, world.States.Access, ref random);
     }
 
-    /// <summary>A command has been applied. Gives the word for what came of it.</summary>
+    /// <summary>Records and checks the reply to an applied command. Returns the name of the outcome.</summary>
     public string Applied(ClientOperation operation, ReadOnlySpan<byte> reply, TimeSpan now)
     {
         if (operation.Proposal is var (machine, proposal))
@@ -99,7 +99,8 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         if (operation.Judge == Judge.History) world.Histories.BeforeAnswer(client, source);
         if (operation.Judge == Judge.History && (operation.Function == ClientFunction.Delete || !parsed.Succeeded))
         {
-            // Both say something of the value before them, so the search must find an instant at which it was there.
+            // A deletion and a failed compare-and-swap both reveal the previous value, so the linearizability search must find an instant at which the key had
+            // that value.
             string? found = CommandBooks.FoundBy(branch, parsed.Revision, operation.Key);
             world.History.OkHavingFound(client, now, HistoryValue.From(found), hasDeleted: parsed.Succeeded);
             return operation.Function == ClientFunction.Cas ? nameof(HistoryEventType.Fail) : nameof(HistoryEventType.Ok);
@@ -110,7 +111,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         return nameof(HistoryEventType.Ok);
     }
 
-    /// <summary>A read or scan has been answered.</summary>
+    /// <summary>Records and checks the response to a read or scan. Returns the name of the outcome.</summary>
     public string Answered(ClientOperation operation, Answer answer, TimeSpan now)
     {
         LogPosition source = answer.Branch!.PositionAt(answer.View.AppliedIndex);
@@ -136,7 +137,10 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         return nameof(HistoryEventType.Ok);
     }
 
-    /// <summary>The cluster says that it certainly did not happen. Deletions, and commands for leases, locks and compaction, may have the bytes of others.</summary>
+    /// <summary>
+    /// Records that the cluster definitely rejected the operation. The command tracker is told only about unique commands: deletions, and commands for leases,
+    /// locks and compaction, may have the same bytes as other commands.
+    /// </summary>
     public string Refused(ClientOperation operation, TimeSpan now)
     {
         bool isUnique = operation.Function != ClientFunction.Delete && operation.Step.Store is StoreAction.None or StoreAction.Txn;
@@ -153,7 +157,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         if (refusal.Cause is RefusalCause.LeaseQuota) world.Contents.Add(Quantity.RefusedGrants);
     }
 
-    /// <summary>It certainly did not happen.</summary>
+    /// <summary>Records that the operation definitely did not happen.</summary>
     public string Failed(ClientOperation operation, TimeSpan now)
     {
         if (operation.Judge == Judge.History) world.History.Fail(client, now);
@@ -161,7 +165,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         return nameof(HistoryEventType.Fail);
     }
 
-    /// <summary>It is not known whether it took effect, and never will be.</summary>
+    /// <summary>Records that it will never be known whether the operation took effect.</summary>
     public string Unknown(ClientOperation operation, TimeSpan now)
     {
         if (operation.IsRead) return Failed(operation, now);
@@ -182,7 +186,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
 
     private bool IsForService(OperationStep step) => plan.Machine is { IsService: true } && IsForMachine(step);
 
-    /// <summary>A command for a state machine takes the place of the increment that proposes it.</summary>
+    /// <summary>Returns whether the step is a state machine command, which replaces the increment that carries it.</summary>
     private bool IsForMachine(OperationStep step) => plan.Machine is not null && step is { Function: ClientFunction.Add, Value.Length: > 0 };
 
     /// <summary>Encodes a command or a batch as a host does. The simulator's own commands have one byte, so a longer proposal stands for a batch.</summary>
@@ -242,7 +246,9 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         }
     }
 
-    /// <summary>The first page was taken when the node answered, the rest comes out of the same state now, whatever has been written meanwhile.</summary>
+    /// <summary>
+    /// Checks a scan. Its first page was taken when the node responded. The rest is read now from the same state, regardless of what has been written since.
+    /// </summary>
     private void JudgeScan(string prefix, Answer answer)
     {
         _scanned.Clear();

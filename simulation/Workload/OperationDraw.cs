@@ -7,7 +7,7 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Workload;
 
-/// <summary>Draws what a client does next. Each operation is a function of its number alone, but for the commands of an application's workload.</summary>
+/// <summary>Generates a client's operations. Each operation depends only on its number, except for the commands of an application's workload.</summary>
 internal sealed class OperationDraw(RunPlan plan, int client, MachineBooks? books = null)
 {
     private static readonly StoreAction[] StoreMix =
@@ -20,14 +20,15 @@ internal sealed class OperationDraw(RunPlan plan, int client, MachineBooks? book
     private readonly TimeSkipDraw _timeSkips = new(plan);
 
     /// <summary>
-    /// In a quarter of the runs, and most of those with quotas or of the swarm's service. A refused command would hide what another state machine is owed.
+    /// Whether the run changes users and permissions. That is the case in a quarter of the runs, and in most runs with quotas or the simulator's own service.
+    /// Other state machines are excluded, because a rejected command would hide what they are expected to do.
     /// </summary>
     private readonly bool _changesRights = plan.Machine is null or { MayRequireLogins: true }
         && new Draws(plan.Seed).Of(Concern.StorePlan, 1).Chance(plan is { Machine: null, Workload.QuotaShare: 0 } ? 0.25 : 0.75);
 
     private WorkloadPlan Load => plan.Workload;
 
-    /// <summary>Null: the operation of this number is none of feature level 0.2.</summary>
+    /// <summary>Generates the store operation (feature level 0.2) with this number, or returns null if this number is an ordinary operation.</summary>
     public OperationStep? DrawOfStore(long number)
     {
         DeterministicRandom random = _draws.Of(Concern.StoreAction, client, number);

@@ -4,10 +4,10 @@ using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.Workload;
 
-/// <summary>Draws changes of quotas, with limits that a few writes reach.</summary>
+/// <summary>Generates quota changes, with limits that a few writes reach.</summary>
 internal static class QuotaDraw
 {
-    /// <summary>Nested ones among the keys of transactions, and last that of the registers.</summary>
+    /// <summary>The quota prefixes: nested prefixes of the transactions' keys, and last the prefix of the registers.</summary>
     private static readonly string[] Prefixes = [StoreDraw.Prefix, StoreDraw.Prefix, $"{StoreDraw.Prefix}0", $"{StoreDraw.Prefix}1", $"{StoreDraw.Prefix}1a", "k"];
 
     public static Quota Change(WorkloadPlan load, bool hasLogins, ref DeterministicRandom random)
@@ -19,7 +19,7 @@ internal static class QuotaDraw
             return deletes ? user : random.Chance(0.8) ? user with { Leases = random.Next(2) } : user with { RequestsPerSecond = random.Between(1, 9) };
         }
 
-        // An append is a command of the simulator's own, which a leader cannot size.
+        // An append is a simulator-specific command, whose size a leader cannot determine.
         var prefix = new Quota(QuotaKind.Prefix, Prefixes[random.Next(Prefixes.Length - (load.WeightOf(ClientFunction.Append) > 0 ? 1 : 0))]);
         return deletes ? prefix : random.Chance(0.5) ? prefix with { Keys = random.Next(7) } : prefix with { Bytes = random.Next(300) };
     }

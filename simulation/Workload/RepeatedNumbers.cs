@@ -13,15 +13,16 @@ using DEngine.Simulation.World;
 namespace DEngine.Simulation.Workload;
 
 /// <summary>
-/// The careless side of a client, as of one whose memory was put back in time: it uses a number of its session again although it has the answer, for the same
-/// command or for another one. The first must not be applied again, the second not at all; neither may get anything but its own answer.
+/// Simulates a careless client, such as one whose memory was rolled back. The client reuses a sequence number of its session although it already has the
+/// response, either for the same command or for a different one. The same command must not be applied again, a different command must not be applied at all,
+/// and neither may get any reply but its own.
 /// </summary>
 internal sealed class RepeatedNumbers(SimulatedWorld world, RunPlan plan, int client)
 {
     private readonly Draws _draws = new(plan.Seed);
     private long _answered;
 
-    /// <summary>A command of the client's session has been applied, and the client knows.</summary>
+    /// <summary>Called when the client learns that a command of its session was applied. Sometimes reuses the command's sequence number.</summary>
     public void OnApplied(Request request, Answer answer)
     {
         DeterministicRandom random = _draws.Of(Concern.Careless, client, ++_answered);
@@ -51,7 +52,7 @@ internal sealed class RepeatedNumbers(SimulatedWorld world, RunPlan plan, int cl
         world.SendRequest((int)random.Next(plan.NodeCount), again);
     }
 
-    /// <summary>A number that was used again has been answered: refused, most of the time.</summary>
+    /// <summary>Checks the response to a reused sequence number, which is usually a rejection.</summary>
     public void OnAnswer(Request again, Answer answer)
     {
         if (answer.Status != CommandStatus.Applied || !SessionEnvelope.TryRead(again.Payload.Span, out SessionEnvelope envelope)) return;

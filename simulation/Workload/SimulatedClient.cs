@@ -16,12 +16,12 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Workload;
 
 /// <summary>
-/// One client process: one operation at a time against whichever node it is talking to, with a session of its own or through the node's, and its
-/// part of the history. Every value it writes is written once in the whole run. What it does next it draws itself, or is told.
+/// A simulated client process. It performs one operation at a time against its current node, through its own session or the node's, and records its part of the
+/// history. Every value that it writes is unique in the run. It either generates its own operations or is given them.
 /// </summary>
 internal sealed class SimulatedClient : ISessionPort
 {
-    /// <summary>Operations of the liveness phase count from here, so that they do not depend on how many came before.</summary>
+    /// <summary>The number from which the operations of the liveness phase count, so that they do not depend on how many operations came before.</summary>
     private const long FirstOwed = 1_000_000;
 
     private readonly SimulatedWorld _world;
@@ -47,11 +47,13 @@ internal sealed class SimulatedClient : ISessionPort
     private long? _goal;
     private int _owedInVain;
 
-    /// <param name="world">Where it lives.</param>
-    /// <param name="plan">What it is like.</param>
-    /// <param name="index">Which one it is, from 0.</param>
-    /// <param name="before">The client before it, whose connection it may share.</param>
-    /// <param name="decides">Whether it draws its operations from the start; otherwise it does what it is told until it has a goal.</param>
+    /// <param name="world">The simulated world.</param>
+    /// <param name="plan">The plan of the run.</param>
+    /// <param name="index">The zero-based index of the client.</param>
+    /// <param name="before">The previous client, whose connection this one may share.</param>
+    /// <param name="decides">
+    /// Whether the client generates its own operations from the start. Otherwise it performs only the operations that it is given, until it has a goal.
+    /// </param>
     public SimulatedClient(SimulatedWorld world, RunPlan plan, int index, bool decides, SimulatedClient? before)
     {
         _world = world;
@@ -74,42 +76,42 @@ internal sealed class SimulatedClient : ISessionPort
         _ownsNative = Native != before?.Native;
     }
 
-    /// <summary>Its way over connections; null: it has none.</summary>
+    /// <summary>The client's native connection, or null if it is not a native client.</summary>
     public NativeWay? Native { get; }
 
     public int Index { get; }
 
     /// <summary>
-    /// How long it waits for an operation. For what is owed to it, longer each time it has waited in vain: a slow cluster with a backlog would be kept busy for
-    /// ever by clients that give up and ask for something else.
+    /// The timeout for an operation. Once the client has a goal, the timeout doubles, up to a limit, each time that the client waits without success.
+    /// Otherwise, clients that give up and send new requests would keep a slow cluster with a backlog busy forever.
     /// </summary>
     private TimeSpan Patience => _goal is null ? _haste : _patience * (1 << Math.Min(_owedInVain, 4));
 
-    /// <summary>Operations that were answered with success.</summary>
+    /// <summary>The number of operations that succeeded.</summary>
     public long Succeeded { get; private set; }
 
-    /// <summary>The operation that began last; null: none has.</summary>
+    /// <summary>The most recently started operation, or null if none has started.</summary>
     public ClientOperation? Latest { get; private set; }
 
-    /// <summary>The node that it has turned to last, by position.</summary>
+    /// <summary>The position of the node that the client contacted last.</summary>
     public int AskedNode => (_current is { IsNative: true } ? Native!.Wire?.Endpoint : _current?.Step.Via ?? _current?.Tries?.Endpoint) ?? _endpoint;
 
-    /// <summary>Whether an operation is under way or waits its turn.</summary>
+    /// <summary>Whether an operation is in progress or queued.</summary>
     public bool IsBusy => _current is not null || _waiting.Count > 0;
 
-    /// <summary>Whether the client has reached its goal and has nothing under way.</summary>
+    /// <summary>Whether the client has reached its goal and has no operation in progress.</summary>
     public bool IsDone => _goal is { } goal && Succeeded >= goal && _current is null;
 
-    /// <summary>The world begins.</summary>
+    /// <summary>Starts the client when the run begins.</summary>
     public void Begin()
     {
         if (_ownsNative) Native!.Begin();
         ScheduleBegin(TimeSpan.Zero);
     }
 
-    /// <summary>From now on: that many more successes, by operations of its own, then silence.</summary>
-    /// <param name="more">How many.</param>
-    /// <param name="readsOnly">Of linearizable reads.</param>
+    /// <summary>Makes the client generate operations until the given number of them have succeeded, and then stop.</summary>
+    /// <param name="more">The number of additional successes.</param>
+    /// <param name="readsOnly">Whether the client performs only linearizable reads.</param>
     public void SetGoal(long more, bool readsOnly = false)
     {
         _readsOnly = readsOnly;
@@ -123,8 +125,8 @@ internal sealed class SimulatedClient : ISessionPort
         if (_current is null) ScheduleBegin(TimeSpan.Zero);
     }
 
-    /// <summary>It is time for the next operation of its own.</summary>
-    /// <param name="generation">Of the event; one from before the goal was set is void.</param>
+    /// <summary>Generates and begins the client's next operation.</summary>
+    /// <param name="generation">The generation of the event. An event from before the goal was set is ignored.</param>
     public void BeginNext(int generation)
     {
         if (generation != _generation || _current is not null || !MayBegin()) return;
@@ -133,7 +135,7 @@ internal sealed class SimulatedClient : ISessionPort
         else Begin(Owed(operation));
     }
 
-    /// <summary>Begins an operation, at once or when it is its turn.</summary>
+    /// <summary>Begins an operation immediately, or queues it if another one is in progress.</summary>
     public void Begin(OperationStep operation)
     {
         _waiting.Enqueue(operation);
@@ -141,7 +143,9 @@ internal sealed class SimulatedClient : ISessionPort
         ScheduleNext();
     }
 
-    /// <summary>Forgets its session and its operations. A client with a native connection does not: the connection has the session.</summary>
+    /// <summary>
+    /// Restarts the client, which forgets its session and its operations. This does nothing for a native client, whose session belongs to the connection.
+    /// </summary>
     public void Restart()
     {
         if (Native is not null) return;
@@ -201,7 +205,7 @@ internal sealed class SimulatedClient : ISessionPort
         ScheduleNext();
     }
 
-    /// <summary>A write over a connection is given back.</summary>
+    /// <summary>Completes a write that was sent over a connection.</summary>
     public void OnNativeWrite(ClientOperation operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
         Expect(operation);
@@ -209,7 +213,7 @@ internal sealed class SimulatedClient : ISessionPort
         ScheduleNext();
     }
 
-    /// <summary>A read over a connection is answered.</summary>
+    /// <summary>Completes a read that received a response over a connection.</summary>
     public void OnNativeRead(ClientOperation operation, Answer answer)
     {
         Expect(operation);
@@ -218,7 +222,7 @@ internal sealed class SimulatedClient : ISessionPort
         ScheduleNext();
     }
 
-    /// <summary>A read over a connection is given back without an answer.</summary>
+    /// <summary>Completes a read that was sent over a connection and failed.</summary>
     public void OnNativeReadFailed(ClientOperation operation)
     {
         Expect(operation);
@@ -233,7 +237,7 @@ internal sealed class SimulatedClient : ISessionPort
 
     void ISessionPort.Send(ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
-        // An earlier attempt may have got lost on the way, or the node is down: try another node now and then.
+        // An earlier attempt may have been lost, or the node may be down, so try another node occasionally.
         if (_routing.Chance(0.2)) MoveOn();
         _world.SendRequest(_endpoint, new Request(Index, RequestKind.Command) { Attempt = attempt, EntryKind = kind, Payload = payload });
     }
@@ -243,7 +247,7 @@ internal sealed class SimulatedClient : ISessionPort
         if (_current is { } current && current.Number == operation) Complete(current, outcome, reply);
     }
 
-    /// <summary>What is owed is proof of a quorum: an eventual read is none.</summary>
+    /// <summary>Adapts an operation for the liveness phase. Its success must prove that there is a quorum, which an eventual read does not.</summary>
     private OperationStep Owed(OperationStep drawn)
     {
         if (_readsOnly)
@@ -260,8 +264,8 @@ internal sealed class SimulatedClient : ISessionPort
     private bool MayBegin() => _goal is { } goal ? Succeeded < goal : _decides && _drawn < _plan.Workload.OperationsMax;
 
     /// <summary>
-    /// Turns to another node: often to one that believes it leads (of two such, one is wrong), never to one that is broken for good, because
-    /// connections to that one do not come about. A read that insists on a follower turns to one mostly: there may be none that is of any use.
+    /// Switches to another node. It often picks a node that believes that it is the leader (if two do, one is wrong). It never picks a permanently broken node,
+    /// because connections to such a node fail. A follower read usually, but not always, picks a follower, because there may be no usable one.
     /// </summary>
     private void MoveOn()
     {
@@ -274,7 +278,7 @@ internal sealed class SimulatedClient : ISessionPort
             SimulatedNode node = _world.Nodes[(int)((start + i) % _plan.NodeCount)];
             bool isWanted = (!wantsLeader || node.IsLeader) && !(wantsFollower && node.IsLeader) && !(_world.IsSettled && node.LacksData);
 
-            // A leader with one link left may have it to a witness, which forwards nothing.
+            // A leader's only remaining link may go to a witness, which forwards nothing.
             bool isOnlyWay = _plan.Witnesses > 0 && node is { IsLeader: true, Aftermath: Aftermath.OneLink };
             if ((!isWanted && i < _plan.NodeCount) || (_world.IsSettled ? !_world.TakesPart(node) && !isOnlyWay : node.Aftermath != Aftermath.Whole))
                 continue;
@@ -288,7 +292,7 @@ internal sealed class SimulatedClient : ISessionPort
         if (!_waiting.TryDequeue(out OperationStep? step)) return;
         TimeSpan now = _world.Queue.Now;
 
-        // A shrunk scenario may hold operations of the liveness phase, and its own liveness phase must not use their numbers again.
+        // A shrunk scenario may contain operations of the liveness phase, and its own liveness phase must not reuse their numbers.
         if (step.Number > FirstOwed) _drawn = Math.Max(_drawn, step.Number);
         _routing = _draws.Of(Concern.Routing, Index, step.Number);
         var operation = new ClientOperation(_book.AnswerQuery(step), now) { GiveUpAt = now + PatienceWith(step), Acknowledged = _world.Reads.Acknowledged };
@@ -315,28 +319,29 @@ internal sealed class SimulatedClient : ISessionPort
         }
         else
         {
-            // A hasty client now and then leaves and comes back, and cancels what it has set no deadline for.
+            // An impatient client occasionally closes its session and starts another, and cancels operations for which it has set no deadline.
             if (_plan.Workload.IsHasty && step.Number % 5 == 0) _session.Close(now);
             _cancels = _plan.Workload.IsHasty && step.Number % 2 == 0 ? operation : null;
             _session.Submit(operation.Number, CommandBuffer.Copy(command), _cancels is null ? operation.GiveUpAt : TimeSpan.MaxValue, now);
         }
     }
 
-    /// <summary>Through the node's own session. If the node goes down, there will never be an answer.</summary>
+    /// <summary>Sends an operation through the node's own session. If the node goes down, there will never be a response.</summary>
     private void SendOperation(ClientOperation operation)
     {
         operation.RetryAt = TimeSpan.MaxValue;
         int endpoint = operation.Step.Via ?? operation.Tries!.Endpoint;
         TimeSpan now = _world.Queue.Now;
 
-        // A node that waits for a leader keeps a write until its time is over, so the command line sends none to such a node. Here that holds at the end, and
-        // only for a node that will never find the leader: one that is not in the cluster, or has no link from the leader.
+        // A node that is waiting for a leader holds a write until the write times out, so the CLI sends no writes to such a node. The simulator does the same
+        // only after the faults have ended, and only for a node that will never find the leader: one that is not in the cluster, or has no link from the
+        // leader.
         SimulatedNode asked = _world.Nodes[endpoint];
         bool isListed = !(_world.IsSettled && asked.Node is { Raft.Leader.IsNone: true }
             && (!_world.TakesPart(asked) || (_world.LeaderOr(-1) is >= 0 and var leader && _world.Network.IsCut(leader, endpoint))));
         if (operation.Step.Via is null && operation.Tries!.PatienceWith(now) is var patience && !(isListed && asked.ShowsLife(now + patience)))
         {
-            // No connection comes about, or the node does not answer the question whether it is there: nothing was sent.
+            // The connection fails, or the node does not respond to the liveness probe, so nothing was sent.
             if (!operation.Tries.MayBegin(now)) return;
             operation.RetryAt = now + (operation.Tries.After(TryEnd.NotSent) == TryStep.Again ? patience : patience + _plan.Node.OwnSession.RetryInterval);
             return;
@@ -349,7 +354,9 @@ internal sealed class SimulatedClient : ISessionPort
         _world.SendRequest(endpoint, request);
     }
 
-    /// <summary>A leader service fences its commands with the term that it has seen, and any caller may cancel.</summary>
+    /// <summary>
+    /// Makes a request behave like a host's call. A leader service fences its commands with the term that it has seen, and any caller may cancel.
+    /// </summary>
     private Request AsHostCall(Request request, SimulatedNode node)
     {
         double chance = _plan.Application.HostCallPercent / 100.0;
@@ -360,7 +367,7 @@ internal sealed class SimulatedClient : ISessionPort
         };
     }
 
-    /// <summary>As the command line does: a refusal that promises that nothing was done is followed by another try, for as long as there is time.</summary>
+    /// <summary>Handles a response as the CLI does. A rejection that guarantees that nothing was done is retried for as long as there is time.</summary>
     private void OnOperationAnswer(ClientOperation operation, Answer answer)
     {
         TimeSpan now = _world.Queue.Now;
@@ -457,7 +464,7 @@ internal sealed class SimulatedClient : ISessionPort
 
     private void ScheduleBegin(TimeSpan delay)
     {
-        // One tick at least: an operation begins between events.
+        // Wait at least one tick, so that the operation begins between events.
         if (!MayBegin()) return;
         _world.Queue.FirstAfter(delay + new TimeSpan(1), new SimulationEvent(EventKind.ClientBegins, From: _generation, Number: Index));
     }

@@ -10,8 +10,8 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Workload;
 
 /// <summary>
-/// Reads a range, or the events of one revision, piece by piece, as a long answer to a slow client does. It reads the node's own store and pages, so it fills
-/// the cache, meets the disk's faults and finds damage.
+/// Reads a range, or the events of one revision, in several pieces, as a large response to a slow client does. It reads the node's own store and pages, so it
+/// fills the cache, runs into disk faults and finds corruption.
 /// </summary>
 internal sealed class SlowReader
 {
@@ -29,10 +29,10 @@ internal sealed class SlowReader
     private StoreView? _opened;
     private bool _wasRevoked;
 
-    /// <summary>Opens its view at once.</summary>
-    /// <param name="node">Has history, and a state that is right.</param>
-    /// <param name="contents">Counts what the reader has met.</param>
-    /// <param name="random">Decides what it reads.</param>
+    /// <summary>Creates the reader, and opens its view immediately.</summary>
+    /// <param name="node">The node to read from. It must have history and a correct state.</param>
+    /// <param name="contents">Counts the situations that the reader encounters.</param>
+    /// <param name="random">Selects what the reader reads.</param>
     public SlowReader(SimulatedNode node, RunContents contents, ref DeterministicRandom random)
     {
         (_node, _contents, _branch) = (node, contents, node.Branch);
@@ -53,10 +53,10 @@ internal sealed class SlowReader
     private ModelState Newest => _branch.At(_node.Store.Newest.AppliedIndex).Store;
 
     /// <summary>Reads the next piece.</summary>
-    /// <returns>False: the reader has ended, and has closed its view.</returns>
+    /// <returns>False if the reader has finished and has closed its view.</returns>
     public bool ReadPiece()
     {
-        // The model cannot judge a new view of a state that has gone wrong, or whose history an operator has given up.
+        // The model cannot check a new view of a state that has diverged, or whose history an operator has abandoned.
         bool canBeJudged = !_opened!.IsGivenUp || (_node.HasJudgedState && _node.Branch == _branch);
         if (canBeJudged && TryReadOn()) return true;
         _view.Close();
@@ -94,7 +94,7 @@ internal sealed class SlowReader
 
     private StoreView Open()
     {
-        // This reader closes its view only at its end, so any other that has given the view up is the node.
+        // This reader closes its view only when it finishes, so a view that was given up earlier was revoked by the node.
         _wasRevoked |= _opened is { IsGivenUp: true };
         return _opened = _node.Store.Open(ViewOptions.Revocable | (_readsEvents ? ViewOptions.WithoutTrees : ViewOptions.None));
     }

@@ -7,18 +7,21 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Workload;
 
 /// <summary>
-/// Decides when the slow readers of one life of a node begin and read. They act just before the node's passes and have no events of their own, so a scenario
-/// repeats them from its seed alone.
+/// Schedules the slow readers of one incarnation of a node. They run just before the node's passes and have no events of their own, so a scenario reproduces
+/// them from its seed alone.
 /// </summary>
 internal sealed class SlowReaders(SimulatedWorld world, RunPlan plan, SimulatedNode node)
 {
-    /// <summary>A pause lasts up to so many election timeouts, which is long enough for a compaction and some checkpoints.</summary>
+    /// <summary>The longest pause, in election timeouts. It is long enough for a compaction and several checkpoints.</summary>
     private const int PauseTimeoutsMax = 4;
 
     private readonly (SlowReader? Reader, TimeSpan Pause, TimeSpan DueAt)[] _places = new (SlowReader?, TimeSpan, TimeSpan)[plan.Views.Readers];
     private long _ordinal;
 
-    /// <summary>When the faults have ended, all readers read to their ends. So the judge of leftovers finds a page that stays without a view.</summary>
+    /// <summary>
+    /// Advances the readers whose pause has ended, and starts new ones. After the faults have ended, all readers run to completion, so that the leftover check
+    /// can find a page that remains although no view needs it.
+    /// </summary>
     public void BeforePass()
     {
         foreach (ref (SlowReader? Reader, TimeSpan Pause, TimeSpan DueAt) place in _places.AsSpan())

@@ -1,6 +1,6 @@
 namespace DEngine.Simulation.Workload;
 
-/// <summary>What a client does with the store of feature level 0.2. The details are drawn from the operation's number.</summary>
+/// <summary>A client's action on the store of feature level 0.2. The details are generated from the operation's number.</summary>
 internal enum StoreAction : byte
 {
     None,
@@ -8,16 +8,16 @@ internal enum StoreAction : byte
     /// <summary>A transaction that goes through the log.</summary>
     Txn,
 
-    /// <summary>Reads ranges at any revision, a transaction without writes, or leases.</summary>
+    /// <summary>A query, which reads ranges at any revision, evaluates a read-only transaction, or reads leases.</summary>
     Query,
 
-    /// <summary>Reads what a node has for the client's watch, or begins a new one.</summary>
+    /// <summary>Reads a node's events for the client's watch, or starts a new watch.</summary>
     Watch,
 
     /// <summary>Grants, renews or revokes the client's lease.</summary>
     Lease,
 
-    /// <summary>The next step of getting, keeping or releasing the one lock.</summary>
+    /// <summary>Takes the next step in acquiring, keeping or releasing the shared lock.</summary>
     Lock,
 
     Compact,

@@ -27,7 +27,7 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
     private WatchChecker? _watch;
     private CommittedStates? _watched;
 
-    /// <returns>The command; empty for an operation that only asks.</returns>
+    /// <returns>The command, which is empty for a read-only operation.</returns>
     public byte[] Begin(OperationStep step)
     {
         StoreDraw draw = DrawOf(step);
@@ -43,7 +43,7 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
         return _sent is null ? [] : _sent.Encode().Fill(0, 0, 0)[SessionEnvelope.HeaderSize..].ToArray();
     }
 
-    /// <summary>The client has the reply, which equals the model's.</summary>
+    /// <summary>Updates the client's state from a reply that has already been checked against the model.</summary>
     public void OnApplied(ClientOperation operation, CommittedStates branch, StoreReply reply)
     {
         ModelState state = branch.At(reply.Index).Store;
@@ -67,7 +67,9 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
         world.KeyLeases.OnLocked(client, state.Leases[_lockLease], owner.CreateRevision);
     }
 
-    /// <summary>A node has shown its state. It is read only now, as by a thread that is slow, while the node has gone on.</summary>
+    /// <summary>
+    /// Runs a query or watch against a state that a node has published. The state is read only now, as by a slow thread, while the node has moved on.
+    /// </summary>
     public void OnShown(OperationStep step, CommittedStates branch, PublishedRoot root)
     {
         _known = (root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
@@ -89,7 +91,10 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
         if (!goesOn) _watch = null;
     }
 
-    /// <summary>etcd's recipe: a key under the prefix with the client's lease, and the key that was created first owns the lock.</summary>
+    /// <summary>
+    /// Returns the next command of etcd's lock recipe: each client puts a key with its lease under the prefix, and the key that was created first owns the
+    /// lock.
+    /// </summary>
     private StoreCommand LockCommand(StoreDraw draw, OperationStep step)
     {
         long lease = _lockLease;
@@ -102,7 +107,7 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
             return new StoreCommand.Transact(Txn.If(named, Txn.Absent(key)).Then(Txn.Put(key, "", new() { Lease = lease }), owner).Else(owner));
         }
 
-        // The next try has another lease, because a release whose outcome is unknown may still be applied.
+        // The next attempt uses a new lease, because a release whose outcome is unknown may still be applied.
         (_lockLease, _holdsLock) = (0, false);
         world.KeyLeases.OnUnlocking(client);
         return lease == 0 ? new StoreCommand.Grant(0, draw.TimeToLiveMs())

@@ -4,10 +4,12 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Workload;
 
-/// <summary>Draws one request. Its keys are few and under a prefix of their own, so that requests meet each other and leave the registers alone.</summary>
-/// <param name="random">The operation's stream.</param>
-/// <param name="known">The newest that the client has heard of the store.</param>
-/// <param name="lease">The client's lease, which may have ended; 0: none.</param>
+/// <summary>
+/// Generates one store request. It uses a few keys under their own prefix, so that requests conflict with each other but do not touch the registers.
+/// </summary>
+/// <param name="random">The operation's random stream.</param>
+/// <param name="known">The newest state of the store that the client knows.</param>
+/// <param name="lease">The client's lease, which may have expired, or 0 if it has none.</param>
 internal sealed class StoreDraw(DeterministicRandom random, (long Index, long Revision, long CompactRevision) known, long lease)
 {
     public const string Prefix = "s/";
@@ -20,7 +22,7 @@ internal sealed class StoreDraw(DeterministicRandom random, (long Index, long Re
 
     public long TimeToLiveMs() => _random.Between(StoreLimits.TimeToLiveMsMin, Chance(0.7) ? 600 : 3000);
 
-    /// <summary>Mostly at an edge: of what is compacted, of the last change, or of what is applied.</summary>
+    /// <summary>Generates a revision. It is usually near a boundary: the compaction revision, the last change, or the applied index.</summary>
     public long Revision() => Math.Max(1, Next(5) switch
     {
         0 => known.CompactRevision + OneOf(-1, 0, 0, 1),
@@ -29,7 +31,7 @@ internal sealed class StoreDraw(DeterministicRandom random, (long Index, long Re
         _ => known.Index - _random.Next(Math.Max(1, known.Index - known.CompactRevision)),
     });
 
-    /// <param name="name">Makes the command unique, by a condition that always holds.</param>
+    /// <param name="name">A key for a condition that always holds, which makes the command unique.</param>
     public StoreCommand Transaction(string name)
     {
         while (true)
@@ -40,7 +42,7 @@ internal sealed class StoreDraw(DeterministicRandom random, (long Index, long Re
         }
     }
 
-    /// <summary>Some ids are chosen by clients, so that they collide.</summary>
+    /// <summary>Generates a lease command. Clients choose some lease ids themselves, so that ids collide.</summary>
     public StoreCommand LeaseCommand() =>
         lease == 0 || Chance(0.1) ? new StoreCommand.Grant(OneOf(0, 0, 0, 1, 2), TimeToLiveMs())
         : Chance(0.85) ? new StoreCommand.Renew(Chance(0.8) ? [lease] : [lease, 1])
@@ -64,7 +66,7 @@ internal sealed class StoreDraw(DeterministicRandom random, (long Index, long Re
 
     private string Key() => $"{Prefix}{Next(3)}{OneOf("", "a", "b")}";
 
-    /// <summary>The longest that stays in its row, and longer ones, which a paged store has to read from disk.</summary>
+    /// <summary>Generates a value. The lengths include the longest that stays in its row, and longer ones, which a paged store has to read from disk.</summary>
     private string Value() => new((char)('a' + Next(3)), OneOf(0, 1, 1, Row.ShortValueBytesMax, Row.ShortValueBytesMax + 1, Row.ShortValueBytesMax + 1, 90));
 
     private KeyRange Range() => Next(5) switch

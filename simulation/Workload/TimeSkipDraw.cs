@@ -6,16 +6,16 @@ using DEngine.Simulation.Plans.Drawing;
 namespace DEngine.Simulation.Workload;
 
 /// <summary>
-/// Draws how much time is skipped before a command. The application's timeouts are unknown, so every order of magnitude is equally likely.
+/// Generates the time that is skipped before a command. The application's timeouts are unknown, so every order of magnitude is equally likely.
 /// </summary>
 internal sealed class TimeSkipDraw(RunPlan plan)
 {
-    /// <summary>Shorter pauses occur in every run anyway.</summary>
+    /// <summary>The lower bound for the magnitude of a skip. Shorter pauses occur in every run anyway.</summary>
     private const long ShortestMs = 100;
 
     private const long CommandsPerSkip = 4, CommandsPerAim = 4;
 
-    /// <summary>A run begins without skips. State builds up meanwhile, and commands meet timeouts that have not expired.</summary>
+    /// <summary>The time at which skips begin. Before it, state builds up, and commands encounter timeouts that have not expired.</summary>
     private readonly TimeSpan _from = new Draws(plan.Seed).Of(Concern.Operation, subject: -1).Between(TimeSpan.Zero, plan.SafetyPhase * 0.75);
 
     public TimeSpan Draw(TimeSpan now, ref DeterministicRandom random)
@@ -26,7 +26,10 @@ internal sealed class TimeSkipDraw(RunPlan plan)
         return TimeSpan.FromMilliseconds(random.Between(upToMs / 2, upToMs));
     }
 
-    /// <summary>The deadlines of a service are known, so some of its commands are aimed at them. Half of those land exactly at one.</summary>
+    /// <summary>
+    /// Selects whether a command targets a deadline. A service's deadlines are known, so some of its commands target them. Half of those land exactly on the
+    /// deadline.
+    /// </summary>
     public DeadlineAim DrawAim(TimeSpan now, int client, long number)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Aim, client, number);

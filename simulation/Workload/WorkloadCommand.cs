@@ -4,8 +4,8 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Simulation.Workload;
 
 /// <summary>
-/// The commands of simulated clients that the key-value store does not know, over bytes that are not its own: a first byte that begins no command of the
-/// store, then a put of the store that names the key and the text.
+/// A simulator-specific client command, which the key-value store does not know. It is a view over borrowed bytes: a first byte that no store command starts
+/// with, followed by a store put that carries the key and the text.
 /// </summary>
 internal readonly ref struct WorkloadCommand
 {
@@ -19,19 +19,19 @@ internal readonly ref struct WorkloadCommand
         Text = text;
     }
 
-    /// <summary>Counts one up; otherwise it appends.</summary>
+    /// <summary>Whether the command increments a counter. Otherwise it appends.</summary>
     public bool Adds { get; }
 
     public ReadOnlySpan<byte> Key { get; }
 
-    /// <summary>What is appended, or the addition's name; unique in the run.</summary>
+    /// <summary>The text to append, or the name of the increment. It is unique in the run.</summary>
     public ReadOnlySpan<byte> Text { get; }
 
     public static byte[] Append(ReadOnlySpan<byte> key, ReadOnlySpan<byte> text) => Encode(AppendMark, key, text);
 
     public static byte[] Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> name) => Encode(AddMark, key, name);
 
-    /// <summary>False: it is the store's own, or none.</summary>
+    /// <summary>Parses a command. Returns false if the bytes are one of the store's own commands, or are not a command.</summary>
     public static bool TryRead(ReadOnlySpan<byte> source, out WorkloadCommand command)
     {
         command = default;
@@ -41,7 +41,7 @@ internal readonly ref struct WorkloadCommand
         return true;
     }
 
-    /// <summary>Reads a reply of the store, or one to an addition: the count follows the store's.</summary>
+    /// <summary>Parses a store reply, or the reply to an increment, in which the count follows the store's reply.</summary>
     public static bool TryReadReply(ReadOnlySpan<byte> source, out KeyValueReply reply, out long count)
     {
         count = 0;

@@ -11,8 +11,8 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Workload;
 
 /// <summary>
-/// The real key-value store, with appends and additions made of its puts. They come to it as any command does, through log and sessions, so that what
-/// happens to a command twice happens to them twice.
+/// The real key-value store, extended with appends and increments that are implemented as puts. They go through the log and the sessions like any other
+/// command, so a bug that applies a command twice applies them twice too.
 /// </summary>
 internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null) : IStateMachine, IStoreHolder
 {
@@ -29,7 +29,10 @@ internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null)
 
     public KeyValueView View() => new(Root);
 
-    /// <summary>May be ahead of <see cref="View"/> within a run, for an append publishes in order to read.</summary>
+    /// <summary>
+    /// Returns the store's newest view. Within a run of entries it may be ahead of <see cref="View"/>, because an append publishes the store in order to read
+    /// it.
+    /// </summary>
     public KeyValueView NewestView() => new(NewestRoot());
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
@@ -37,7 +40,8 @@ internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null)
         long index = context.Index;
         if (NamePrefix.IsIn(command) || ServiceCommand.TryFind(command, out _))
         {
-            // Only a store without the set of state machines around it gets these. They must not move its clock, which they do on no node.
+            // Only a store that is not wrapped in the set of state machines receives these commands. They must not advance its clock, because they do not
+            // advance it on any node.
             new KeyValueReply(KeyValueStatus.Invalid, false, index).Write(reply);
             return;
         }
@@ -119,7 +123,10 @@ internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null)
         };
     }
 
-    /// <summary>What a key holds after everything applied so far. The store shows what it has published; readers of this one do not see it yet.</summary>
+    /// <summary>
+    /// Returns a key's value after everything that has been applied so far. The inner store shows only what it has published, so it is published first. Readers
+    /// of this class do not see that state yet.
+    /// </summary>
     private ReadOnlySpan<byte> Look(ReadOnlySpan<byte> key)
     {
         if (_looked < _applied)
