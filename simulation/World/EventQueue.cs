@@ -3,26 +3,26 @@ using System.Runtime.CompilerServices;
 namespace DEngine.Simulation.World;
 
 /// <summary>
-/// Everything that is going to happen, ordered by (time, sequence): two events of the same instant happen in the order in which they were
-/// scheduled, on every machine; but first those that are done to the world from outside.
+/// The queue of future events, ordered by time and then by sequence. Events of the same instant happen in the order in which they were scheduled, on every
+/// machine, except that external events come first.
 /// </summary>
 internal sealed class EventQueue
 {
-    /// <summary>Added to the sequence of everything that does not come first.</summary>
+    /// <summary>An offset that is added to the sequence of every event that does not come first in its instant.</summary>
     private const long Second = 1L << 62;
 
-    /// <summary>Children of a node of the heap: half the depth of a binary one, and siblings side by side in memory.</summary>
+    /// <summary>The number of children of a heap node. It gives half the depth of a binary heap, and keeps siblings adjacent in memory.</summary>
     private const int Arity = 4;
 
-    /// <summary>A heap: nothing is due before its parent, at (i - 1) / <see cref="Arity"/>.</summary>
+    /// <summary>A min-heap. No element is scheduled before its parent, which is at (i - 1) / <see cref="Arity"/>.</summary>
     private Due[] _heap = new Due[256];
 
-    /// <summary>What happens, at the places that the heap's elements name: only small things move within the heap.</summary>
+    /// <summary>The events, in the slots that the heap's elements refer to. Keeping them separate means that only small items move within the heap.</summary>
     private SimulationEvent[] _events = new SimulationEvent[256];
     private readonly Stack<int> _freePlaces = new();
     private long _sequence;
 
-    /// <summary>True time: what the wall of the simulated world shows. Nodes see it through their own clocks.</summary>
+    /// <summary>The true time of the simulated world. Nodes see it only through their own clocks.</summary>
     public TimeSpan Now { get; private set; }
 
     public int Count { get; private set; }
@@ -32,17 +32,17 @@ internal sealed class EventQueue
 
     public void After(TimeSpan delay, in SimulationEvent simulationEvent) => At(Now + delay, simulationEvent);
 
-    /// <summary>As <see cref="After"/>, before everything else of that instant.</summary>
+    /// <summary>Like <see cref="After"/>, but schedules the event before the ordinary events of that instant.</summary>
     public void FirstAfter(TimeSpan delay, in SimulationEvent simulationEvent) =>
         Add((Now + delay).Ticks, ++_sequence, simulationEvent);
 
-    /// <summary>Moves time on; nothing may be left to happen before.</summary>
+    /// <summary>Advances the time. No event may be scheduled before that instant.</summary>
     public void AdvanceTo(TimeSpan instant) => Now = instant;
 
-    /// <summary>When the next event is due; there has to be one.</summary>
+    /// <summary>The time of the next event. The queue must not be empty.</summary>
     public TimeSpan NextAt => new(_heap[0].Ticks);
 
-    /// <summary>Looks at the next event, unless it lies beyond <paramref name="end"/>; time stands still.</summary>
+    /// <summary>Returns the next event without removing it or advancing the time. Returns false if there is no event up to <paramref name="end"/>.</summary>
     public bool TryPeek(TimeSpan end, out SimulationEvent next)
     {
         bool isDue = Count > 0 && _heap[0].Ticks <= end.Ticks;
@@ -50,7 +50,9 @@ internal sealed class EventQueue
         return isDue;
     }
 
-    /// <summary>Takes the next event, unless it lies beyond <paramref name="end"/>; moves time to it, or to the end.</summary>
+    /// <summary>
+    /// Removes the next event and advances the time to it. If there is no event up to <paramref name="end"/>, advances the time to the end and returns false.
+    /// </summary>
     public bool TryNext(TimeSpan end, out SimulationEvent simulationEvent)
     {
         if (Count == 0 || _heap[0].Ticks > end.Ticks)
@@ -92,7 +94,7 @@ internal sealed class EventQueue
         _heap[at] = added;
     }
 
-    /// <summary>The last one takes the place of the first, and sinks to where it belongs.</summary>
+    /// <summary>Removes the root of the heap. The last element replaces it, and is sifted down.</summary>
     private void RemoveFirst()
     {
         Due last = _heap[--Count];
@@ -107,7 +109,7 @@ internal sealed class EventQueue
         _heap[at] = last;
     }
 
-    /// <summary>0: it has none.</summary>
+    /// <summary>Returns the index of the earliest child, or 0 if there are no children.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int EarliestChild(int parent)
     {

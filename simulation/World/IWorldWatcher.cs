@@ -3,57 +3,60 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>Is told everything that happens in a world, in order; changes nothing. For reports and the shrinker; each implements what it wants to hear.</summary>
+/// <summary>
+/// Observes everything that happens in a world, in order, without changing it. Reports and the shrinker use it, and each implements only the methods that it
+/// needs.
+/// </summary>
 internal interface IWorldWatcher
 {
-    /// <summary>Something was done from outside.</summary>
+    /// <summary>Called when an external step is performed.</summary>
     void OnStep(TimeSpan now, Step step)
     {
     }
 
-    /// <summary>A frame has been sent, or lost at once. The bytes are valid during the call only.</summary>
+    /// <summary>Called when a frame is sent, even if it is lost immediately. The bytes are valid only during the call.</summary>
     void OnSent(in SentFrame frame, ReadOnlySpan<byte> bytes)
     {
     }
 
-    /// <summary>A frame, or a copy of it, has arrived at a node that runs.</summary>
+    /// <summary>Called when a frame, or a duplicate of it, arrives at a running node.</summary>
     void OnArrived(TimeSpan now, long frame)
     {
     }
 
-    /// <summary>A frame got lost on its way: a cut, a node that is down, a damaged frame.</summary>
+    /// <summary>Called when a frame is lost in transit, because of a cut link, a node that is down, or corruption.</summary>
     void OnLost(TimeSpan now, long frame)
     {
     }
 
     /// <summary>
-    /// A node has taken in an event; <see cref="SimulatedNode.Node"/> is null when its process has ended by it. <see cref="EventKind.Fault"/>: by the step,
-    /// or the end of the safety phase, that was told just before.
+    /// Called after a node has processed an event. <see cref="SimulatedNode.Node"/> is null if the event ended the node's process.
+    /// <see cref="EventKind.Fault"/> refers to the step, or the end of the safety phase, that was reported just before.
     /// </summary>
     void OnNode(TimeSpan now, SimulatedNode node, EventKind happened)
     {
     }
 
-    /// <summary>A client has begun an operation.</summary>
+    /// <summary>Called when a client begins an operation.</summary>
     void OnBegun(TimeSpan now, OperationStep operation)
     {
     }
 
-    /// <summary>A client's operation is over.</summary>
+    /// <summary>Called when a client's operation ends.</summary>
     void OnEnded(TimeSpan now, OperationStep operation, string outcome)
     {
     }
 
-    /// <summary>The safety phase is over.</summary>
+    /// <summary>Called when the safety phase ends.</summary>
     void OnSettled(TimeSpan now)
     {
     }
 }
 
-/// <summary>One frame on its way.</summary>
-/// <param name="Id">Counts all frames of the run, from 1; copies share it.</param>
+/// <summary>A frame that has been sent.</summary>
+/// <param name="Id">The one-based number of the frame among all frames of the run. Duplicates share it.</param>
 /// <param name="Name">Its link and ordinal.</param>
 /// <param name="At">When it was sent.</param>
-/// <param name="Fate">What becomes of it.</param>
-/// <param name="WasCut">The link was cut.</param>
+/// <param name="Fate">What happens to the frame.</param>
+/// <param name="WasCut">Whether the link was cut.</param>
 internal readonly record struct SentFrame(long Id, FrameName Name, TimeSpan At, FrameFate Fate, bool WasCut);

@@ -13,22 +13,22 @@ internal enum RequestKind : byte
     /// <summary>One attempt of the client's own session.</summary>
     Command,
 
-    /// <summary>A number of the client's session that has been answered, used again.</summary>
+    /// <summary>A reuse of a session's sequence number that already has a response.</summary>
     Repetition,
 
-    /// <summary>An operation carried through by the session of the node.</summary>
+    /// <summary>An operation that goes through the node's session.</summary>
     Operation,
 
     Read,
 
-    /// <summary>Every key with a prefix.</summary>
+    /// <summary>A read of all keys with a prefix.</summary>
     Scan,
 }
 
 /// <summary>A client's message to a node.</summary>
 internal sealed record Request(int Client, RequestKind Kind)
 {
-    /// <summary>The session's attempt, or the client's operation.</summary>
+    /// <summary>The number of the session's attempt, or of the client's operation.</summary>
     public ulong Attempt { get; init; }
 
     public EntryKind EntryKind { get; init; }
@@ -40,7 +40,7 @@ internal sealed record Request(int Client, RequestKind Kind)
 
     public ReadConsistency Consistency { get; init; }
 
-    /// <summary>Of a read, or the prefix of a scan.</summary>
+    /// <summary>The key of a read, or the prefix of a scan.</summary>
     public string Key { get; init; } = "";
 
     /// <summary>How long the node may try.</summary>
@@ -52,17 +52,17 @@ internal sealed record Request(int Client, RequestKind Kind)
     /// <inheritdoc cref="Nodes.HostOperation.CancelAfter"/>
     public TimeSpan? CancelAfter { get; init; }
 
-    /// <summary>The connection that it comes over; 0: none.</summary>
+    /// <summary>The connection that carries the request, or 0 if there is none.</summary>
     public long Wire { get; init; }
 
-    /// <summary>Of a repetition: what the number was answered with the first time.</summary>
+    /// <summary>For a reused sequence number, the reply that the number got the first time.</summary>
     public byte[] FirstReply { get; init; } = [];
 
-    /// <summary>Of a repetition: the entry that gave that answer.</summary>
+    /// <summary>For a reused sequence number, the entry that produced the first reply.</summary>
     public LogPosition FirstEntry { get; init; }
 }
 
-/// <summary>A node's answer.</summary>
+/// <summary>A node's response to a client.</summary>
 internal sealed record Answer
 {
     public CommandStatus Status { get; init; }
@@ -78,18 +78,18 @@ internal sealed record Answer
 
     public string? Value { get; init; }
 
-    /// <summary>The state that a read or scan was answered from, and names by its index.</summary>
+    /// <summary>The state from which a read or scan was served. Its applied index identifies it.</summary>
     public KeyValueView View { get; init; }
 
-    /// <summary>Of a scan: the same state, with its history and leases.</summary>
+    /// <summary>For a scan, the same state as the view, including its history and leases.</summary>
     public PublishedRoot? Root { get; init; }
 
-    /// <summary>The branch of the committed log that gives that state.</summary>
+    /// <summary>The branch of the committed log that produced the state.</summary>
     public CommittedStates? Branch { get; init; }
 
-    /// <summary>Of a scan: what it found first.</summary>
+    /// <summary>For a scan, the first page of results.</summary>
     public IReadOnlyList<KeyValueRecord> FirstPage { get; init; } = [];
 
-    /// <summary>There is more in <see cref="View"/> after the first page.</summary>
+    /// <summary>Whether <see cref="View"/> has more results after the first page.</summary>
     public bool HasMore { get; init; }
 }

@@ -1,8 +1,8 @@
 namespace DEngine.Simulation.World;
 
 /// <summary>
-/// A node's monotonic clock: true time, seen through an offset and a rate. Never goes back; may stand, race and jump ahead. A restart gives another
-/// offset, as a reboot does.
+/// A node's monotonic clock, which is true time with an offset and a rate. It never goes backward, but may stop, run fast and jump ahead. A restart gives it a
+/// new offset, as a reboot does.
 /// </summary>
 /// <param name="nominalRate">Local seconds per true second when nothing is wrong with it.</param>
 internal sealed class SimulatedClock(double nominalRate)
@@ -11,20 +11,23 @@ internal sealed class SimulatedClock(double nominalRate)
     private TimeSpan _trueBase;
     private TimeSpan _localBase;
 
-    /// <summary>Local seconds per true second; 0 while the clock stands.</summary>
+    /// <summary>Local seconds per true second. It is 0 while the clock is stopped.</summary>
     public double Rate { get; private set; } = nominalRate;
 
     public double NominalRate { get; } = nominalRate;
 
-    /// <summary>The fastest that it has run.</summary>
+    /// <summary>The highest rate that the clock has had.</summary>
     public double RateMax { get; private set; } = nominalRate;
 
-    /// <summary>Its jumps from a true instant on, together.</summary>
+    /// <summary>Returns the total of the clock's jumps since a true time, in milliseconds.</summary>
     public double JumpedMsSince(TimeSpan trueTime) => _jumps.Where(jump => jump.At >= trueTime).Sum(jump => jump.By.TotalMilliseconds);
 
     public TimeSpan ToLocal(TimeSpan trueTime) => new((long)((trueTime.Ticks - _trueBase.Ticks) * Rate) + _localBase.Ticks);
 
-    /// <summary>The first true instant at which the clock shows <paramref name="local"/> or more; never, as far as is known, while it stands.</summary>
+    /// <summary>
+    /// Returns the first true time at which the clock shows at least <paramref name="local"/>, or the maximum value if the clock is stopped and has not reached
+    /// it.
+    /// </summary>
     public TimeSpan ToTrue(TimeSpan local)
     {
         if (local <= _localBase) return _trueBase;
@@ -34,7 +37,7 @@ internal sealed class SimulatedClock(double nominalRate)
         return new TimeSpan(ticks);
     }
 
-    /// <summary>The machine boots: the clock shows <paramref name="local"/> now.</summary>
+    /// <summary>Sets the clock to show <paramref name="local"/> now, as when the machine boots.</summary>
     public void Restart(TimeSpan now, TimeSpan local) => (_trueBase, _localBase) = (now, local);
 
     public void Jump(TimeSpan now, TimeSpan by)

@@ -7,15 +7,15 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.World;
 
 /// <summary>
-/// An operator who says that nodes are to be replaced, as the command line does: asks the leader again and again, the next leader when that one leads no more,
-/// and gives up after a while. What is done then is decided by <see cref="Replacement"/>, as in production.
+/// A simulated operator that requests node replacements as the CLI does. It polls the leader, switches to the next leader if that one loses leadership, and
+/// gives up after a while. As in production, <see cref="Replacement"/> decides which steps are taken.
 /// </summary>
 internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
 {
     private readonly Dictionary<int, Request> _requests = [];
     private int _count;
 
-    /// <summary>Asks for a node until it is over, or for so long; what was asked for it before is given up.</summary>
+    /// <summary>Requests the replacement of a node until it finishes or the time runs out. Any earlier request for that node is abandoned.</summary>
     public void Replace(int position, TimeSpan patience)
     {
         TimeSpan until = patience > TimeSpan.MaxValue - world.Queue.Now ? TimeSpan.MaxValue : world.Queue.Now + patience;
@@ -23,13 +23,16 @@ internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
         ScheduleNext(position);
     }
 
-    /// <summary>How the last request for a node has ended; waits: it goes on, or was given up.</summary>
+    /// <summary>Returns the outcome of the last request for a node. The stage is waiting if the request is still in progress or was abandoned.</summary>
     public ReplacementStep OutcomeOf(int position) => _requests.TryGetValue(position, out Request? request) ? request.Outcome : default;
 
-    /// <summary>Gives up whatever is not over.</summary>
+    /// <summary>Abandons all requests.</summary>
     public void GiveUp() => _requests.Clear();
 
-    /// <summary>A node is on another directory from now on. One that is not its own has to be emptied first.</summary>
+    /// <summary>
+    /// Called when a node gets a different data directory. If that directory is not the node's own, the request is dropped, because the directory has to be
+    /// emptied first.
+    /// </summary>
     public void OnDirectoryChanged(SimulatedNode node)
     {
         if (!_requests.TryGetValue(node.Position, out Request? request)) return;
@@ -37,7 +40,7 @@ internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
         else _requests.Remove(node.Position);
     }
 
-    /// <summary>It is time to ask again.</summary>
+    /// <summary>Polls the leader again for a pending request.</summary>
     public void OnAsks(int position, int number)
     {
         if (!_requests.TryGetValue(position, out Request? request) || request.Number != number || world.Queue.Now > request.Until) return;
@@ -63,7 +66,10 @@ internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
         else request.Outcome = step;
     }
 
-    /// <summary>The leader works out how to replace a voter. Of any other node, and of one whose file is wrong, the operator says what it is to be.</summary>
+    /// <summary>
+    /// Creates the replacement for a node. The leader works out by itself how to replace a voter. For any other node, and for a node whose file is wrong, the
+    /// operator specifies the details.
+    /// </summary>
     private Replacement ReplacementOf(SimulatedNode node, RaftNode leader)
     {
         string? address = world.Addresses.Of(node.Position);
@@ -81,7 +87,7 @@ internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
 
         public TimeSpan Until { get; } = until;
 
-        /// <summary>All that the node has run on since it was asked for.</summary>
+        /// <summary>All the data directories that the node has used since the replacement was requested.</summary>
         public HashSet<NodeIdentity> Directories { get; } = [];
 
         public SimulatedNode? Leader { get; set; }

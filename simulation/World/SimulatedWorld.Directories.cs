@@ -11,7 +11,9 @@ using DEngine.Storage.Wal;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>What people do to whole data directories: put an older image back, mix them up, bring in that of another cluster.</summary>
+/// <summary>
+/// The faults that people cause with entire data directories: restoring a stale copy, mixing directories up, or using one from another cluster.
+/// </summary>
 internal sealed partial class SimulatedWorld
 {
     private long _clusters;
@@ -26,9 +28,9 @@ internal sealed partial class SimulatedWorld
     public bool HasUsedForeignDirectory { get; private set; }
 
     /// <summary>
-    /// Whether a directory may be put back to its image. It counts for as much as a wiped one then, provided that every other node can know it: each has a
-    /// committed configuration on disk that names a later life than the image's. Not to an image from when the node was alone: it could lead before it hears of
-    /// the others.
+    /// Returns whether a data directory may be rolled back to its image. The directory then counts as wiped, provided that every other node can detect the
+    /// rollback: each must have a committed configuration on disk that names a later incarnation than the image's. An image from when the node was the only
+    /// member is never used, because the node could become leader before it learns of the others.
     /// </summary>
     public bool MayRollBack(int position)
     {
@@ -43,7 +45,7 @@ internal sealed partial class SimulatedWorld
         return true;
     }
 
-    /// <summary>Part of a directory is lost. With the last file of the log the node loses its identity, as on a wiped disk.</summary>
+    /// <summary>Removes part of a data directory. If the last file of the log is lost, the node also loses its identity, as on a wiped disk.</summary>
     private void LosePart(SimulatedNode node, PartLossStep loss)
     {
         bool isCopyAll = node.IsCopyAllOfLog;
@@ -80,7 +82,7 @@ internal sealed partial class SimulatedWorld
         StartLater(other, down);
     }
 
-    /// <summary>The process ends, and starts again after a while on a directory of another cluster.</summary>
+    /// <summary>Terminates the process, and restarts it after a while with a data directory from another cluster.</summary>
     public void Replace(SimulatedNode node, DirectoryImage directory, TimeSpan down)
     {
         node.Crash(Unsynced.Stays);
@@ -89,7 +91,7 @@ internal sealed partial class SimulatedWorld
         StartLater(node, down);
     }
 
-    /// <summary>False: the step has nothing to do with backups.</summary>
+    /// <summary>Performs a backup or restore step. Returns false if the step is of another kind.</summary>
     private bool PerformWithBackups(SimulatedNode node, NodeStep step)
     {
         if (step is BackupStep backup) Backups.Take(node, backup.IsOfDirectory);
@@ -103,7 +105,7 @@ internal sealed partial class SimulatedWorld
         OnReplaced(node, directory);
     }
 
-    /// <summary>A directory that lies in another node's place does not count.</summary>
+    /// <summary>Notifies the checkers that a node's data directory was replaced. A directory that belongs to another node or cluster counts as wiped.</summary>
     private void OnReplaced(SimulatedNode node, DirectoryImage directory)
     {
         Promises.OnForgotten(node.Identity);
@@ -112,7 +114,9 @@ internal sealed partial class SimulatedWorld
         else Checker.OnReplaced(node.Position, directory.Shadow);
     }
 
-    /// <summary>The process ends and starts again, when the run is being judged. In between, something may be done to its directory.</summary>
+    /// <summary>
+    /// Terminates and restarts the process during the final checks. The optional action runs in between, and may modify the node's data directory.
+    /// </summary>
     public void Restart(SimulatedNode node, Action? meanwhile = null)
     {
         node.Crash(Unsynced.Stays);
@@ -123,7 +127,10 @@ internal sealed partial class SimulatedWorld
     private void StartLater(SimulatedNode node, TimeSpan down) =>
         Queue.After(IsSettled ? TimeSpan.Zero : down, new SimulationEvent(EventKind.Restart, node.Position));
 
-    /// <summary>The directory that the node has in another cluster of the same name, which is formed for that, writes and has no trouble.</summary>
+    /// <summary>
+    /// Creates the data directory that the node has in another cluster of the same name. That cluster is formed for this purpose, and commits some entries
+    /// without any faults.
+    /// </summary>
     private DirectoryImage Elsewhere(EstrangeStep step)
     {
         RunPlan plan = PlainPlan.Beside(_plan, _draws.Of(Concern.History, 1, ++_clusters).NextUInt64());

@@ -3,10 +3,10 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>What only scenarios do to a disk: put its jobs in an order, and damage what they name.</summary>
+/// <summary>The disk steps that only scenarios use: controlling the order of disk jobs, and corrupting a named location.</summary>
 internal sealed partial class SimulatedWorld
 {
-    /// <summary>False: the step is none of these.</summary>
+    /// <summary>Performs a scenario-only disk step. Returns false if the step is of another kind.</summary>
     private bool PerformOnDisk(SimulatedNode node, NodeStep step)
     {
         switch (step)

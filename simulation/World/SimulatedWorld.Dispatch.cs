@@ -13,7 +13,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>Each event reaches the node, the client or the part of the world that it is for.</summary>
+/// <summary>Dispatches each event to the node, client or part of the world that it is for.</summary>
 internal sealed partial class SimulatedWorld
 {
     private void Dispatch(in SimulationEvent happened)
@@ -115,7 +115,8 @@ internal sealed partial class SimulatedWorld
             if (until > Queue.Now) Contents.Add(Quantity.DiskWaits);
         }
 
-        // A slow state machine does not block the disk threads. The event loop takes in all that has arrived before its next pass, which is therefore last.
+        // A slow state machine does not block the disk threads. The event loop receives everything that has arrived before it runs its next pass, so the pass
+        // is scheduled last.
         bool isOfDisk = happened.Kind is EventKind.DiskDone or EventKind.FlushDue or EventKind.LogScrub or EventKind.SnapshotStep or EventKind.SnapshotScrub;
         if (!isOfDisk && until <= Queue.Now && node.BusyUntil > Queue.Now) until = node.BusyUntil + new TimeSpan(happened.Kind == EventKind.Pump ? 1 : 0);
         if (until <= Queue.Now) return false;

@@ -10,7 +10,7 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>A machine at fault says what no correct node says (M2).</summary>
+/// <summary>Makes a faulty node send messages that no correct node would send (M2).</summary>
 internal sealed partial class SimulatedWorld
 {
     private readonly HashSet<NodeId> _liars = [];
@@ -20,17 +20,18 @@ internal sealed partial class SimulatedWorld
     /// <summary>Whether a frame of a kind has been forged for a node.</summary>
     public bool HasForged(NodeId hearer, MessageKind kind) => _forged.Contains((hearer, kind));
 
-    /// <summary>Whether a copy of a node's directory has spoken, in a later life than the node's.</summary>
+    /// <summary>Returns whether a copy of a node's data directory has sent a message, with a later incarnation than the node's.</summary>
     public bool WasCopied(NodeId node) => _copied.Contains(node);
 
-    /// <summary>Whether the step would do anything: both run, and the hearer can tell.</summary>
+    /// <summary>Returns whether the step would have an effect: both nodes are running, and the receiver can detect the forgery.</summary>
     public bool CanForge(ForgeStep step) => WriteForged(step) is not null;
 
-    /// <summary>Whether a node has said what cannot be.</summary>
+    /// <summary>Returns whether a node has sent a forged message.</summary>
     public bool IsLiar(NodeId node) => _liars.Contains(node);
 
     /// <summary>
-    /// Only a node that has said what cannot be is accused of it; but by one that has forgotten what it has said itself, until it hears that it has.
+    /// Checks that a node rejects a message as impossible only if its sender has forged something. The exception is a receiver that is not on its own data
+    /// directory: it has forgotten what it sent itself, and does not know that yet.
     /// </summary>
     public void OnRefused(SimulatedNode hearer, RefusedWord refused)
     {
@@ -81,10 +82,10 @@ internal sealed partial class SimulatedWorld
         SimulatedNode hearer = _nodes[step.Node];
         if (liar == hearer || liar.Node is null || hearer.Node is null) return null;
 
-        // What waits on its way may have become possible when it arrives.
+        // A frame that is delayed in transit may have become legitimate by the time that it arrives.
         if (hearer.PausedUntil > Queue.Now || !Network.IsOpen(liar.Position, hearer.Position)) return null;
 
-        // Where nothing answers at a node's address, a copy of its directory is taken for the node.
+        // If nothing responds at a node's address, a copy of its data directory is accepted as the node.
         if (step.What == Forgery.CopyOfDirectory && Dials.LifeAt(hearer, liar.Position) != liar.Node.Raft.Incarnation) return null;
         return new Forger(liar, hearer, Network).Write(step.What, step.By);
     }

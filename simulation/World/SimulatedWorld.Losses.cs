@@ -6,22 +6,22 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>What an operator does when a majority has lost data, and what that would cost.</summary>
+/// <summary>The operator's actions when a majority has lost data, and the checks of what they would cost.</summary>
 internal sealed partial class SimulatedWorld
 {
-    /// <summary>An operator has given up what may be lost, so that the cluster could go on.</summary>
+    /// <summary>Whether an operator has accepted a possible data loss so that the cluster could continue.</summary>
     public bool HasAcceptedLoss { get; private set; }
 
     /// <summary>
-    /// Where a majority of the voters, by the members as some log has them, committed or not, lacks what it has acknowledged, an operator orders the nodes that
-    /// are there to go on with what there is.
+    /// Makes the operator tell the recovering nodes to continue with the data that remains, if a majority of the voters is missing acknowledged data. The
+    /// membership in any log counts for this, whether or not it is committed.
     /// </summary>
     public void AcceptLosses()
     {
         bool Counts(Member member) => _nodes[member.Id.Value - 1] is { IsIncomplete: false, IsGivenUp: false, Aftermath: not Aftermath.Down } node
             && node.Identity == member.Identity && node.Node?.Raft.Recovery != RecoveryReason.Superseded;
 
-        // So too where a server says that a witness is ahead of it: the one that has the entries may be recovering.
+        // Also do so if a server reports that a witness is ahead of it, because the server that has the entries may be recovering.
         bool isWitnessAhead = _nodes.Any(node => node.SaysWitnessIsAhead);
         if (!isWitnessAhead && Checker.PossibleMemberships.All(members => Majorities.Agree(members, Counts))) return;
         foreach (SimulatedNode node in _nodes)
@@ -30,7 +30,7 @@ internal sealed partial class SimulatedWorld
         }
     }
 
-    /// <summary>An operator empties the directories of nodes that hold what was given up, as docs/operating/recovery.md says.</summary>
+    /// <summary>Empties the data directories of nodes that hold abandoned entries, as docs/operating/recovery.md tells an operator to do.</summary>
     public void EmptyAbandoned()
     {
         foreach (SimulatedNode node in _nodes)
@@ -41,13 +41,13 @@ internal sealed partial class SimulatedWorld
         }
     }
 
-    /// <summary>Whether all that is committed is on the disk of a server that has not lost it since, and that may lead.</summary>
-    /// <param name="counts">Which nodes are asked.</param>
+    /// <summary>Returns whether everything that is committed is on the disk of a server that has not lost it since, and that can become the leader.</summary>
+    /// <param name="counts">Selects the nodes to consider.</param>
     public bool IsKeptBy(Func<SimulatedNode, bool> counts) => Checker.CommittedMembership is not { } members || States.LastIndex == 0
         || _nodes.Any(node => counts(node) && IsServer(node, members) && node is { IsGivenUp: false, HasGoneWrong: false, Aftermath: not Aftermath.Down }
             && node.Durable.Holds(States.Last) && !node.Durable.HasRegained(States.Last) && !node.MayHaveLostMore);
 
-    /// <summary>Whether a node cannot answer another one now.</summary>
+    /// <summary>Returns whether a node is currently unable to respond to another node.</summary>
     public bool IsAway(SimulatedNode node, SimulatedNode from) => node != from
         && (!node.ShowsLife(Queue.Now) || Network.IsCut(node.Position, from.Position) || Network.IsCut(from.Position, node.Position));
 
@@ -59,7 +59,10 @@ internal sealed partial class SimulatedWorld
 
     private bool IsServer(SimulatedNode node, Membership members) => members.IsVoter(node.Id) && !members.IsWitness(node.Id) && IsIntact(node.Id, members);
 
-    /// <summary>The order names the nodes that are away, and those that cannot lead by the log of either. It is refused if it would give up more.</summary>
+    /// <summary>
+    /// Sends an accept-loss request that names the unreachable nodes, and the nodes that cannot become leader according to their own log or the receiver's. The
+    /// node rejects the request if it would give up more than those.
+    /// </summary>
     private void AcceptLoss(SimulatedNode node)
     {
         SimulatedNode[] named = Array.FindAll(_nodes, other => IsAway(other, node) || other.Node!.Raft.IsAbandoned

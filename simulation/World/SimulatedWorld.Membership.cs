@@ -11,22 +11,26 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>The members of the cluster, and what an operator does about them.</summary>
+/// <summary>The cluster's membership, and the operator's actions on it.</summary>
 internal sealed partial class SimulatedWorld
 {
     /// <summary>
-    /// What a node is started with: what every new directory is told; but where its cluster has been formed before the run, what its log would say.
+    /// Returns the membership that a node is started with. That is the initial configuration that every new data directory gets or, if the cluster was formed
+    /// before the run, the membership that the node's log would contain.
     /// </summary>
     private Membership StartOf(SimulatedNode node) =>
         node.Truth.Home is { _plan.IsForming: false } home && !node.WasWiped && home._formed.IsMember(node.Id) ? home._formed : FileOf(node) ?? _told;
 
-    /// <summary>What a node's configuration file lists; null: the run has no addresses, and all are told the same.</summary>
+    /// <summary>Returns the members in a node's configuration file, or null if the run has no addresses and all nodes get the same configuration.</summary>
     public Membership? FileOf(SimulatedNode node) => _plan.HasAddresses ? Addresses.FileOf(node.Position, _told) : null;
 
-    /// <summary>Which directory a node has when its disk has been replaced so many times.</summary>
+    /// <summary>Returns the identity of a node's data directory after its disk has been wiped the given number of times.</summary>
     public NodeIdentity IdentityOf(int position, int wipes) => new(1 + (_draws.Of(Concern.Identity, position, wipes).NextUInt64() >> 1));
 
-    /// <summary>What tells a life of a node's directory from others of the same count; life 0: the first in which it has run.</summary>
+    /// <summary>
+    /// Returns the nonce that distinguishes an incarnation of a node's data directory from others with the same start count. Incarnation 0 is the first in
+    /// which the node has run.
+    /// </summary>
     public uint NonceOf(int position, int life) => (uint)_draws.Of(Concern.Incarnation, position, life).NextUInt64();
 
     /// <summary>The history of a cluster that was formed before the run.</summary>
@@ -37,14 +41,20 @@ internal sealed partial class SimulatedWorld
     }
 
     /// <summary>
-    /// The members, as the leader has them, or as they were last committed; of a cluster that has not been formed the nodes that are to form it.
+    /// The leader's membership or, without a leader, the last committed one. For a cluster that has not been formed, these are the nodes that will form it.
     /// </summary>
     public Membership Members => LeaderOr(-1) is >= 0 and var leader ? _nodes[leader].Node!.Raft.Membership : Checker.CommittedMembership ?? _told;
 
-    /// <summary>Whether a node is one that has to get on with the others: not broken for good, a member, on the directory that the members know.</summary>
+    /// <summary>
+    /// Returns whether a node is required to make progress with the others: it is a member, is not permanently broken, and runs on the data directory that the
+    /// cluster knows.
+    /// </summary>
     public bool TakesPart(SimulatedNode node) => TakesPart(node, Members);
 
-    /// <summary>Witnesses have no digests: without a quorum of servers no state is confirmed, and no doubt ends.</summary>
+    /// <summary>
+    /// Whether a quorum of servers is available to compare digests. Witnesses have no digests, so without such a quorum no state is confirmed, and no digest
+    /// mismatch is resolved.
+    /// </summary>
     public bool CanCompareDigests => !_nodes.Any(node => node.LacksData)
         || Members.IsQuorum(voter => _nodes[(int)voter.Value - 1] is { LacksData: false } server && TakesPart(server));
 
@@ -52,9 +62,9 @@ internal sealed partial class SimulatedWorld
         node.Aftermath == Aftermath.Whole && members.IsMember(node.Id) && IsIntact(node.Id, members);
 
     /// <summary>
-    /// Whether disks may be wiped: without them, and all that have been wiped before, there is a quorum in whatever configuration may yet be in effect. As long
-    /// as there is none at all, most nodes still have the first disk. And one of the nodes that formed the cluster always has it: if all of them were wiped and
-    /// told the same again, they would form another one (docs/operating/recovery.md).
+    /// Returns whether the given disks may be wiped. Without them and all previously wiped disks, there must still be a quorum in every configuration that may
+    /// take effect. Until the cluster is formed, a majority must keep its first disk. At least one founding node must always keep it, because if all were wiped
+    /// and given the same configuration, they would form a new cluster (docs/operating/recovery.md).
     /// </summary>
     public bool MayWipe(params ReadOnlySpan<int> positions)
     {
@@ -66,12 +76,12 @@ internal sealed partial class SimulatedWorld
         return IsQuorumOfAll(node => !gone.Contains(node) && !node.IsGivenUp && !(node.IsRotten && node.IsHurt));
     }
 
-    /// <summary>Whether the others lack nothing that a quorum needs, by the oracle.</summary>
+    /// <summary>Returns whether, according to the oracle, the other nodes have everything that a quorum needs.</summary>
     public bool CanDoWithout(int position) =>
         Checker.CommittedMembership is not null && _nodes[position].HasOwnDirectory && IsKeptBy(node => node.Position != position)
         && IsQuorumOfAll(node => node.Position != position && !node.IsHurt && !node.IsGivenUp);
 
-    /// <summary>In whatever configuration may yet be in effect.</summary>
+    /// <summary>Returns whether the intact nodes that satisfy the predicate are a quorum in every configuration that may still take effect.</summary>
     public bool IsQuorumOfAll(Func<SimulatedNode, bool> isSound) => Checker.PossibleMemberships.All(members => Majorities.Agree(members, voter =>
         IsIntact(voter.Id, members) && _nodes[voter.Id.Value - 1] is { HasGoneWrong: false, Aftermath: not Aftermath.Down } node && isSound(node)));
 
@@ -84,8 +94,8 @@ internal sealed partial class SimulatedWorld
     private static bool HasForgotten(SimulatedNode node) => node.WasWiped || !node.HasOwnDirectory;
 
     /// <summary>
-    /// Whether a change leaves a quorum of voters whose disks have not been wiped. An operator who knows of a wiped disk does not ask for less; the leader may
-    /// not know of it yet.
+    /// Returns whether a change leaves a quorum of voters whose disks have not been wiped. An operator who knows of a wiped disk would not request a change
+    /// that leaves fewer, but the leader may not know of the disk yet.
     /// </summary>
     public bool IsSensible(Membership members, List<MemberChange> changes)
     {
@@ -99,7 +109,7 @@ internal sealed partial class SimulatedWorld
         return voters.Count(voter => IsIntact(voter, members) && !_nodes[voter.Value - 1].IsGivenUp) >= Membership.MajorityOf(voters.Count);
     }
 
-    /// <summary>A member of a configuration has the directory that the configuration knows, if it knows one.</summary>
+    /// <summary>Returns whether a member runs on its own data directory, and on the one that the configuration records for it, if it records any.</summary>
     public bool IsIntact(NodeId id, Membership members)
     {
         NodeIdentity known = members.IdentityOf(id);
@@ -107,7 +117,7 @@ internal sealed partial class SimulatedWorld
         return (known.IsNone || known == node.Identity) && node.HasOwnDirectory;
     }
 
-    /// <summary>An operator empties a node's directory and starts the node, when the run is being judged.</summary>
+    /// <summary>Empties a node's data directory and restarts the node, as an operator would during the final checks.</summary>
     public void Empty(SimulatedNode node) => Wipe(node, TimeSpan.Zero);
 
     private void Wipe(SimulatedNode node, TimeSpan down)
@@ -127,7 +137,7 @@ internal sealed partial class SimulatedWorld
             new MembershipChange(_nodes[change.Node].Id, change.Target, Addresses.Of(change.Node), _plan.AttributesOf(change.Node)))]);
     }
 
-    /// <summary>The order of a step, with numbers and addresses in place of positions.</summary>
+    /// <summary>Converts a step to an admin request, with node ids and addresses instead of positions.</summary>
     private MemberOrder OrderOf(OrderStep step)
     {
         IEnumerable<NodeId> Becoming(MembershipTarget target) => step.Changes.Where(change => change.Target == target).Select(change => IdOf(change.Node));
@@ -141,7 +151,7 @@ internal sealed partial class SimulatedWorld
         };
     }
 
-    /// <summary>An operator stops a node, and starts it with its directory at another address.</summary>
+    /// <summary>Stops a node, and restarts it with the same data directory at a different address.</summary>
     public void Move(SimulatedNode node)
     {
         node.Crash(Unsynced.Stays);
@@ -149,7 +159,7 @@ internal sealed partial class SimulatedWorld
         Queue.After(TimeSpan.Zero, new SimulationEvent(EventKind.Restart, node.Position));
     }
 
-    /// <summary>An operator asks a node that runs.</summary>
+    /// <summary>Asks a running node to change the membership.</summary>
     public void ChangeMembership(SimulatedNode node, MembershipChange[] changes)
     {
         Memberships.OnAsked(node.Position, changes);

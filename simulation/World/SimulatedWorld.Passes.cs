@@ -11,7 +11,7 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>What goes on while one node is in the middle of a pass.</summary>
+/// <summary>The events that happen while one node is in the middle of a pass.</summary>
 internal sealed partial class SimulatedWorld
 {
     private readonly List<SimulationEvent> _meanwhile = [];
@@ -23,13 +23,13 @@ internal sealed partial class SimulatedWorld
     public RoundChecker Rounds { get; }
 
     /// <summary>
-    /// A node stands still in the middle of a pass. The others go on: they take in what it has sent already, and what they make of it may be known to clients
-    /// before the pass goes on. What reaches the node itself waits for the end of the pass. It ends early where a decision is made, or something is done
-    /// to the world: that happens between passes.
+    /// Runs the rest of the world while a node is stalled in the middle of a pass. The other nodes receive what it has already sent, and clients may see the
+    /// results before the pass resumes. Events for the stalled node wait for the end of the pass. The stall ends early at a decision or an external step,
+    /// because those happen only between passes.
     /// </summary>
     private void GoOnDuringPass(SimulatedNode busy, ThreadReadStep read)
     {
-        // What this very pass has committed must be known before others go by it.
+        // The checker must learn what this pass has committed before other nodes act on it.
         busy.Truth.Home.Checker.Check(busy.Position, busy.Node!);
         if (_busy is not null) return;
         _busy = busy;
@@ -49,7 +49,7 @@ internal sealed partial class SimulatedWorld
         _busy = null;
     }
 
-    /// <summary>A caller's thread reads at a node, if the gate admits it: the gate first, the value after.</summary>
+    /// <summary>Reads from a node on a caller's thread, if the read gate admits the read. The gate is checked first, and the value is read afterward.</summary>
     public void ReadOnThread(SimulatedNode node, ThreadReadStep read)
     {
         node.ReachedReads.Add(read);
@@ -59,7 +59,7 @@ internal sealed partial class SimulatedWorld
         home.Checker.Check(node.Position, running);
         if (!node.ReadThroughGate(read)) return;
 
-        // A read of a wrong state that is not known to be wrong yet says nothing against the other nodes.
+        // A read from a diverged state that has not been detected yet is not evidence against the other nodes.
         if (node.HasGoneWrong) return;
         DivergenceChecker.OnServed(node, running);
         KeyValueView view = node.View();

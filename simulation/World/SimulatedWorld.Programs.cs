@@ -6,7 +6,7 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>What an operator does about the programs of the nodes.</summary>
+/// <summary>The operator's actions on the releases that the nodes run.</summary>
 internal sealed partial class SimulatedWorld
 {
     public LevelChecker Levels { get; }
@@ -26,10 +26,13 @@ internal sealed partial class SimulatedWorld
         if (IsSettled) Install(node, FeatureLevel.Newest);
     }
 
-    /// <summary>Once a leader has raised the level, an old program is a fault like any other, and heals. Else the cluster has to get on as mixed as it is.</summary>
+    /// <summary>
+    /// Upgrades outdated nodes when the faults end. Once a leader has raised the feature level, an old release is a fault like any other, and is healed.
+    /// Otherwise the cluster has to make progress with its mix of releases.
+    /// </summary>
     private void UpdateOutdated()
     {
-        // A cluster that has yet to form may do so at the newest level, and a leader may not have written its raise yet.
+        // A cluster that has yet to form may do so at the newest level, and a leader may not have written its level increase yet.
         bool mayRise = Checker.CommittedMembership is null || Array.Exists(_nodes, node => node.Node?.Raft.Membership.Level > Levels.Highest);
         FeatureLevel needed = mayRise ? FeatureLevel.Newest : Levels.Highest;
         foreach (SimulatedNode node in _nodes)

@@ -12,20 +12,20 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>What is done to the world, and when it stops.</summary>
+/// <summary>Applies steps to the world, and ends the faults.</summary>
 internal sealed partial class SimulatedWorld
 {
     private readonly Aftermath[] _left;
     private long _faults;
     private long? _faultsWhenSettled;
 
-    /// <summary>The safety phase is over: nothing goes wrong any more in a quorum.</summary>
+    /// <summary>Whether the safety phase is over, so that no more faults affect a quorum.</summary>
     public bool IsSettled { get; private set; }
 
     /// <summary>The time that every command of a state machine takes, while a <see cref="Hardships.SlowdownRun"/> slows them down.</summary>
     public TimeSpan? CommandTime { get; set; }
 
-    /// <summary>The leader of the highest term, or <paramref name="other"/> when there is none; by position.</summary>
+    /// <summary>Returns the position of the leader with the highest term, or <paramref name="other"/> if there is no leader.</summary>
     public int LeaderOr(int other)
     {
         int found = other;
@@ -40,17 +40,17 @@ internal sealed partial class SimulatedWorld
         return found;
     }
 
-    /// <summary>A clock has jumped, or has left its pace.</summary>
+    /// <summary>Whether any clock has jumped or changed its rate.</summary>
     public bool HasClockFault { get; private set; }
 
-    /// <summary>Does something to the world, now; between events only.</summary>
+    /// <summary>Records a step and applies it to the world now. Call it only between events.</summary>
     public void Perform(Step step)
     {
         Recording?.Steps.Add(new TimedStep(Queue.Now, step));
         Carry(step);
     }
 
-    /// <summary>The same for a step that a replay takes by itself, so it is not recorded.</summary>
+    /// <summary>Applies a step without recording it. Use it for a step that a replay performs by itself.</summary>
     public void Carry(Step step)
     {
         Watcher?.OnStep(Queue.Now, step);
@@ -98,7 +98,7 @@ internal sealed partial class SimulatedWorld
         }
     }
 
-    /// <summary>What befalls a machine whether its process runs or not; false: the step is none of these.</summary>
+    /// <summary>Performs a step that affects a machine whether or not its process is running. Returns false if the step is of another kind.</summary>
     private bool PerformOnMachine(SimulatedNode node, NodeStep step)
     {
         switch (step)
@@ -175,7 +175,9 @@ internal sealed partial class SimulatedWorld
         }
     }
 
-    /// <summary>What befalls a running process; false: nothing, because it does not run.</summary>
+    /// <summary>
+    /// Performs a step that affects a running process. Returns whether it counts as a fault, which it does not if the process is not running.
+    /// </summary>
     private bool PerformOnProcess(SimulatedNode node, NodeStep step)
     {
         if (node.Node is null || node.HasLeftLoop) return false;
@@ -185,7 +187,7 @@ internal sealed partial class SimulatedWorld
         }
         catch (SimulatedCrashException)
         {
-            // A request that is refused at once has its answer as an effect, and the process may be due to end there.
+            // The response to an immediately rejected request is an effect, and the process may be scheduled to crash at that effect.
             EndProcess(node, Unsynced.Stays, node.DownTime());
             return true;
         }
@@ -263,12 +265,12 @@ internal sealed partial class SimulatedWorld
         }
     }
 
-    /// <summary>What is to be left of a node when the safety phase ends, whatever the plan says.</summary>
+    /// <summary>Sets the state in which a node is left when the safety phase ends, overriding the plan.</summary>
     public void LeaveAs(int node, Aftermath aftermath) => _left[node] = aftermath;
 
     /// <summary>
-    /// Ends the safety phase: what is broken in a quorum heals, and the rest stays as the plan leaves it, for good. From here on the cluster must make
-    /// progress.
+    /// Ends the safety phase. The faults of a quorum are healed, and the other nodes are left permanently as the plan specifies. From now on, the cluster must
+    /// make progress.
     /// </summary>
     public void Settle()
     {
@@ -283,12 +285,13 @@ internal sealed partial class SimulatedWorld
         int mayBreak = Checker.CommittedMembership is null ? 0 : (_nodes.Length - 1) / 2;
         foreach (SimulatedNode node in _nodes)
         {
-            // A node that lacks what it acknowledged, or would if it started now, is not one of a quorum; one that could not even start counts as gone.
+            // A node that is missing acknowledged data, or would be if it restarted now, does not count toward a quorum. A node that could not even start
+            // counts as permanently down.
             node.LookAtDisk();
             bool isLacking = node.IsIncomplete || node.IsGivenUp || node.Finding != DiskFinding.Whole;
             if (node.Finding == DiskFinding.Unusable) node.Aftermath = Aftermath.Down;
 
-            // So is the node that has stopped because its state is wrong.
+            // A node that has stopped because its state diverged is permanently down too.
             if (isLacking || node.Aftermath == Aftermath.Down) mayBreak--;
         }
 
@@ -363,12 +366,12 @@ internal sealed partial class SimulatedWorld
         }
         catch (DiskFullException)
         {
-            // A disk that is too small does not heal: without a pause the node would start again and again at one instant.
+            // A disk that is too small does not heal. Without a pause, the node would restart endlessly at the same instant.
             EndProcess(node, Unsynced.Stays, _plan.Node.Raft.ElectionTimeoutMin, staysDownWhenSettled: true);
         }
         catch (WrongDirectoryException) when (node.Truth.Owner != node.Position)
         {
-            // It is not started again before something has been done about that.
+            // The node is not restarted until the wrong directory has been dealt with.
             node.Crash(Unsynced.Stays);
         }
         catch (InvalidDataException refusal)
@@ -384,7 +387,7 @@ internal sealed partial class SimulatedWorld
         }
     }
 
-    /// <summary>A node has found that its state is wrong, and stops. It is not started again: its disk may lead to the same.</summary>
+    /// <summary>Stops a node that has found that its state diverged. The node is not restarted, because its disk may lead to the same state.</summary>
     private void OnDiverged(SimulatedNode node, StateDivergedException reason)
     {
         Divergence.OnStopped(node, reason.Message);
@@ -392,7 +395,7 @@ internal sealed partial class SimulatedWorld
         EndProcess(node, Unsynced.Stays, TimeSpan.Zero);
     }
 
-    /// <summary>Ends a process, which may have been starting; it starts again after a while.</summary>
+    /// <summary>Terminates a process, which may still have been starting, and schedules its restart.</summary>
     private void EndProcess(SimulatedNode node, Unsynced unsynced, TimeSpan down, bool staysDownWhenSettled = false)
     {
         _faults++;
@@ -401,7 +404,7 @@ internal sealed partial class SimulatedWorld
         Queue.After(IsSettled && !staysDownWhenSettled && !node.Faults.AreReadsFailing ? TimeSpan.Zero : down, new SimulationEvent(EventKind.Restart, node.Position));
     }
 
-    /// <summary>A process has stopped in order; it starts again after a while.</summary>
+    /// <summary>Handles a process that has shut down gracefully, and schedules its restart.</summary>
     private void OnStopped(SimulatedNode node)
     {
         Contents.Add(Quantity.CleanStops);

@@ -23,11 +23,12 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.World;
 
 /// <summary>
-/// The whole world of one run: nodes, clients, network, disks, clocks, under one event queue. A pure function of the plan and of what is done to it.
+/// The simulated world of one run: nodes, clients, network, disks and clocks, all driven by one event queue. Its behavior is a pure function of the plan and
+/// the steps that are applied to it.
 /// </summary>
 internal sealed partial class SimulatedWorld
 {
-    /// <summary>Ten times what the longest runs take: a run that gets there goes in circles.</summary>
+    /// <summary>The event limit, which is ten times what the longest runs need. A run that reaches it is in an endless loop.</summary>
     private const long EventsMax = 3_000_000;
 
     private readonly RunPlan _plan;
@@ -46,8 +47,8 @@ internal sealed partial class SimulatedWorld
     private long _pacedEvents;
     private TimeSpan _lastEventAt;
 
-    /// <param name="plan">What the world is made of.</param>
-    /// <param name="script">What is done to it; null: the swarm decides, as the plan wants it.</param>
+    /// <param name="plan">The plan of the run.</param>
+    /// <param name="script">The steps to apply, or null to generate them at random according to the plan.</param>
     public SimulatedWorld(RunPlan plan, RunScript? script = null)
     {
         _plan = plan;
@@ -160,7 +161,7 @@ internal sealed partial class SimulatedWorld
     /// <summary>One operator for each state machine, in a run whose replicas can halt.</summary>
     public IReadOnlyList<MachineOperator> MachineOperators { get; }
 
-    /// <summary>Null: the run has none.</summary>
+    /// <summary>The archive, or null if the run has none.</summary>
     public SimulatedArchive? Archive { get; }
 
     public TenureChecker Tenures { get; } = new();
@@ -171,7 +172,7 @@ internal sealed partial class SimulatedWorld
 
     public HistoryRecorder History { get; } = new();
 
-    /// <summary>Told what happens; null: there is no listener.</summary>
+    /// <summary>The observer that is notified of all events, or null if there is none.</summary>
     public IWorldWatcher? Watcher
     {
         get;
@@ -182,7 +183,7 @@ internal sealed partial class SimulatedWorld
         }
     }
 
-    /// <summary>Where everything that is done to the world is noted, if anywhere.</summary>
+    /// <summary>The script in which all applied steps are recorded, or null if they are not recorded.</summary>
     public RunScript? Recording
     {
         get;
@@ -198,10 +199,10 @@ internal sealed partial class SimulatedWorld
 
     public long Events => _events;
 
-    /// <summary>Of the safety phase.</summary>
+    /// <summary>The number of faults that were injected in the safety phase.</summary>
     public long FaultCount => _faultsWhenSettled ?? _faults + Network.FaultCount;
 
-    /// <summary>Of every event, frame and answer so far, and of the state that each node is in now.</summary>
+    /// <summary>A hash of every event, frame and response so far, and of each node's current state.</summary>
     public ulong TraceHash
     {
         get
@@ -230,11 +231,11 @@ internal sealed partial class SimulatedWorld
 
     public Request RequestOf(long number) => _requests[number];
 
-    /// <summary>When a request that has not been answered yet came to its node.</summary>
+    /// <summary>Returns the time at which an unanswered request reached its node.</summary>
     public TimeSpan AskedAt(long number) => _unanswered[number].Since;
 
     /// <summary>Starts all nodes.</summary>
-    /// <param name="but">Nodes that do not start by themselves, by position.</param>
+    /// <param name="but">The positions of the nodes that are not started automatically.</param>
     public void Begin(IReadOnlySet<int>? but = null)
     {
         foreach (SimulatedNode node in _nodes)
@@ -249,7 +250,7 @@ internal sealed partial class SimulatedWorld
         (_nemesis as SwarmNemesis)?.Begin();
     }
 
-    /// <summary>Lets the world go on until <paramref name="end"/>, or until <paramref name="isDone"/> says so after an event.</summary>
+    /// <summary>Runs the world until <paramref name="end"/>, or until <paramref name="isDone"/> returns true after an event.</summary>
     public bool RunUntil(TimeSpan end, Func<bool>? isDone = null)
     {
         _end = end;
@@ -257,7 +258,7 @@ internal sealed partial class SimulatedWorld
         {
             if (happened.IsDecision)
             {
-                // A run that follows a recording has none: what is asked between them would be asked there at another instant.
+                // Do not evaluate the condition after a decision. A replay has no decisions, so it would evaluate the condition at different times.
                 Decide(happened);
                 continue;
             }
@@ -269,13 +270,16 @@ internal sealed partial class SimulatedWorld
         return false;
     }
 
-    /// <summary>Moves time to an instant before which nothing is left to happen.</summary>
+    /// <summary>Advances the time to an instant before which no event is scheduled.</summary>
     public void AdvanceTo(TimeSpan instant) => Queue.AdvanceTo(instant);
 
-    /// <summary>Whether no sound clock can have counted so long since an instant. Where clocks jump or race, a node may take any time for long.</summary>
+    /// <summary>
+    /// Returns whether no correct clock can have measured the given wait since an instant. After a clock fault it returns false, because a node may then
+    /// consider any wait to have elapsed.
+    /// </summary>
     public bool IsSooner(TimeSpan wait, TimeSpan since) => !HasClockFault && (Queue.Now - since) * (1 + _plan.Clocks.Drift) < wait;
 
-    /// <summary>The highest term among nodes that are whole.</summary>
+    /// <summary>Returns the highest term among the healthy members.</summary>
     public long HighestTerm()
     {
         long term = 0;
@@ -287,7 +291,7 @@ internal sealed partial class SimulatedWorld
         return term;
     }
 
-    /// <summary>A request that has reached a node in this life of it has not been answered.</summary>
+    /// <summary>Returns whether a request that reached the given incarnation of a node is still unanswered.</summary>
     public bool HasUnanswered(int position, int life)
     {
         foreach ((int node, int asked, _) in _unanswered.Values)
@@ -299,7 +303,8 @@ internal sealed partial class SimulatedWorld
     }
 
     /// <summary>
-    /// Every request that has reached a node which has lived on since has been answered, and every node that was to stop has; call it at rest.
+    /// Checks that every node that has not restarted since it received a request has responded to it, and that every node that was asked to stop has stopped.
+    /// Call it when the cluster has settled.
     /// </summary>
     public void CheckAnswers()
     {
@@ -307,7 +312,8 @@ internal sealed partial class SimulatedWorld
         {
             if (node.IsStopping && node.Aftermath == Aftermath.Whole) throw new ViolationException($"STOP {node.Id} was to stop, and does not come to an end");
 
-            // A node whose directory does not count hears of no commits, so it has nothing to write a snapshot of: it waits to be replaced.
+            // Only members are checked. A node whose data directory is not recognized learns of no commits, so it has nothing to snapshot, and waits to be
+            // replaced.
             if (node.Node is { IsStorageFull: true } && TakesPart(node))
                 throw new ViolationException($"ROOM {node.Id} has no room for its log, and has not made any: {node.Disk.UsedBytes} bytes are used");
         }
@@ -320,7 +326,7 @@ internal sealed partial class SimulatedWorld
         }
     }
 
-    /// <summary>Gives a request its number.</summary>
+    /// <summary>Registers a request, and returns its number.</summary>
     public long Register(Request request)
     {
         _requests.Add(++_nextRequest, request);
@@ -337,13 +343,13 @@ internal sealed partial class SimulatedWorld
 
     public void Answer(SimulatedNode node, long number, Answer answer)
     {
-        // No client has asked for this.
+        // No client sent this request.
         if (!_requests.TryGetValue(number, out Request? request)) return;
         _unanswered.Remove(number);
         _trace.Add(answer);
         Commands.Rejections.OnAnswered(number, answer.Status);
 
-        // A request may be answered once only; a node that answers twice is found out here.
+        // A request may get only one response. This detects a node that responds twice.
         if (!_answers.TryAdd(number, answer)) throw new ViolationException($"ANS request {number} of client {request.Client} was answered twice");
         if (request.Wire > 0)
         {
@@ -357,12 +363,12 @@ internal sealed partial class SimulatedWorld
 
     public MachineOperator? OperatorOf(string machine) => MachineOperators.FirstOrDefault(each => each.MachineName == machine);
 
-    /// <summary>An answer gets lost on its way.</summary>
+    /// <summary>Records that a response was lost in transit.</summary>
     public void LoseAnswer(long number) => _unanswered.Remove(number);
 
     public void OnMoment(SimulatedNode node, Moment moment) => _nemesis.OnMoment(moment, node.Position);
 
-    /// <summary>A client gives up or restarts, without a word to the node that it has asked last.</summary>
+    /// <summary>Signals that a client gives up or restarts, without notifying the node that it contacted last.</summary>
     public void OnClientMoment(int node, Moment moment) => _nemesis.OnMoment(moment, node);
 
     public void OnRoleChange(SimulatedNode node, RoleChange change)
@@ -380,7 +386,10 @@ internal sealed partial class SimulatedWorld
         node.CrashAtEffect(mishap.Effects, mishap.Down);
     }
 
-    /// <summary>While clocks keep to their bound, no node is elected as long as another one answers reads by its lease; on true time.</summary>
+    /// <summary>
+    /// Checks that no node is elected while another node still serves lease reads, measured in true time. This holds only while clocks stay within their drift
+    /// bound.
+    /// </summary>
     private void CheckLeases(SimulatedNode elected, long term)
     {
         foreach (SimulatedNode other in _nodes)
@@ -392,7 +401,7 @@ internal sealed partial class SimulatedWorld
 
     private void Happen(in SimulationEvent happened)
     {
-        // A scrub of a long log in pieces of one record has any number of steps, and goes in no circle as long as time passes.
+        // Scrubbing a long log one record at a time takes arbitrarily many steps, so they do not count toward the limit as long as time advances.
         if (happened.Kind is EventKind.LogScrub or EventKind.SnapshotScrub && Queue.Now > _lastEventAt) _pacedEvents++;
         _lastEventAt = Queue.Now;
         if (++_events - _pacedEvents > EventsMax) throw new ViolationException($"LIVE {EventsMax} events and no end: {Runs.Phases.Describe(this)}");

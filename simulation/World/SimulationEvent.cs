@@ -2,19 +2,19 @@ using DEngine.Simulation.World.Network;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>What can happen.</summary>
+/// <summary>The kinds of simulation events.</summary>
 internal enum EventKind : byte
 {
-    /// <summary>A frame arrives at <c>Node</c> from <c>From</c>; <c>Number</c> is its identity.</summary>
+    /// <summary>A frame from <c>From</c> arrives at <c>Node</c>. <c>Number</c> is the frame's id.</summary>
     Deliver,
 
-    /// <summary>As <see cref="Deliver"/>, and the frame was damaged on its way: it must be refused.</summary>
+    /// <summary>Like <see cref="Deliver"/>, but the frame was corrupted in transit, and must be rejected.</summary>
     DeliverDamaged,
 
-    /// <summary>The disk of <c>Node</c> has finished the step it was at.</summary>
+    /// <summary>The disk of <c>Node</c> has finished its current step.</summary>
     DiskDone,
 
-    /// <summary>The disk of <c>Node</c> has something to do that waited for its time: a sync, or a write that found no room.</summary>
+    /// <summary>Deferred disk work on <c>Node</c> is ready to run: a sync, or the retry of a write that found the disk full.</summary>
     FlushDue,
 
     /// <summary><c>Node</c> asked to be called at this time.</summary>
@@ -26,7 +26,7 @@ internal enum EventKind : byte
     /// <summary>A client's message arrives at <c>Node</c>; <c>Number</c> is the request.</summary>
     RequestArrives,
 
-    /// <summary>A node's answer arrives at a client; <c>Number</c> is the request.</summary>
+    /// <summary>A node's response arrives at a client. <c>Number</c> is the request.</summary>
     AnswerArrives,
 
     /// <summary>Client <c>Number</c> asked to be called at this time.</summary>
@@ -41,100 +41,100 @@ internal enum EventKind : byte
     /// <summary>The clock of node <c>Number</c> runs at its usual rate again.</summary>
     ClockHeals,
 
-    /// <summary>The disk of node <c>Number</c> has room again.</summary>
+    /// <summary>The disk of node <c>Number</c> has free space again.</summary>
     RoomAgain,
 
-    /// <summary><c>Node</c> has done a step at its snapshots.</summary>
+    /// <summary><c>Node</c> has finished a step of snapshot work.</summary>
     SnapshotStep,
 
-    /// <summary><c>Node</c> hears of what has been done about its snapshots.</summary>
+    /// <summary><c>Node</c> receives the result of its snapshot work.</summary>
     SnapshotResult,
 
-    /// <summary><c>Node</c> reads the next piece of its log again.</summary>
+    /// <summary><c>Node</c> scrubs the next piece of its log.</summary>
     LogScrub,
 
-    /// <summary><c>Node</c> reads the next piece of its snapshots again.</summary>
+    /// <summary><c>Node</c> scrubs the next piece of its snapshots.</summary>
     SnapshotScrub,
 
-    /// <summary>A client's dial arrives at <c>Node</c>; <c>Number</c> is the connection, as in the next three.</summary>
+    /// <summary>A client's connection attempt arrives at <c>Node</c>. <c>Number</c> is the connection.</summary>
     WireGreets,
 
-    /// <summary>A client's connection is made, as the client hears.</summary>
+    /// <summary>A client learns that its connection <c>Number</c> is established.</summary>
     WireOpens,
 
-    /// <summary>A client's connection is over, as the client hears.</summary>
+    /// <summary>A client learns that its connection <c>Number</c> is closed.</summary>
     WireCloses,
 
     /// <summary>The router of client <c>Number</c> asked to be called at this time.</summary>
     RouterWakes,
 
-    /// <summary><c>Node</c> is stopping and looks how far it is.</summary>
+    /// <summary><c>Node</c> is shutting down, and checks its progress.</summary>
     StopPoll,
 
-    /// <summary>Another thread has checked the commands of a pass; the number names the job.</summary>
+    /// <summary>Another thread has checked the commands of a pass. <c>Number</c> identifies the job.</summary>
     Checked,
 
     /// <summary>An operator asks again for node <c>Number</c> to be replaced; <c>From</c> is the request's ordinal.</summary>
     OperatorAsks,
 
-    /// <summary><c>Node</c> finds its connection from <c>From</c> reset, because that process has ended.</summary>
+    /// <summary><c>Node</c> finds that its connection from <c>From</c> was reset, because that process has ended.</summary>
     PeerResets,
 
     /// <summary>Lock holder <c>Number</c> asked to be called at this time.</summary>
     HolderWakes,
 
-    /// <summary>Job <c>Number</c> reaches the archive, whatever has become of its node.</summary>
+    /// <summary>Job <c>Number</c> reaches the archive, regardless of what has happened to its node.</summary>
     ArchiveWorks,
 
-    /// <summary><c>Node</c> hears what has come of job <c>Number</c> in the archive.</summary>
+    /// <summary><c>Node</c> receives the result of archive job <c>Number</c>.</summary>
     ArchiveAnswers,
 
-    /// <summary>Decides: the next fault is due.</summary>
+    /// <summary>A decision that selects the next fault.</summary>
     Fault,
 
-    /// <summary>Decides: something befalls node <c>Number</c>, leader of term <c>From</c>.</summary>
+    /// <summary>A decision that injects a fault into node <c>Number</c>, the leader of term <c>From</c>.</summary>
     Mishap,
 
-    /// <summary>Decides: a fault strikes node <c>Number</c> at a moment that was chosen for it; <c>From</c> is the strike's ordinal.</summary>
+    /// <summary>A decision that injects a fault into node <c>Number</c> at a chosen moment. <c>From</c> is the ordinal of that fault.</summary>
     Strike,
 
-    /// <summary>Decides: an ordinary fault strikes during a hardship.</summary>
+    /// <summary>A decision that injects an ordinary fault during a lasting fault.</summary>
     HardshipFault,
 
-    /// <summary>Decides: client <c>Number</c> begins its next operation.</summary>
+    /// <summary>A decision that begins the next operation of client <c>Number</c>.</summary>
     ClientBegins,
 
-    /// <summary>Decides: a thread of a caller's reads, or many do.</summary>
+    /// <summary>A decision that makes one or many callers' threads read.</summary>
     ThreadReads,
 
-    /// <summary>A node is stopped, if its disk is full by now.</summary>
+    /// <summary>A decision that stops a node if its disk is full by now.</summary>
     FullStops,
 
-    /// <summary>Decides: connection <c>Number</c> breaks, or falls silent when <c>From</c> is 0.</summary>
+    /// <summary>A decision that resets connection <c>Number</c>, or makes it go silent if <c>From</c> is 0.</summary>
     WireBreaks,
 
-    /// <summary>Decides: an operator takes a backup.</summary>
+    /// <summary>A decision that makes an operator take a backup.</summary>
     BackupDue,
 
-    /// <summary>Decides: a client restarts, at a moment of node <c>Number</c>; -1: at any time.</summary>
+    /// <summary>A decision that restarts a client at a moment of node <c>Number</c>, or at a random time if <c>Number</c> is -1.</summary>
     ClientRestarts,
 
-    /// <summary>Decides: an operator changes a node's program, or asks for the newest feature level.</summary>
+    /// <summary>A decision that makes an operator change a node's release, or request the newest feature level.</summary>
     UpdateDue,
 }
 
-/// <summary>One thing that is going to happen.</summary>
-/// <param name="Kind">What.</param>
-/// <param name="Node">To which node, by position; -1 for none.</param>
-/// <param name="Life">In which life of the node: nothing reaches a node across a crash. -1 when it does not matter.</param>
-/// <param name="From">From which node, by position; -1 for none.</param>
-/// <param name="Number">See the kinds.</param>
+/// <summary>A scheduled event.</summary>
+/// <param name="Kind">The kind of event.</param>
+/// <param name="Node">The position of the target node, or -1 if there is none.</param>
+/// <param name="Life">The incarnation of the target node, so that no event reaches a node across a crash. It is -1 if the incarnation does not matter.</param>
+/// <param name="From">The position of the source node, or -1 if there is none.</param>
+/// <param name="Number">A value whose meaning depends on the kind.</param>
 /// <param name="Frame">The frame of a <see cref="EventKind.Deliver"/>.</param>
 internal readonly record struct SimulationEvent(EventKind Kind, int Node = -1, int Life = -1, int From = -1, long Number = 0, SimulatedFrame? Frame = null)
 {
     /// <summary>
-    /// Only the swarm has these: they decide what is done next. What is done is part of the run's trace; the decision is not, because a script does the same
-    /// without deciding.
+    /// Whether the event is a decision, which selects the next step and occurs only in a random run. The resulting step is part of the run's trace. The
+    /// decision is not, because a script performs the same step without one.
     /// </summary>
     public bool IsDecision => Kind >= EventKind.Fault;
 }

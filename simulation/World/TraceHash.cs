@@ -6,8 +6,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.World;
 
 /// <summary>
-/// One number for everything that happened in a run, in order. Two runs with the same number did the same; the number must not depend on the
-/// machine, the runtime's version or the process.
+/// A hash of everything that happened in a run, in order. Two runs with the same hash behaved identically. The hash must not depend on the machine, the runtime
+/// version or the process.
 /// </summary>
 internal struct TraceHash
 {

@@ -5,7 +5,7 @@ using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>Where a node's state has turned since it was last looked at: what it had been told before speaks of another world.</summary>
+/// <summary>Detects changes of a node's state since the last check, after which older messages describe a situation that no longer exists.</summary>
 internal sealed class TurningPoints
 {
     private long _ledTerm;
@@ -15,7 +15,7 @@ internal sealed class TurningPoints
     private long _leaderTerm;
     private bool _wasRecovering;
 
-    /// <summary>Whether the node leads and its commit index has moved.</summary>
+    /// <summary>Returns whether the node is the leader and its commit index has advanced.</summary>
     public bool HasCommitted(Node node, out Moment moment)
     {
         moment = Moment.FirstCommit;
@@ -29,7 +29,7 @@ internal sealed class TurningPoints
         return true;
     }
 
-    /// <summary>Whether the node has ended a recovery, or else follows another leader than before.</summary>
+    /// <summary>Returns whether the node has finished recovering, or has started to follow a new leader.</summary>
     public bool HasTurned(Node node, out Moment moment)
     {
         RaftNode raft = node.Raft;

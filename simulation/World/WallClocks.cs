@@ -13,7 +13,7 @@ internal sealed class WallClocks
     /// <summary>The true date at which every run begins: 1 January 2030.</summary>
     public const long StartMs = 1_893_456_000_000;
 
-    /// <summary>How far a clock that is not wrong may be from the true date.</summary>
+    /// <summary>The maximum difference between a correct clock and the true date.</summary>
     public const long SkewMsMax = 40;
 
     private const long HourMs = 3_600_000;
@@ -38,7 +38,7 @@ internal sealed class WallClocks
 
     public static long TrueDateMsAt(TimeSpan at) => StartMs + (at.Ticks / TimeSpan.TicksPerMillisecond);
 
-    /// <summary>What a node's clock shows at a true instant.</summary>
+    /// <summary>Returns the date that a node's wall clock shows at a true time.</summary>
     public long DateMsAt(int node, TimeSpan at)
     {
         long dateMs = TrueDateMsAt(at) + _skewsMs[node];

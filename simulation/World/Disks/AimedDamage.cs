@@ -5,10 +5,13 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World.Disks;
 
-/// <summary>Finds and damages the place that a <see cref="DamageStep"/> means.</summary>
+/// <summary>Finds and corrupts the region that a <see cref="DamageStep"/> targets.</summary>
 internal static class AimedDamage
 {
-    /// <summary>A record only if a durable one behind it says that it was synced: else damage looks like a torn write (docs/internals/wal-format.md).</summary>
+    /// <summary>
+    /// Finds the targeted region. A record qualifies only if a later durable record says that it was synced, because the corruption would otherwise look like a
+    /// torn write (docs/internals/wal-format.md).
+    /// </summary>
     public static DiskPlace? Find(SimulatedDisk disk, DamageStep step, int mendBytesMax)
     {
         DiskTruth durable = ReadDurable(disk, mendBytesMax);
@@ -19,19 +22,19 @@ internal static class AimedDamage
         DiskPlace[] places = [.. meant.Where(place => place.Length > 0 && (place.Address + place.Length <= durable.WitnessedBefore || IsNoTear(place)))];
         return places.Length == 0 ? null : places[^(1 + (step.Back % places.Length))];
 
-        // A sector is written whole, so one wrong bit within it is damage even at the very end.
+        // A sector is written atomically, so one wrong bit within a sector is recognizable as corruption even at the very end of the log.
         bool IsNoTear(DiskPlace place) => step.Harm == Harm.Bit && place.Length <= Math.Min(mendBytesMax, 512 - (place.Offset % 512))
             && durable.Log.Contains(place) && durable.Log.TrueForAll(any => any.WrongBits == 0);
     }
 
-    /// <summary>What any loss of power leaves.</summary>
+    /// <summary>Reads what survives any power loss.</summary>
     public static DiskTruth ReadDurable(SimulatedDisk disk, int mendBytesMax)
     {
         using SimulatedDisk synced = AfterPowerLoss(disk);
         return new DiskTruth(synced, mendBytesMax);
     }
 
-    /// <summary>No loss of power changes its bytes.</summary>
+    /// <summary>Returns whether the region's bytes survive any power loss unchanged.</summary>
     public static bool IsDurable(SimulatedDisk disk, DiskPlace place)
     {
         using SimulatedDisk synced = AfterPowerLoss(disk);
@@ -43,7 +46,7 @@ internal static class AimedDamage
     {
         byte[] content = disk.Peek(place.File);
 
-        // Half of the time among the fields in front.
+        // Half of the time, start within the leading header fields.
         int from = harm is Harm.Bit or Harm.Garbage ? (int)random.Next(random.Chance(0.5) ? Math.Min(place.Length, 56) : place.Length) : 0;
         int count = harm switch { Harm.Bit => 1, Harm.Garbage => (int)random.Between(1, 40), _ => place.Length };
         int shift = place.Offset >= place.Length ? -place.Length : place.Length;

@@ -2,7 +2,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World.Disks;
 
-/// <summary>The places of a disk where every read fails, in this process and the next ones, until the place is written anew or its file is deleted.</summary>
+/// <summary>The regions of a disk in which every read fails, in this process and later ones, until the region is rewritten or its file is deleted.</summary>
 internal sealed class BadSectors
 {
     private readonly List<(string File, long Offset, long Length)> _places = [];
@@ -11,7 +11,7 @@ internal sealed class BadSectors
 
     public void Add(string file, long offset, long length) => _places.Add((file, offset, length));
 
-    /// <summary>The node gets another disk.</summary>
+    /// <summary>Removes all bad sectors, when the node gets a different disk.</summary>
     public void Clear() => _places.Clear();
 
     public bool AreIn(string file, long offset = 0, long length = int.MaxValue) => _places.Exists(place => Overlaps(place, file, offset, length));

@@ -6,50 +6,52 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World.Disks;
 
-/// <summary>A data directory as it was at an instant: what it held, and what the simulator knew of it.</summary>
-/// <param name="Disk">Its content.</param>
-/// <param name="Operations">Of the disk that it was taken from, until then.</param>
-/// <param name="Shadow">What it must hold.</param>
-/// <param name="Truth">Whose it is, and which.</param>
+/// <summary>A point-in-time copy of a data directory, together with what the simulator knew about it.</summary>
+/// <param name="Disk">The contents of the directory.</param>
+/// <param name="Operations">The number of operations that the source disk had performed by then.</param>
+/// <param name="Shadow">What the directory is required to contain.</param>
+/// <param name="Truth">The directory's owner and identity.</param>
 internal sealed record DirectoryImage(SimulatedDisk Disk, long Operations, DurableShadow Shadow, DirectoryTruth Truth)
 {
-    /// <summary>The pages that had been damaged by then. They are damaged again wherever the image is put back.</summary>
+    /// <summary>The pages that had been corrupted by then. They are corrupted again wherever the image is restored.</summary>
     public IReadOnlyList<long> HitPages { get; init; } = [];
 
     /// <summary>The files of a durable state machine, or null if there is none.</summary>
     public MachineDisk? MachineDisk { get; init; }
 }
 
-/// <summary>What is true of a data directory, whichever node runs on it and whatever that node believes.</summary>
+/// <summary>The ground truth about a data directory, regardless of which node runs on it and what that node believes.</summary>
 internal sealed record DirectoryTruth
 {
-    /// <summary>The node that it belongs to, by position.</summary>
+    /// <summary>The position of the node that the directory belongs to.</summary>
     public required int Owner { get; init; }
 
-    /// <summary>Which directory it is.</summary>
+    /// <summary>The identity of the directory.</summary>
     public required NodeIdentity Identity { get; init; }
 
-    /// <summary>The cluster whose log it holds: this one, or another of the same name, formed apart from it.</summary>
+    /// <summary>The cluster whose log the directory holds. It is either this cluster, or another one of the same name that was formed separately.</summary>
     public required SimulatedWorld Home { get; init; }
 
-    /// <summary>It is not the one with which the run began.</summary>
+    /// <summary>Whether the directory is not the one that the run began with.</summary>
     public bool WasWiped { get; init; }
 
-    /// <summary>Another copy of it has been in use since this one was taken: what that one promised is not known here.</summary>
+    /// <summary>
+    /// Whether the directory is a stale copy. Another copy has been in use since this one was taken, and this one lacks whatever that copy promised.
+    /// </summary>
     public bool IsOlderImage { get; init; }
 
-    /// <summary>Something that was synced has been damaged.</summary>
+    /// <summary>Whether any synced data has been corrupted.</summary>
     public bool IsRotten { get; init; }
 
-    /// <summary>Since the last start that came to its end.</summary>
+    /// <summary>The damage since the last completed startup.</summary>
     public PastHarm Harm { get; init; }
 
-    /// <summary>It has been found damaged, and is not started any more.</summary>
+    /// <summary>Whether a startup has failed because of corruption, so that the directory is not started again.</summary>
     public bool IsBroken { get; init; }
 
-    /// <summary>An order to accept a loss has named its node.</summary>
+    /// <summary>Whether an accept-loss request has named the directory's node.</summary>
     public bool IsGivenUp { get; init; }
 
-    /// <summary>Its latest life; null: it has had none.</summary>
+    /// <summary>The directory's latest incarnation, or null if it has had none.</summary>
     public DirectoryPast? Past { get; init; }
 }

@@ -7,8 +7,8 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.World.Disks;
 
 /// <summary>
-/// What is going to go wrong with one disk, and where its bytes have been put: a group of records that was followed by another group, written when the
-/// first was known to be durable, has a witness; damage there must be told from a torn tail.
+/// The pending faults of one disk, and a record of where its bytes were written. A group of records is confirmed once another group has been written after it
+/// was known to be durable. The storage must distinguish corruption in a confirmed group from a torn tail.
 /// </summary>
 internal sealed class DiskFaults : IDiskFaults
 {
@@ -21,29 +21,31 @@ internal sealed class DiskFaults : IDiskFaults
     private bool _hasRefused;
     private (DiskFaultStep Step, string Suffix)? _failingReads;
 
-    /// <summary>The step whose fault came true last and ends the process, and has not been taken yet. A refused write ends nothing.</summary>
+    /// <summary>
+    /// The latest triggered fault that ends the process, until it is taken. A write that is rejected for lack of space does not end the process.
+    /// </summary>
     public DiskFaultStep? Fired { get; private set; }
 
-    /// <summary>The steps whose faults have come true.</summary>
+    /// <summary>The steps whose faults have been triggered.</summary>
     public HashSet<Step> Struck { get; } = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>A read has failed in this life of the process, which may take that for damage.</summary>
+    /// <summary>Whether a read has failed in this incarnation of the process, which may treat that as corruption.</summary>
     public bool HasFailedRead => FailedReads > 0;
 
     public int FailedReads { get; set; }
 
     public StepReads Reads { get; } = new();
 
-    /// <summary>They outlast <see cref="Disarm"/>, as damage does.</summary>
+    /// <summary>The disk's bad sectors. Like corruption, they survive <see cref="Disarm"/>.</summary>
     public BadSectors Sectors { get; } = new();
 
-    /// <summary>Null: none is to come. It is forgotten when the process ends.</summary>
+    /// <summary>The pending misdirected write, or null if there is none. It is discarded when the process ends.</summary>
     public MisdirectedWrite? Misdirected { get; set; }
 
-    /// <summary>Of the process that has been started last.</summary>
+    /// <summary>The sync checker of the most recently started process.</summary>
     public SyncChecker? Syncs { get; set; }
 
-    /// <summary>Of the process that runs; null while it starts.</summary>
+    /// <summary>The checker for the running process, or null while the process is starting.</summary>
     public LogFileChecker? Files { get; set; }
 
     /// <inheritdoc cref="Files"/>
@@ -52,23 +54,23 @@ internal sealed class DiskFaults : IDiskFaults
     /// <inheritdoc cref="Files"/>
     public SpareChecker? Spares { get; set; }
 
-    /// <summary>What <see cref="TakeRefusal"/> would say.</summary>
+    /// <summary>The value that <see cref="TakeRefusal"/> would return.</summary>
     public bool HasRefused => _hasRefused;
 
     public void Arm(DiskFaultStep step) => _armed.Add(new Armed(step, step.Count));
 
     public bool AreReadsFailing => _failingReads is not null;
 
-    /// <summary>Every read fails until <see cref="EndFailingReads"/>, in this process and the next ones. The bytes stay intact.</summary>
-    /// <param name="node">Whose disk this is.</param>
-    /// <param name="suffix">Only reads of files whose names end so fail.</param>
-    /// <param name="down">How long a process that ends by it stays down.</param>
+    /// <summary>Makes every read fail until <see cref="EndFailingReads"/> is called, in this process and later ones. The bytes stay intact.</summary>
+    /// <param name="node">The node that owns this disk.</param>
+    /// <param name="suffix">The file name suffix. Only reads of files with this suffix fail.</param>
+    /// <param name="down">How long a process stays down if a failed read terminates it.</param>
     public void FailReads(int node, string suffix, TimeSpan down) =>
         _failingReads = (new DiskFaultStep(node, DiskFaultKind.IoError, DiskOperationKind.Read, 1, 0, down), suffix);
 
     public void EndFailingReads() => (_failingReads, Fired) = (null, null);
 
-    /// <summary>Nothing goes wrong from here on.</summary>
+    /// <summary>Cancels all pending faults.</summary>
     public void Disarm()
     {
         _armed.Clear();
@@ -83,7 +85,10 @@ internal sealed class DiskFaults : IDiskFaults
         return fired;
     }
 
-    /// <summary>The device error that the process has met; null: none. It may end by something else just after it.</summary>
+    /// <summary>
+    /// Returns and clears the device error that the process has encountered, or returns null if there is none. Something else may end the process just after
+    /// the error.
+    /// </summary>
     public DiskFaultStep? TakeFailure()
     {
         DiskFaultStep? failure = _failure;
@@ -91,7 +96,7 @@ internal sealed class DiskFaults : IDiskFaults
         return failure;
     }
 
-    /// <summary>Whether a write has been refused for lack of room since this was last asked.</summary>
+    /// <summary>Returns whether a write has been rejected for lack of space since the last call.</summary>
     public bool TakeRefusal()
     {
         bool hasRefused = _hasRefused;
@@ -150,8 +155,8 @@ internal sealed class DiskFaults : IDiskFaults
     }
 
     /// <summary>
-    /// Remembers where bytes are put. Of the copy of term and vote only what is synced: with every group it says again how far the log goes, which would make
-    /// it most of what there is to be damaged.
+    /// Records where bytes are written. For the copy of the term and vote, only synced writes are recorded. That file is rewritten with every group to record
+    /// how far the log extends, so it would otherwise make up most of the targets for corruption.
     /// </summary>
     private void Note(in DiskOperation operation)
     {
@@ -173,10 +178,10 @@ internal sealed class DiskFaults : IDiskFaults
         }
     }
 
-    /// <summary>A group of records is about to be written: everything up to the next sync.</summary>
+    /// <summary>Begins a group of records, which consists of everything up to the next sync.</summary>
     public void BeginGroup() => _group.Clear();
 
-    /// <summary>The group has been written and synced: those before it have a witness now.</summary>
+    /// <summary>Ends a group that has been written and synced. The groups before it are now confirmed.</summary>
     public void EndGroup()
     {
         if (_group.Count == 0) return;
@@ -187,8 +192,9 @@ internal sealed class DiskFaults : IDiskFaults
     }
 
     /// <summary>
-    /// The byte at <paramref name="where"/> of 2^63 among those that were synced long enough ago; null: there are none, or something that has no witness yet
-    /// has been put in its place since (zeros are written ahead of use, and are settled long before the records that replace them).
+    /// Returns the byte at the fraction <paramref name="where"/> / 2^63 of the bytes that were synced long enough ago. Returns null if there are no such bytes,
+    /// or if unconfirmed data has overwritten that byte since. That can happen because zeros are written ahead of use, and are confirmed long before the
+    /// records that replace them.
     /// </summary>
     public (string File, long Offset)? Locate(SimulatedDisk disk, long where)
     {
@@ -215,7 +221,7 @@ internal sealed class DiskFaults : IDiskFaults
         return null;
     }
 
-    /// <summary>How many bytes from a place on are not in what has no witness yet; at least one.</summary>
+    /// <summary>Returns how many consecutive bytes from an offset are outside the unconfirmed groups. The result is at least 1.</summary>
     public int CountWitnessed(string file, long offset, int count)
     {
         int witnessed = 1;
@@ -227,7 +233,7 @@ internal sealed class DiskFaults : IDiskFaults
 
     private static bool Covers(List<Extent> extents, string file, long offset) => extents.Exists(extent => extent.Holds(file, offset));
 
-    /// <summary>Somewhere within the write; every other time where a record may end.</summary>
+    /// <summary>Returns how many bytes of a torn write are kept. Half of the time, the length is rounded down to a possible record boundary.</summary>
     private static int KeptBytes(DiskFaultStep step, int length)
     {
         int kept = step.KeptBytes % (length + 1);

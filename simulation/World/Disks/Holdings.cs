@@ -5,20 +5,20 @@ using DEngine.Simulation.Invariants;
 namespace DEngine.Simulation.World.Disks;
 
 /// <summary>
-/// What one process has opened and not closed (S3). A run is too short for a leak to hurt; a server runs out of descriptors by it, or keeps a deleted file
-/// or an old state alive.
+/// Tracks the resources that one process has opened and not closed (S3). A run is too short for a leak to do harm, but a real server would run out of file
+/// descriptors, or keep a deleted file or an old state alive.
 /// </summary>
 internal sealed class Holdings(NodeId node)
 {
-    /// <summary>Far more than a log and the work on snapshots need at once; a leak passes it soon.</summary>
+    /// <summary>The limit on open files. It is far more than the log and the snapshot work need at the same time, but a leak soon exceeds it.</summary>
     private const int FilesMax = 12;
 
     private readonly List<SnapshotBytes> _buffers = [];
 
-    /// <summary>Captures of the state, and states that are built from a snapshot and have not been taken over.</summary>
+    /// <summary>The number of undisposed state captures, and of states that were built from a snapshot but not installed.</summary>
     public int States { get; set; }
 
-    /// <summary>Bytes of a snapshot pass between the loop and the disk, in a pooled array.</summary>
+    /// <summary>Records a pooled array of snapshot bytes that is passed between the event loop and the disk.</summary>
     public void OnLent(SnapshotBytes bytes) => _buffers.Add(bytes);
 
     public void OnStep(int openFiles, string? deletedAndOpen)
@@ -27,7 +27,7 @@ internal sealed class Holdings(NodeId node)
         if (openFiles > FilesMax) throw new ViolationException($"LEAK {node} has {openFiles} files open; {FilesMax} are needed at most");
     }
 
-    /// <summary>No snapshot is being written or received, and the node has heard of all that were.</summary>
+    /// <summary>Checks for leaks when no snapshot is being written or received, and the node has received all snapshot results.</summary>
     public void OnIdle()
     {
         if (States != 0) throw new ViolationException($"LEAK {node} has no work on snapshots, and has not disposed of {States} captured or restored states");

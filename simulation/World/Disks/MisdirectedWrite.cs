@@ -4,8 +4,9 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.World.Disks;
 
 /// <summary>
-/// A write of records that the device puts in another place of the file: what was there before stays, and older records are overwritten. The cache hides that
-/// until a later record says that the write was synced. Before that it would look like a torn write, for which nothing is promised (docs/internals/wal-format.md).
+/// A write of log records that the device puts at the wrong offset in the file. The intended location keeps its old contents, and older records are
+/// overwritten. The cache hides this until a later record says that the write was synced. Before that, it would look like a torn write, for which there is no
+/// guarantee (docs/internals/wal-format.md).
 /// </summary>
 internal sealed class MisdirectedWrite(SimulatedDisk disk, MisdirectStep step, int mendBytesMax)
 {
@@ -17,10 +18,10 @@ internal sealed class MisdirectedWrite(SimulatedDisk disk, MisdirectStep step, i
 
     public MisdirectStep Step => step;
 
-    /// <summary>The segment; null: the write is yet to come.</summary>
+    /// <summary>The segment that was written, or null if the write has not happened yet.</summary>
     public string? File { get; private set; }
 
-    /// <summary>Takes the next write to the log that is more than the zeros ahead of use.</summary>
+    /// <summary>Captures the next write to the log that contains more than the zeros that are written ahead of use.</summary>
     public void Before(in DiskOperation operation)
     {
         if (File is not null) _written ??= Read(_before.Length);
@@ -30,13 +31,13 @@ internal sealed class MisdirectedWrite(SimulatedDisk disk, MisdirectStep step, i
         _before = Read(operation.Length);
     }
 
-    /// <summary>Whether the write has its witness, and is still there.</summary>
+    /// <summary>Returns whether a later durable record says that the write was synced, and the written bytes are still there.</summary>
     public bool IsDue() => _written is not null && disk.Exists(File!) && Read(_written.Length).AsSpan().SequenceEqual(_written)
         && AimedDamage.ReadDurable(disk, mendBytesMax) is var durable
         && durable.Log.Exists(place => place.File == File && place.Offset + place.Length == _offset + _written.Length
             && place.Address + place.Length <= durable.WitnessedBefore);
 
-    /// <summary>From now on reads show what the device has. As flipped bits, so that the oracle knows.</summary>
+    /// <summary>Makes reads return what is really on the device. The differences are applied as flipped bits, so that the oracle knows about them.</summary>
     public void Show()
     {
         Spoil(_offset, _before);

@@ -6,20 +6,20 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.World.Disks;
 
 /// <summary>
-/// Every page that one life of a node has had, as it was written. Checkers read values here: they keep old states for as long as they like, must not meet
-/// faults, and must not fill the node's cache or find damage for it.
+/// Uncorrupted copies of every page that one incarnation of a node has had. Checkers read values from here, because they keep old states indefinitely, must not
+/// run into faults, and must not fill the node's cache or discover corruption for it.
 /// </summary>
 internal sealed class PageCopies(SimulatedDisk disk) : IValueStore, IPageReads
 {
     private readonly Dictionary<long, byte[]> _pages = [];
 
-    /// <summary>By the digest of their version, and so apart from the store's own way to find them.</summary>
+    /// <summary>The values, keyed by the digest of their version, so that the lookup is independent of the store's own.</summary>
     private readonly Dictionary<ulong, ReadOnlyMemory<byte>> _values = [];
 
-    /// <summary>The numbers of the pages in a directory.</summary>
+    /// <summary>Returns the numbers of the pages in a data directory.</summary>
     public static IEnumerable<long> In(SimulatedDisk disk) => disk.Shown().Select(name => PageName.TryParse(name, out long page) ? page : 0).Where(page => page > 0);
 
-    /// <summary>When a state takes a page.</summary>
+    /// <summary>Copies a page. It is called when a state starts to use the page.</summary>
     public void Copy(Page page)
     {
         byte[] bytes = _pages[page.Number] = disk.Peek(PageName.Of(page.Number));

@@ -12,15 +12,15 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.World.Disks;
 
 /// <summary>
-/// Drives a node's <see cref="LogWork"/> as the disk's thread does in production: one step after the other, each of which takes its time. A crash finds it
-/// anywhere.
+/// Drives a node's <see cref="LogWork"/> as the disk thread does in production: one step at a time, each of which takes simulated time. A crash can interrupt
+/// it anywhere.
 /// </summary>
 internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, SimulatedNode node, DiskFaults faults)
 {
-    /// <summary>A step that stalls takes so many times as long.</summary>
+    /// <summary>The factor by which a stalled step takes longer.</summary>
     public const int StallFactor = 10;
 
-    /// <summary>A sync in the background takes up to so many times as long as a step.</summary>
+    /// <summary>The maximum duration of a background sync, as a multiple of a step's duration.</summary>
     public const int SyncFactorMax = 4;
 
     private readonly Draws _draws = new(plan.Seed);
@@ -33,19 +33,19 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
     private long _steps;
     private long _syncs;
 
-    /// <summary>The disk does nothing for the log until then.</summary>
+    /// <summary>The time until which the disk hangs for the log.</summary>
     public TimeSpan HangsUntil { get; set; }
 
-    /// <summary>Where the log begins for what was dropped last; 0: nothing has been since the start.</summary>
+    /// <summary>The first index of the log according to the latest drop, or 0 if nothing has been dropped since startup.</summary>
     public long DroppedBefore => _work!.DroppedBefore;
 
-    /// <summary>When something was written that has not been synced, by the queue's clock; null: everything has.</summary>
+    /// <summary>The true time since which written data has been unsynced, or null if everything is synced.</summary>
     public TimeSpan? UnsyncedSince { get; private set; }
 
-    /// <summary>Something has been submitted and is not durable yet.</summary>
+    /// <summary>Whether a step is in progress, or submitted batches are waiting to be written.</summary>
     public bool IsBusy => _isAtStep || _work is { Waiting: > 0 };
 
-    /// <summary>Batches that the log's work has taken, and not wholly written.</summary>
+    /// <summary>Returns the number of batches that the log worker has accepted and not completely written.</summary>
     public int CountWaiting() => _work!.Waiting;
 
     public void Start(WatchedLog log)
@@ -69,7 +69,9 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         ScheduleScrub();
     }
 
-    /// <summary>Reads the next piece of the log again. Between two steps or before one that is under way: a step takes effect when it ends.</summary>
+    /// <summary>
+    /// Scrubs the next piece of the log. This happens between two steps or before the step in progress, because a step takes effect only when it ends.
+    /// </summary>
     public ScrubStep Scrub()
     {
         try
@@ -84,13 +86,13 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         }
     }
 
-    /// <summary>Everything that was submitted has been done as far as there is room, and the log's use has ended in order.</summary>
+    /// <summary>Whether all submitted work has been done, as far as disk space allowed, and the log has been shut down gracefully.</summary>
     public bool IsFinished { get; private set; }
 
-    /// <summary>There was room for the note that says so.</summary>
+    /// <summary>Whether there was enough disk space for the record that marks the graceful shutdown.</summary>
     public bool HasNotedEnd { get; private set; }
 
-    /// <summary>Nothing more is submitted.</summary>
+    /// <summary>Begins a graceful shutdown. Nothing more may be submitted.</summary>
     public void BeginStop()
     {
         _isStopping = true;
@@ -103,14 +105,14 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         if (!_isAtStep) Begin();
     }
 
-    /// <summary>The time has come that the work had asked for.</summary>
+    /// <summary>Handles the wake-up that the log worker requested.</summary>
     public void OnWake()
     {
         if (_wakeAt <= world.Queue.Now) _wakeAt = null;
         if (!_isAtStep) Begin();
     }
 
-    /// <summary>The time of a step is over: now it takes effect. Gives the ticket up to which everything may be acknowledged; 0: none.</summary>
+    /// <summary>Applies the step whose duration has elapsed. Returns the ticket up to which everything may be acknowledged, or 0 if there is none.</summary>
     public long FinishStep()
     {
         _isAtStep = false;
@@ -125,12 +127,12 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
             throw new SimulatedCrashException($"{node.Id} ends: {failure.Message}");
         }
 
-        // As in production, what may be acknowledged first is: a crash finds the time between.
+        // As in production, the acknowledgement comes before the next step takes effect, so a crash can occur between them.
         if (!IsFinished) Begin();
         return step.Ticket;
     }
 
-    /// <summary>The process ends. A step that was under way may have got anywhere.</summary>
+    /// <summary>Handles a crash of the process. A step that was in progress may have been performed to any extent.</summary>
     public void Crash(int life)
     {
         DeterministicRandom random = _draws.Of(Concern.DiskAtCrash, node.Position, life);
@@ -229,11 +231,11 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         }
         catch (SimulatedCrashException)
         {
-            // That is where the process ended.
+            // The process crashed at this point of the step.
         }
         catch (IOException)
         {
-            // It ended because the log had failed, in the scrub.
+            // The process ended because the log had already failed during the scrub.
         }
 
         faults.Disarm();

@@ -11,8 +11,8 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.World.Disks;
 
 /// <summary>
-/// Does what the snapshots' thread does in production, a step at a time, each with the time that the disk takes. A crash finds it between any two steps, or
-/// within one at any operation of the disk. The node hears of what has been done a while later, and other things come in between.
+/// Does the work of the production snapshot thread one step at a time, each with the disk's latency. A crash can occur between any two steps, or at any disk
+/// operation within a step. The node receives each result after a delay, during which other events happen.
 /// </summary>
 internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan, SimulatedNode node)
 {
@@ -23,25 +23,27 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
     private long _steps;
     private TimeSpan _readsUntil;
 
-    /// <summary>The disk does nothing for snapshots until then.</summary>
+    /// <summary>The time until which the disk hangs for snapshots.</summary>
     public TimeSpan HangsUntil { get; set; }
 
-    /// <summary>A snapshot of the node's own state is being written, or is about to be.</summary>
+    /// <summary>Whether a snapshot of the node's own state is being written, or is about to be.</summary>
     public bool IsSaving { get; private set; }
 
-    /// <summary>What a leader is sending and has not come whole; none: nothing.</summary>
+    /// <summary>The snapshot that a leader is sending and that is not complete yet, or the default value if there is none.</summary>
     public SnapshotId Incoming { get; private set; }
 
-    /// <summary>What a leader sent has come whole and is durable, and the node has not heard of it.</summary>
+    /// <summary>Whether a leader's snapshot is complete and durable, but the node has not been notified yet.</summary>
     public bool IsReceivedWhole => _results.Any(result => result is SnapshotResult.Received);
 
-    /// <summary>A snapshot is durable, the node's own or a leader's, and the node has not heard of it.</summary>
+    /// <summary>Whether a snapshot, either the node's own or a leader's, is durable but the node has not been notified yet.</summary>
     public bool HasUnheardSnapshot => _results.Any(result => result is SnapshotResult.Saved or SnapshotResult.Received);
 
-    /// <summary>It has nothing to do, and the node has heard of everything.</summary>
+    /// <summary>Whether the worker has nothing to do, and the node has received all results.</summary>
     public bool IsIdle => !_work!.HasWork && _results.Count == 0;
 
-    /// <summary>The last step has taken effect, but its result and the next step wait until its reads would have ended.</summary>
+    /// <summary>
+    /// The remaining duration of the last step's reads. That step has taken effect, but its result and the next step wait until its reads would have ended.
+    /// </summary>
     private TimeSpan TimeOfReadsLeft => _readsUntil > world.Queue.Now ? _readsUntil - world.Queue.Now : TimeSpan.Zero;
 
     public void Start(SnapshotWork work)
@@ -52,7 +54,7 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
         ScheduleScrub();
     }
 
-    /// <summary>Reads the next piece of the snapshots again.</summary>
+    /// <summary>Scrubs the next piece of the snapshots.</summary>
     public ScrubStep Scrub()
     {
         try
@@ -76,8 +78,8 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
         BeginStep();
     }
 
-    /// <summary>The time of a step is over: now it takes effect.</summary>
-    /// <returns>What it has come to, if to anything.</returns>
+    /// <summary>Applies the step whose duration has elapsed.</summary>
+    /// <returns>The result of the step, or null if it has none.</returns>
     public SnapshotResult? FinishStep()
     {
         try
@@ -102,10 +104,10 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
         }
     }
 
-    /// <summary>What the node hears of next.</summary>
+    /// <summary>Removes and returns the next result for the node.</summary>
     public SnapshotResult TakeResult() => _results.Dequeue();
 
-    /// <summary>The process ends.</summary>
+    /// <summary>Discards all work, because the process has ended.</summary>
     public void Crash()
     {
         _work = null;
@@ -119,7 +121,7 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
     {
         _results.Enqueue(result);
         DeterministicRandom random = _draws.Of(Concern.SnapshotLatency, node.Position, -_steps);
-        // Late, but not so late that a leader takes its own disk for one that hangs, and hands over again and again.
+        // Delay the result, but not so much that a leader concludes that its disk hangs and repeatedly transfers leadership.
         TimeSpan longest = TimeSpan.FromTicks(Math.Min((plan.Network.DelayMax * 4).Ticks, (plan.Node.Raft.ElectionTimeoutMin / 4).Ticks));
         TimeSpan delay = random.Chance(0.5) ? TimeSpan.Zero : random.Between(TimeSpan.Zero, longest);
         world.Queue.After(TimeOfReadsLeft + delay, new SimulationEvent(EventKind.SnapshotResult, node.Position, node.Life));

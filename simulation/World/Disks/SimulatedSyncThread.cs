@@ -4,11 +4,14 @@ using DEngine.Core.Persistence;
 namespace DEngine.Simulation.World.Disks;
 
 /// <summary>
-/// The thread that syncs a memory-first log beside its writes. A real sync takes effect anywhere between its call and its return: this one does at either end,
-/// so later writes may be durable with it or not, and a crash may find it begun in vain.
+/// The thread that syncs a memory-first log concurrently with its writes. A real sync takes effect at some point between its call and its return. This one
+/// takes effect at either of those two points, so later writes may or may not become durable with it, and a crash may occur after it has begun but before it
+/// has had any effect.
 /// </summary>
-/// <param name="now">The queue's clock.</param>
-/// <param name="onBegun">Draws when the sync returns and whether it takes effect at once, and has the log's thread woken then.</param>
+/// <param name="now">Returns the event queue's time.</param>
+/// <param name="onBegun">
+/// Selects when the sync returns and whether it takes effect immediately, and schedules a wake-up of the log thread for when it returns.
+/// </param>
 internal sealed class SimulatedSyncThread(Func<TimeSpan> now, Func<(TimeSpan DoneAt, bool IsEarly)> onBegun) : ISyncThread
 {
     private Action? _sync;

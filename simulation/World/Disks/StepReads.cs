@@ -6,18 +6,18 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.World.Disks;
 
 /// <summary>
-/// What one step of the snapshots reads for a peer. In most runs reading takes no time; on a real disk a step that reads a large snapshot takes so long
-/// that the leader gives up on its disk.
+/// Checks how much one step of snapshot work reads for a peer. In most runs, reading takes no simulated time. On a real disk, a step that reads a large
+/// snapshot takes so long that the leader concludes that its disk has failed.
 /// </summary>
 internal sealed class StepReads
 {
-    /// <summary>For the header and the end of a file that is opened.</summary>
+    /// <summary>The allowance for reading the header and the end of a file when it is opened.</summary>
     private const int OpeningBytes = 128;
 
     private long _bytes;
     private int _longest;
 
-    /// <summary>Reads since the step began.</summary>
+    /// <summary>The number of reads since the step began.</summary>
     public int Count { get; private set; }
 
     public void BeginStep() => (_bytes, _longest, Count) = (0, 0, 0);
@@ -27,7 +27,10 @@ internal sealed class StepReads
         if (operation.Kind == DiskOperationKind.Read) (_bytes, _longest, Count) = (_bytes + operation.Length, Math.Max(_longest, operation.Length), Count + 1);
     }
 
-    /// <summary>A portion and the bytes themselves are checked, to the end of a chunk. A chunk's header is read twice, and may be all of it.</summary>
+    /// <summary>
+    /// Checks the amount that the step read. The step may verify one portion and the sent bytes, up to the end of a chunk. A chunk's header is read twice, and
+    /// may be the entire chunk.
+    /// </summary>
     public void EndStep(NodeId node, SnapshotResult? result, long portionBytes)
     {
         int sent = result is SnapshotResult.BytesRead read ? read.Bytes.Length : 0;

@@ -5,11 +5,11 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.World.Disks;
 
 /// <summary>
-/// Follows what one process asks of its disk, and holds it against the rules of syncing. A missing sync does harm only if the power goes within a few
-/// operations; here it shows in every run. It knows files by the names of docs/internals/wal-format.md and docs/internals/snapshot-format.md.
+/// Checks one process's disk operations against the rules for syncing. A missing sync does harm only if the power fails within a few operations, but this
+/// checker detects it in every run. It recognizes files by the names in docs/internals/wal-format.md and docs/internals/snapshot-format.md.
 /// </summary>
-/// <param name="node">For messages.</param>
-/// <param name="portionBytes">Of a snapshot so much is written at most before it is synced, and one write more.</param>
+/// <param name="node">The node to name in messages.</param>
+/// <param name="portionBytes">The maximum number of snapshot bytes that may be written before a sync, apart from one further write.</param>
 internal sealed class SyncChecker(NodeId node, long portionBytes)
 {
     private const string CopyOfVote = "hard-state";
@@ -25,7 +25,9 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
     private bool _isScrubbing;
     private bool _isCopyOwed;
 
-    /// <summary>An operation for which no lack of room is injected: nothing rests on one that is refused.</summary>
+    /// <summary>
+    /// Checks a disk operation. It is not called for an operation that gets an injected disk-full error, because nothing depends on a rejected operation.
+    /// </summary>
     public void Before(in DiskOperation operation)
     {
         string file = operation.File;
@@ -44,7 +46,7 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
                 _unsyncedName = file;
                 break;
             case DiskOperationKind.Delete:
-                // The scrub may begin a segment that finds no room.
+                // The scrubber may create a segment for which there is no space.
                 _unsynced.Remove(file);
                 if (_writtenByScrub == file) _writtenByScrub = null;
                 break;
@@ -56,20 +58,22 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
         }
     }
 
-    /// <summary>The node begins to talk. Only the copy of the vote may wait for a sync, for it says no more than the log.</summary>
+    /// <summary>
+    /// Checks the state in which the node begins to send messages. Only the vote copy may be unsynced, because it claims no more than the log does.
+    /// </summary>
     public void OnStarted()
     {
         if (_unsynced.Keys.FirstOrDefault(file => file != CopyOfVote) is { } file) throw Broken($"has started, and {file} is not synced");
         OnStep();
     }
 
-    /// <summary>A step of the log, of the snapshots or of the scrub is over, and the node hears of it.</summary>
+    /// <summary>Checks the state after a step of the log, the snapshots or the scrubber, when the node receives its result.</summary>
     public void OnStep()
     {
         if (_unsyncedName is { } file) throw Broken($"has renamed {file}, and goes on without a sync of the directory");
     }
 
-    /// <summary>The log has taken a new term or vote.</summary>
+    /// <summary>Records that a new term or vote was written to the log.</summary>
     public void OnVoteWritten() => _isCopyOwed = true;
 
     public void OnLogSynced()
@@ -77,7 +81,7 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
         if (_isCopyOwed) throw Broken("has synced a new term or vote in its log, and not in the copy (D4)");
     }
 
-    /// <summary>The log's use has ended in order, and the disk has refused nothing.</summary>
+    /// <summary>Checks the state after the log was shut down gracefully, and the disk rejected nothing.</summary>
     public void OnLogFinished()
     {
         if (_unsynced.Keys.FirstOrDefault(file => !IsSnapshot(file)) is { } file) throw Broken($"has stopped in order, and {file} is not synced (D10)");
@@ -99,13 +103,13 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
         long first = _unsynced.GetValueOrDefault(file, write.Offset);
         if (file is CopyOfVote or Identity && first != write.Offset) throw Broken($"writes one place of {file} while the other one is not synced");
 
-        // By offsets: a write that a full disk has refused comes again.
+        // Compare offsets instead of counting bytes, because a write that a full disk rejected is retried.
         if (write.Length > 0 && write.Offset - first >= portionBytes + SnapshotHeaderBytes && IsGrowing(file))
             throw Broken($"writes on in {file} although {write.Offset - first} bytes of it are not synced; a portion has {portionBytes}");
         _unsynced[file] = Math.Min(first, write.Offset);
     }
 
-    /// <summary>Into a whole snapshot only repairs are written, single bytes here and there.</summary>
+    /// <summary>Returns whether the file is an incomplete snapshot. A complete snapshot receives only repairs, which are scattered single bytes.</summary>
     private static bool IsGrowing(string file) => IsSnapshot(file) && !file.EndsWith(".snap", StringComparison.Ordinal);
 
     private static bool IsSnapshot(string file) => file.StartsWith("snapshot", StringComparison.Ordinal);

@@ -9,27 +9,28 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.World.Disks;
 
 /// <summary>
-/// A node's log with a witness in front of it, which counts what has been written and not synced by itself: what the log's work believes of that is judged
-/// by it.
+/// A wrapper around a node's log that independently counts what has been written and not synced. The log worker's own accounting is checked against it.
 /// </summary>
 internal sealed class WatchedLog(
     ILogStorage log, SimulatedDisk disk, WriteOrderChecker order, SyncChecker syncs, LogFileChecker files, GroupCommitChecker groups,
     Action<PersistBatch> onWritten) : ILogStorage, IBackgroundSync
 {
-    /// <summary>The last write that reached the segment had records, and was taken. One that a full disk refuses may leave zeros, which need no sync.</summary>
+    /// <summary>
+    /// Whether the last write that reached the segment contained records and succeeded. A write that a full disk rejects may leave zeros, which need no sync.
+    /// </summary>
     private bool _endsWithRecords;
 
-    /// <summary>Entries that the sync in the background covers.</summary>
+    /// <summary>The number of entries that the background sync covers.</summary>
     private int _syncingEntries;
     private bool _isWrittenSinceBegin;
 
     /// <summary>Entries written and not synced.</summary>
     public int UnsyncedEntries { get; private set; }
 
-    /// <summary>Something has been written and not synced.</summary>
+    /// <summary>Whether anything has been written and not synced.</summary>
     public bool IsDirty { get; private set; }
 
-    /// <summary>A vote or an entry that names the members is among that: no node may forget those.</summary>
+    /// <summary>Whether the unsynced data includes a vote or a membership entry, neither of which a node may ever forget.</summary>
     public bool HasUnsyncedPromise { get; private set; }
 
     public WriteOrderChecker Order => order;

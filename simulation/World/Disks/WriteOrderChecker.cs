@@ -6,10 +6,10 @@ using DEngine.Simulation.Invariants;
 namespace DEngine.Simulation.World.Disks;
 
 /// <summary>
-/// Holds each write of a log against the batches that wait. A write out of order does harm only if a crash follows at once, which chance seldom arranges.
+/// Checks each log write against the pending batches. An out-of-order write does harm only if a crash follows immediately, which rarely happens by chance.
 /// </summary>
-/// <param name="node">Of the log.</param>
-/// <param name="countWaiting">How many batches, the last ones, are not wholly written.</param>
+/// <param name="node">The node that owns the log.</param>
+/// <param name="countWaiting">Returns how many of the most recent batches are not completely written.</param>
 internal sealed class WriteOrderChecker(NodeId node, Func<int> countWaiting)
 {
     private readonly Queue<PersistBatch> _batches = new();
@@ -24,10 +24,10 @@ internal sealed class WriteOrderChecker(NodeId node, Func<int> countWaiting)
         }
     }
 
-    /// <summary>Before the log's work is given the batch.</summary>
+    /// <summary>Records a batch. Call it before the batch is passed to the log worker.</summary>
     public void OnSubmitted(PersistBatch batch) => Waiting.Enqueue(batch);
 
-    /// <summary>Before a write is tried: a whole batch, a part of one, or what overtakes them.</summary>
+    /// <summary>Checks a write before it is attempted. The write is an entire batch, part of a batch, or something that overtakes the batches.</summary>
     public void OnWrite(PersistBatch write)
     {
         if (write.Recovery == RecoveryReason.None) JudgeEndOfRecovery(write, Waiting.Peek());
@@ -44,7 +44,7 @@ internal sealed class WriteOrderChecker(NodeId node, Func<int> countWaiting)
         }
     }
 
-    /// <summary>A step has ended for want of room: every drop that may go ahead has been tried.</summary>
+    /// <summary>Checks, after a step has stopped for lack of disk space, that every drop that could go ahead has been attempted.</summary>
     public void OnRefused()
     {
         long unwritten = long.MaxValue;

@@ -4,14 +4,14 @@ using DEngine.Simulation.Scenarios.Steps;
 namespace DEngine.Simulation.World.Network;
 
 /// <summary>
-/// The last frames that were sent to one node, whatever became of them, so that they can come again when the world has moved on. Of each kind some are
-/// kept longer, because those that matter most are sent most rarely.
+/// Keeps the most recent frames that were sent to one node, whether or not they arrived, so that they can be redelivered after the cluster has moved on. It
+/// also keeps some frames of each kind for longer, because the most important kinds are sent most rarely.
 /// </summary>
 internal sealed class Echoes
 {
     public const int FramesKept = 128;
 
-    /// <summary>Of each kind.</summary>
+    /// <summary>The number of frames that are kept for each kind.</summary>
     public const int OfKindKept = 64;
 
     private readonly Queue<Sent> _sent = new(FramesKept);
@@ -25,7 +25,7 @@ internal sealed class Echoes
         Add(_byKind[(int)kind] ??= new Queue<Sent>(OfKindKept), sent, OfKindKept);
     }
 
-    /// <summary>The frames that come again, in the order in which they were sent.</summary>
+    /// <summary>Returns the frames to redeliver, in the order in which they were sent.</summary>
     public IEnumerable<Sent> Of(EchoStep step)
     {
         Queue<Sent>? sent = step.Kind is { } kind ? _byKind[(int)kind] : _sent;

@@ -12,13 +12,13 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.World.Network;
 
-/// <summary>Writes frames that no correct node sends, each such that its receiver knows enough to tell.</summary>
-/// <param name="liar">The node whose machine is at fault; it runs.</param>
-/// <param name="hearer">The node that receives them; it runs.</param>
-/// <param name="network">Knows what the hearer has asked others.</param>
+/// <summary>Writes frames that no correct node would send, each chosen so that its receiver knows enough to detect the forgery.</summary>
+/// <param name="liar">The faulty sender. It must be running.</param>
+/// <param name="hearer">The receiver. It must be running.</param>
+/// <param name="network">The network, which knows the requests that the receiver has sent to other nodes.</param>
 internal sealed class Forger(SimulatedNode liar, SimulatedNode hearer, SimulatedNetwork network)
 {
-    /// <summary>The last term that can be written: from there no election is possible.</summary>
+    /// <summary>The last term that can be encoded. No election is possible after it.</summary>
     private const long TermsEnd = 1L << 48;
 
     private const long BeyondReason = 1L << 50;
@@ -30,10 +30,10 @@ internal sealed class Forger(SimulatedNode liar, SimulatedNode hearer, Simulated
 
     private bool IsLedByAnother => _hearer.IsLeader || (!_hearer.Leader.IsNone && _hearer.Leader != liar.Id);
 
-    /// <summary>The last entry that the hearer holds as committed.</summary>
+    /// <summary>The last entry that the receiver considers committed.</summary>
     private LogPosition Committed => new(_hearer.Log.TryTermAt(_hearer.CommitIndex, out long term) ? term : 0, _hearer.CommitIndex);
 
-    /// <summary>The frame; null: as things are, the hearer could not tell, or a correct node might say it.</summary>
+    /// <summary>Returns the forged frame, or null if the receiver could not currently detect the forgery or a correct node might send the frame.</summary>
     public byte[]? Write(Forgery what, long by)
     {
         _frame.Reset();

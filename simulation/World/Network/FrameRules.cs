@@ -4,7 +4,9 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.World.Network;
 
-/// <summary>What scenarios do to frames by kind and link: drop them, hold them back, keep copies; and let go of what is held.</summary>
+/// <summary>
+/// Applies a scenario's rules to frames by kind and link. A rule drops frames, holds them back or keeps copies, and held frames can be released later.
+/// </summary>
 internal sealed class FrameRules(EventQueue queue)
 {
     private readonly List<(Link Link, RuleStep Step)> _rules = [];
@@ -13,12 +15,12 @@ internal sealed class FrameRules(EventQueue queue)
 
     public void Add(RuleStep rule) => _rules.AddRange(rule.Links.Select(link => (link, rule)));
 
-    /// <summary>Ends the rules of these links, and of no others; what they have held stays held.</summary>
+    /// <summary>Removes the rules of exactly these links. Frames that they have held back stay held.</summary>
     public void Remove(IReadOnlyList<Link> links) => _rules.RemoveAll(rule => links.Contains(rule.Link));
 
     public bool HasRuleFor(Link link) => _rules.Exists(rule => rule.Link == link);
 
-    /// <summary>Whether the rule has decided about a frame.</summary>
+    /// <summary>Returns whether the rule has been applied to any frame.</summary>
     public bool WasMet(RuleStep rule) => _met.Contains(rule);
 
     public void Clear()
@@ -27,7 +29,9 @@ internal sealed class FrameRules(EventQueue queue)
         _held.Clear();
     }
 
-    /// <summary>Whether a rule takes the frame away; the last one that concerns it decides.</summary>
+    /// <summary>
+    /// Applies the most recently added rule that matches the frame. Returns true if the rule drops or holds the frame, so that it is not delivered now.
+    /// </summary>
     public bool Applies(Link link, long id, SimulatedFrame frame)
     {
         if (_rules.Count == 0) return false;
@@ -44,7 +48,7 @@ internal sealed class FrameRules(EventQueue queue)
         return false;
     }
 
-    /// <summary>Delivers what is held, in order or the other way round.</summary>
+    /// <summary>Delivers the held frames, in their original or in reverse order.</summary>
     public void Release(ReleaseStep step)
     {
         TimeSpan arrival = queue.Now;

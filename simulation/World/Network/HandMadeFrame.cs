@@ -10,7 +10,7 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.World.Network;
 
-/// <summary>Encodes the frame that a scenario spells out. What a scenario cannot know, such as the id of a question, is taken from the world.</summary>
+/// <summary>Encodes a frame that a scenario specifies. Values that a scenario cannot know, such as the id of a request, are taken from the world.</summary>
 internal sealed class HandMadeFrame(SendStep step, SimulatedNode sender, SimulatedNode receiver, SimulatedWorld world)
 {
     private long Term => Number("term");

@@ -6,8 +6,9 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.World.Network;
 
 /// <summary>
-/// In which life each peer answers at its address, as far as a node's connection to it tells. That is opened some time after both processes have begun, if the
-/// way between them is free then, and stands until the process at the other end is gone. What has answered counts until the address has been asked again.
+/// Tracks the incarnation with which each peer responds at its address, as seen through a node's connection to it. A connection opens some time after both
+/// processes have started, if the links between them are open then, and lasts until the peer's process ends. The last response stays valid until the address is
+/// dialed again.
 /// </summary>
 internal sealed class PeerDials(SimulatedWorld world, RunPlan plan)
 {
@@ -15,19 +16,19 @@ internal sealed class PeerDials(SimulatedWorld world, RunPlan plan)
     private readonly Connection[,] _connections = new Connection[plan.NodeCount, plan.NodeCount];
     private readonly TimeSpan[] _startedAt = new TimeSpan[plan.NodeCount];
 
-    /// <summary>From then on every node has asked every peer, if none is started meanwhile.</summary>
+    /// <summary>The time by which every node has dialed every peer, if no node starts in the meantime.</summary>
     public TimeSpan SettledAt => _startedAt.Max() + WaitMax;
 
     private TimeSpan WaitMax => plan.Network.DelayMax * 2;
 
-    /// <summary>A process begins: it has no connections.</summary>
+    /// <summary>Resets the connections of a process that is starting.</summary>
     public void OnStarted(int position)
     {
         _startedAt[position] = world.Queue.Now;
         for (int peer = 0; peer < plan.NodeCount; peer++) _connections[position, peer] = new Connection(0, Incarnation.NotAsked);
     }
 
-    /// <summary>The life in which a peer answers; none: it does not.</summary>
+    /// <summary>Returns the incarnation with which a peer responds, or none if it does not respond.</summary>
     public Incarnation LifeAt(SimulatedNode node, int peer)
     {
         ref Connection connection = ref _connections[node.Position, peer];
@@ -49,7 +50,7 @@ internal sealed class PeerDials(SimulatedWorld world, RunPlan plan)
         peer.ShowsLife(world.Queue.Now) && world.Network.IsOpen(node.Position, peer.Position) && world.Network.IsOpen(peer.Position, node.Position)
         && world.Addresses.Reaches(node.Position, peer.Position);
 
-    /// <param name="Life">Of the process that has answered, from 1; 0: there is no connection.</param>
-    /// <param name="Answer">What it said of its directory.</param>
+    /// <param name="Life">The one-based number of the peer process that responded, or 0 if there is no connection.</param>
+    /// <param name="Answer">The incarnation of its data directory that the peer reported.</param>
     private readonly record struct Connection(int Life, Incarnation Answer);
 }

@@ -5,29 +5,34 @@ using DEngine.Simulation.Plans.Drawing;
 
 namespace DEngine.Simulation.World.Network;
 
-/// <summary>Where each node really is, what its file says, and where it looks for its peers. A frame arrives only where its sender looks.</summary>
+/// <summary>
+/// Tracks each node's real address, what its configuration file says, and the addresses at which it looks for its peers. A frame is delivered only if its
+/// sender uses the receiver's real address.
+/// </summary>
 internal sealed class SimulatedAddresses(RunPlan plan)
 {
-    /// <summary>No node is there.</summary>
+    /// <summary>An address at which there is no node.</summary>
     public const string Nowhere = "nowhere:1";
 
     private readonly string[] _addresses = [.. Enumerable.Range(1, plan.NodeCount).Select(node => $"n{node}:1")];
     private readonly IReadOnlyList<PeerRoute>[] _routes = new IReadOnlyList<PeerRoute>[plan.NodeCount];
 
-    /// <summary>Null: the run has no addresses.</summary>
+    /// <summary>Returns a node's address, or null if the run has no addresses.</summary>
     public string? Of(int position) => plan.HasAddresses ? _addresses[position] : null;
 
-    /// <summary>The node listens elsewhere from now on, and its own file says so.</summary>
+    /// <summary>Moves the node to a new address, and updates its own configuration file.</summary>
     public void Move(int position) => _addresses[position] += "0";
 
     public void SetRoutes(int position, IReadOnlyList<PeerRoute> routes) => _routes[position] = routes;
 
-    /// <summary>Gives what a node has last published; null: the run has no addresses.</summary>
+    /// <summary>Returns a function that gets the routes that a node last published, or null if the run has no addresses.</summary>
     public Func<IReadOnlyList<PeerRoute>>? RoutesOf(int position) => plan.HasAddresses ? () => _routes[position] : null;
 
     public bool Reaches(int from, int to) => !plan.HasAddresses || HasRoute(from, to);
 
-    /// <summary>What a node's file says of the node itself. Most spares want a vote; some give an address that is not theirs.</summary>
+    /// <summary>
+    /// Returns the node's own entry in its configuration file. Most spare nodes ask to become voters, and some list an address that is not theirs.
+    /// </summary>
     public Member OwnEntryOf(int position)
     {
         var own = new Member(new NodeId((uint)position + 1), MembershipRole.Learner, Attributes: plan.AttributesOf(position), Address: Of(position));
@@ -42,7 +47,7 @@ internal sealed class SimulatedAddresses(RunPlan plan)
         };
     }
 
-    /// <summary>A node's file: the nodes that have formed the cluster, where they were then, and itself.</summary>
+    /// <summary>Returns a node's configuration file, which lists the founding nodes at their original addresses, and the node itself.</summary>
     public Membership FileOf(int position, Membership founders) =>
         new([.. founders.Members.ToArray().Where(member => member.Id.Value != position + 1), OwnEntryOf(position)], isInitial: true);
 

@@ -3,13 +3,15 @@ using DEngine.Simulation.Invariants;
 
 namespace DEngine.Simulation.World.Network;
 
-/// <summary>A frame on its way, with what its sender said of its directory when it sent it: a late copy speaks of the sender as it was.</summary>
+/// <summary>
+/// A frame in transit, together with the sender's directory stamp at the time of sending. A delayed copy therefore describes the sender as it was then.
+/// </summary>
 /// <param name="Bytes">The frame.</param>
-/// <param name="Sender">What its sender said of its directory.</param>
-/// <param name="IsForged">No correct node sends it.</param>
+/// <param name="Sender">The sender's data directory when the frame was sent.</param>
+/// <param name="IsForged">Whether the frame is one that no correct node would send.</param>
 internal sealed record SimulatedFrame(byte[] Bytes, SenderDirectory Sender, bool IsForged = false);
 
-/// <summary>The directory of a node that sends, one for all frames as long as it stays the same.</summary>
-/// <param name="Stamp">What the node says of it.</param>
-/// <param name="Life">The life of it that the node is in.</param>
+/// <summary>Describes a sender's data directory. One instance is shared by all frames for as long as the directory stays the same.</summary>
+/// <param name="Stamp">The stamp with which the node describes the directory.</param>
+/// <param name="Life">The directory's current incarnation.</param>
 internal sealed record SenderDirectory(DirectoryStamp Stamp, DirectoryPast? Life);

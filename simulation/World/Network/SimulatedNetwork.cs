@@ -11,15 +11,15 @@ using DEngine.Simulation.Scenarios.Steps;
 namespace DEngine.Simulation.World.Network;
 
 /// <summary>
-/// The links between nodes, and between clients and nodes: delay, disorder, bandwidth, what the nemesis does to single frames, cuts and clogs of any
-/// shape. Ends are positions: nodes first, then clients.
+/// Simulates the links between nodes, and between clients and nodes: delay, reordering, bandwidth, the nemesis's faults on individual frames, and cuts and
+/// clogs of any shape. Endpoints are positions, with the nodes first and then the clients.
 /// </summary>
 internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis nemesis)
 {
     private readonly Draws _draws = new(plan.Seed);
     private readonly LinkState[,] _links = new LinkState[plan.NodeCount + plan.Workload.ClientCount, plan.NodeCount + plan.Workload.ClientCount];
 
-    /// <summary>How many frames there have been, by <see cref="FrameName.Subject"/>.</summary>
+    /// <summary>The number of frames so far, keyed by <see cref="FrameName.Subject"/>.</summary>
     private readonly Dictionary<long, long> _ordinals = [];
     private readonly List<CutState> _cuts = [];
     private readonly Echoes[] _echoes = [.. Enumerable.Range(0, plan.NodeCount).Select(_ => new Echoes())];
@@ -27,19 +27,19 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
     private long _frames;
     private bool _settled;
 
-    /// <summary>Frames lost, doubled, damaged or much delayed so far.</summary>
+    /// <summary>The number of frames that have been lost, duplicated, corrupted or greatly delayed so far.</summary>
     public long FaultCount { get; private set; }
 
-    /// <summary>What is done to frames by kind and link.</summary>
+    /// <summary>The rules that apply to frames by kind and link.</summary>
     public FrameRules Rules { get; } = new(queue);
 
-    /// <summary>Told what happens; null: there is no listener.</summary>
+    /// <summary>The observer that is notified of all events, or null if there is none.</summary>
     public IWorldWatcher? Watcher { get; set; }
 
-    /// <summary>Where fates that are not plain arrivals are noted, if anywhere.</summary>
+    /// <summary>The script in which all fates other than normal delivery are recorded, or null if they are not recorded.</summary>
     public RunScript? Recording { get; set; }
 
-    /// <summary>A node sends a frame to another, from this directory.</summary>
+    /// <summary>Sends a frame from one node, which runs on the given data directory, to another.</summary>
     public void Send(int from, int to, SenderDirectory sender, ReadOnlySpan<byte> frame, bool isAhead)
     {
         ref LinkState link = ref _links[from, to];
@@ -63,7 +63,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         if (fate.Kind == FateKind.Copied) Schedule(name, id, delay + fate.Extra, sent, isDamaged: false, overtakes);
     }
 
-    /// <summary>A message between a client and a node, by positions; null: it gets lost, else how long it takes.</summary>
+    /// <summary>Returns the delay of a message between a client and a node, or null if the message is lost.</summary>
     public TimeSpan? Carry(int from, int to)
     {
         FrameName name = Number(new FrameName(from, to, null, 0, 0));
@@ -73,7 +73,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         return fate.Kind == FateKind.Lost ? null : DelayOf(name) + fate.Extra;
     }
 
-    /// <summary>Whether a frame that would arrive now gets lost: a cut loses what is under way too.</summary>
+    /// <summary>Returns whether a frame that would arrive now is lost. A cut also drops the frames that are already in transit.</summary>
     public bool Loses(in SimulationEvent delivery)
     {
         if (_links[delivery.From, delivery.Node].Cuts == 0) return false;
@@ -83,7 +83,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         return true;
     }
 
-    /// <summary>Whether a frame that would arrive now is held back; it is put off then.</summary>
+    /// <summary>Returns whether a frame that would arrive now is held back, and reschedules it if so.</summary>
     public bool Holds(in SimulationEvent delivery)
     {
         TimeSpan until = _links[delivery.From, delivery.Node].ClogUntil;
@@ -93,7 +93,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         return true;
     }
 
-    /// <summary>Copies of old frames arrive.</summary>
+    /// <summary>Redelivers copies of old frames.</summary>
     public void Echo(EchoStep step)
     {
         TimeSpan arrival = queue.Now;
@@ -107,7 +107,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         }
     }
 
-    /// <summary>A frame that no correct node sends arrives before anything else happens.</summary>
+    /// <summary>Delivers a forged frame before any other event.</summary>
     public void Forge(int from, int to, SimulatedFrame forged)
     {
         FrameName name = NameOf(from, to, forged.Bytes);
@@ -116,19 +116,19 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         queue.FirstAfter(TimeSpan.Zero, new SimulationEvent(EventKind.Deliver, to, From: from, Number: id, Frame: forged));
     }
 
-    /// <summary>What the last question of a kind that a node has sent is known by; null: it has sent none.</summary>
+    /// <summary>Returns the id of the last request of a kind that a node has sent, or null if it has sent none.</summary>
     public ulong? LastQuestion(int from, MessageKind kind) => _questions.TryGetValue((from, kind), out ulong id) ? id : null;
 
-    /// <summary>Whether nothing gets through now.</summary>
+    /// <summary>Returns whether the link is currently cut.</summary>
     public bool IsCut(int from, int to) => _links[from, to].Cuts > 0;
 
-    /// <summary>Whether what arrives now is neither lost nor held back.</summary>
+    /// <summary>Returns whether a frame that arrives now is neither lost nor held back.</summary>
     public bool IsOpen(int from, int to) => !IsCut(from, to) && _links[from, to].ClogUntil <= queue.Now;
 
-    /// <summary>How many frames cuts have lost on a link, and how often clogs have held one back.</summary>
+    /// <summary>Returns how many frames cuts have dropped on a link, and how often clogs have held a frame back.</summary>
     public (long Lost, long Held) CountHindered(Link link) => (_links[link.From, link.To].Lost, _links[link.From, link.To].Held);
 
-    /// <summary>Cuts links; the answer names the cut.</summary>
+    /// <summary>Cuts links, and returns the id of the cut.</summary>
     public int Cut(IReadOnlyList<Link> links)
     {
         foreach (Link link in links) _links[link.From, link.To].Cuts++;
@@ -136,7 +136,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         return _cuts.Count - 1;
     }
 
-    /// <summary>Ends a cut; once.</summary>
+    /// <summary>Heals a cut. Further calls for the same cut have no effect.</summary>
     public void Heal(int cut)
     {
         if (_cuts[cut].Healed) return;
@@ -144,7 +144,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         foreach (Link link in _cuts[cut].Links) _links[link.From, link.To].Cuts--;
     }
 
-    /// <summary>Links hold back what would arrive, until then.</summary>
+    /// <summary>Makes links hold back all frames until the given time.</summary>
     public void Clog(IReadOnlyList<Link> links, TimeSpan until)
     {
         foreach (Link link in links)
@@ -154,7 +154,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         }
     }
 
-    /// <summary>Ends every cut, every clog and every loss; what was held back by a rule is gone.</summary>
+    /// <summary>Ends all cuts, clogs and frame faults. Frames that a rule was holding back are discarded.</summary>
     public void Settle()
     {
         _settled = true;
@@ -180,7 +180,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         return fate;
     }
 
-    /// <summary>Messages about terms begin with theirs; the others have none.</summary>
+    /// <summary>Returns the name of a frame. Messages that have a term begin with it, and the others get term 0.</summary>
     private FrameName NameOf(int from, int to, ReadOnlySpan<byte> frame)
     {
         var kind = (MessageKind)frame[FrameFormat.HeaderBytes];
@@ -198,7 +198,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         .Of(Concern.FrameDelay, name.Subject, name.Ordinal)
         .Between(plan.Network.DelayMin, plan.Network.DelayMax);
 
-    /// <summary>How long a frame waits for those before it, and takes itself.</summary>
+    /// <summary>Returns how long a frame waits for earlier frames on the link, plus its own transmission time.</summary>
     private TimeSpan Transmission(ref LinkState link, int bytes)
     {
         if (plan.Network.BytesPerSecond == 0) return TimeSpan.Zero;

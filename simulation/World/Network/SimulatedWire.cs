@@ -1,42 +1,42 @@
 namespace DEngine.Simulation.World.Network;
 
-/// <summary>How a client's connection ends up.</summary>
+/// <summary>The state of a client's connection.</summary>
 internal enum WireState : byte
 {
-    /// <summary>The node has not greeted yet, as far as the client knows.</summary>
+    /// <summary>The client has not received the node's handshake yet.</summary>
     Dialled,
 
     Open,
 
-    /// <summary>The client has hung up: what it had sent may still arrive, nothing comes back.</summary>
+    /// <summary>The client has closed the connection. What it sent may still arrive, but nothing comes back.</summary>
     HungUp,
 
-    /// <summary>Nothing passes any more, and neither end is told.</summary>
+    /// <summary>Nothing gets through anymore, and neither end is notified.</summary>
     Silent,
 
-    /// <summary>Both ends know that it is over.</summary>
+    /// <summary>Both ends know that the connection is closed.</summary>
     Closed,
 }
 
-/// <summary>A client's connection to a node, or to an address that is none. Messages keep their order, each way.</summary>
+/// <summary>A client's connection to a node, or to an address without a node. Messages stay in order in each direction.</summary>
 internal sealed class SimulatedWire(long number, IWireUser user, int client, long connection, int endpoint)
 {
     public long Number { get; } = number;
 
     public IWireUser User { get; } = user;
 
-    /// <summary>The client on whose machine it was dialled.</summary>
+    /// <summary>The client from whose machine the connection was dialed.</summary>
     public int Client { get; } = client;
 
-    /// <summary>Its number at the client.</summary>
+    /// <summary>The client's own number for the connection.</summary>
     public long Connection { get; } = connection;
 
-    /// <summary>The node, by position; beyond the nodes: an address where there is none.</summary>
+    /// <summary>The position of the node. A value beyond the last node stands for an address without a node.</summary>
     public int Endpoint { get; } = endpoint;
 
     public WireState State { get; set; }
 
-    /// <summary>The life of the node that has accepted it; -1 before.</summary>
+    /// <summary>The incarnation of the node that accepted the connection, or -1 until it is accepted.</summary>
     public int Life { get; set; } = -1;
 
     /// <summary>When the last message to the node arrives.</summary>

@@ -7,12 +7,13 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.World.Network;
 
 /// <summary>
-/// Connections of native clients. They lose no single message, as TCP does not: where the network would lose one, the connection is reset or falls silent.
-/// A process that ends resets its connections; a machine without power says nothing until it runs again and is sent something that it knows nothing of.
+/// Simulates the connections of native clients. As with TCP, individual messages are never lost: if the network would lose one, the connection is reset or goes
+/// silent. A process that ends resets its connections. A machine that loses power stays silent until it is running again and receives a message for a
+/// connection that it does not know.
 /// </summary>
-/// <param name="world">Where they are.</param>
-/// <param name="plan">How often they break.</param>
-/// <param name="breaks">Whether they break by themselves; otherwise a script breaks them.</param>
+/// <param name="world">The simulated world.</param>
+/// <param name="plan">The plan, which determines how often connections break.</param>
+/// <param name="breaks">Whether connections break at random. Otherwise only a script breaks them.</param>
 internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool breaks)
 {
     private readonly Draws _draws = new(plan.Seed);
@@ -20,7 +21,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
 
     private TimeSpan Now => world.Queue.Now;
 
-    /// <summary>A client connects; what comes of it is told to it later, or never.</summary>
+    /// <summary>Starts a client's connection attempt. The client is notified of the result later, or never.</summary>
     public SimulatedWire Dial(IWireUser user, int client, long connection, int endpoint)
     {
         var wire = new SimulatedWire(_wires.Count + 1, user, client, connection, endpoint);
@@ -36,7 +37,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         return wire;
     }
 
-    /// <summary>A dial arrives where a process runs.</summary>
+    /// <summary>Handles a connection attempt that reaches a running process.</summary>
     public void Greet(SimulatedNode node, long number)
     {
         SimulatedWire wire = Of(number);
@@ -45,7 +46,9 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         if (DelayToClient(wire) is { } arrival) world.Queue.At(arrival, Event(wire, EventKind.WireOpens));
     }
 
-    /// <summary>A dial arrives where no process runs: it is refused, or the machine is not there either.</summary>
+    /// <summary>
+    /// Handles a connection attempt that reaches no running process. It is either rejected or, as if the machine were down too, gets no response.
+    /// </summary>
     public void Refuse(long number)
     {
         SimulatedWire wire = Of(number);
@@ -53,7 +56,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         if (DelayToClient(wire) is { } arrival) world.Queue.At(arrival, Event(wire, EventKind.WireCloses));
     }
 
-    /// <summary>The greeting arrives at the client.</summary>
+    /// <summary>Handles the arrival of the handshake at the client.</summary>
     public void Open(long number)
     {
         SimulatedWire wire = Of(number);
@@ -63,7 +66,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         wire.User.OnConnected(wire, world.IdOf(wire.Endpoint));
     }
 
-    /// <summary>The client hears that it is over.</summary>
+    /// <summary>Notifies the client that the connection is closed.</summary>
     public void Close(long number)
     {
         SimulatedWire wire = Of(number);
@@ -77,7 +80,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         if (wire.State != WireState.Closed) wire.State = WireState.HungUp;
     }
 
-    /// <summary>A client sends over an open connection.</summary>
+    /// <summary>Sends a client's request over an open connection.</summary>
     public void Send(SimulatedWire wire, long number)
     {
         if (wire.State == WireState.Silent && wire.Life == NodeOf(wire).Life) return;
@@ -93,10 +96,10 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         world.Queue.At(arrival, new SimulationEvent(EventKind.RequestArrives, wire.Endpoint, wire.Life, Number: number));
     }
 
-    /// <summary>Whether what has come over a connection is taken in: not when that has been reset or fallen silent.</summary>
+    /// <summary>Returns whether a message that arrived over a connection is accepted. It is not if the connection has been reset or has gone silent.</summary>
     public bool Delivers(long number) => Of(number).State is WireState.Open or WireState.HungUp;
 
-    /// <summary>A message has come to a machine that knows nothing of its connection: it says so.</summary>
+    /// <summary>Resets a connection after a message has reached a machine that does not know that connection.</summary>
     public void OnUnknown(SimulatedNode node, long number)
     {
         if (number == 0 || node.Node is null) return;
@@ -104,7 +107,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         if (wire.State is WireState.Open or WireState.Silent) TellOfEnd(wire);
     }
 
-    /// <summary>When an answer that is sent now arrives at the client; null: never.</summary>
+    /// <summary>Returns when a response that is sent now arrives at the client, or null if it never does.</summary>
     public TimeSpan? ArrivalOfAnswer(long number)
     {
         SimulatedWire wire = Of(number);
@@ -114,14 +117,14 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         return null;
     }
 
-    /// <summary>An answer arrives.</summary>
+    /// <summary>Delivers a response to the client, if the connection is still open.</summary>
     public void OnAnswer(Request request, Answer answer)
     {
         SimulatedWire wire = Of(request.Wire);
         if (wire.State == WireState.Open) wire.User.OnAnswer(request, wire, answer);
     }
 
-    /// <summary>A process has ended, with its machine or alone; its life is still counted as the same.</summary>
+    /// <summary>Handles the end of a process, with or without a power loss. The node still has the incarnation number of that process.</summary>
     public void OnProcessEnded(SimulatedNode node, bool hasPower)
     {
         foreach (SimulatedWire wire in _wires)
@@ -132,14 +135,14 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         }
     }
 
-    /// <summary>A connection is to break by itself, unless it is gone already.</summary>
+    /// <summary>Performs a randomly scheduled break of a connection, unless the connection is already gone.</summary>
     public void Strike(long number, bool isReset)
     {
         SimulatedWire wire = Of(number);
         if (wire.State == WireState.Open && !world.IsSettled) world.Perform(new WireStep(wire.Client, isReset));
     }
 
-    /// <summary>Something befalls the connection that a client has; false: it has none.</summary>
+    /// <summary>Breaks a client's connection. Returns false if the client has no open connection.</summary>
     public bool Break(WireStep step)
     {
         if (world.Clients[step.Client].Native?.Wire is not { State: WireState.Open } wire) return false;
@@ -158,7 +161,9 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         world.Queue.FirstAfter(after, new SimulationEvent(EventKind.WireBreaks, From: isReset, Number: wire.Number));
     }
 
-    /// <summary>A message is lost for good: the sender's machine gives up, or it has not found out yet.</summary>
+    /// <summary>
+    /// Breaks a connection on which a message was lost permanently. The sender's machine either gives up and resets the connection, or has not noticed yet.
+    /// </summary>
     private void Break(SimulatedWire wire)
     {
         if (_draws.Of(Concern.Wire, wire.Number).Chance(0.6)) Reset(wire);

@@ -4,7 +4,7 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Simulation.World.Network;
 
-/// <summary>Configurations that are right but for one thing, by the offsets of the documented format.</summary>
+/// <summary>Creates encoded configurations that are valid except for one flaw. It uses the offsets of the documented format.</summary>
 internal static class UnreadableMembers
 {
     private const int LevelAt = 1;
@@ -14,7 +14,7 @@ internal static class UnreadableMembers
     private const int Role = 4;
     private const int Attributes = 5;
 
-    /// <param name="flaw">Any number: which thing is wrong.</param>
+    /// <param name="flaw">Any number. It selects the flaw.</param>
     public static byte[] Write(long flaw)
     {
         byte[] right = WithAddress("n2:1");
@@ -37,7 +37,7 @@ internal static class UnreadableMembers
             13 => With(right.Length - 1, byte.MaxValue),
             14 => WithAddress(new string('n', BodyReader.AddressBytesMax + 1)),
 
-            // Lists that are empty, or cut short.
+            // Lists that are empty or truncated.
             15 => [.. right, 0],
             16 => [.. right, 0, 0],
             _ => [.. right, 0, 1, 3],

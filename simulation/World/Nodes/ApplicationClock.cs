@@ -42,7 +42,7 @@ internal sealed class ApplicationClock(SimulatedWorld world, RunPlan plan, Simul
     /// <summary>Returns the total time of all calls so far.</summary>
     public TimeSpan Read() => _elapsed;
 
-    /// <summary>Returns the time of the slow calls since this was last asked. Cheap calls fit into the fixed time of a pass.</summary>
+    /// <summary>Returns the total time of the slow calls since the last call of this method. Cheap calls fit into the fixed time of a pass.</summary>
     public TimeSpan TakeSlowTime()
     {
         TimeSpan taken = _slowTime;

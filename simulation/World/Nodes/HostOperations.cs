@@ -64,7 +64,7 @@ internal sealed class HostOperations(Node node, Func<TimeSpan> clock)
         if (_cancelable.Exists(waiter => waiter.IsCanceled)) throw new ViolationException($"ANS {node.Id} does not end a canceled operation in the next pass");
     }
 
-    /// <summary>The event loop has ended while the application keeps running, so every caller gets an outcome.</summary>
+    /// <summary>Fails all pending operations. The event loop has ended while the application keeps running, so every caller must get an outcome.</summary>
     public void OnLoopEnded() => _replies.FailAll();
 
     private void Check(Waiter waiter, HostOperation operation)
@@ -83,7 +83,7 @@ internal sealed class HostOperations(Node node, Func<TimeSpan> clock)
 
         public TimeSpan? CancelAt => submittedAt + operation.CancelAfter;
 
-        /// <summary>The call that submitted the operation has returned.</summary>
+        /// <summary>Whether the call that submitted the operation has returned.</summary>
         public bool IsAccepted { get; set; }
 
         public bool IsCanceled { get; set; }

@@ -2,8 +2,8 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Simulation.World.Nodes;
 
-/// <summary>The program that a node runs from one start to the next.</summary>
-/// <param name="Level">The newest feature level that it knows.</param>
+/// <summary>The release that a node runs from one startup to the next.</summary>
+/// <param name="Level">The newest feature level that the release supports.</param>
 internal sealed record NodeProgram(FeatureLevel Level)
 {
     public static NodeProgram New { get; } = new(FeatureLevel.Newest);

@@ -18,28 +18,31 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World.Nodes;
 
-/// <summary>Damage to what the disk has promised to keep, and what the node finds of it.</summary>
+/// <summary>Corrupts durable data, and checks what the node detects.</summary>
 internal sealed partial class SimulatedNode
 {
-    /// <summary>The one that was under way when the damage came, one that finds it, and one by which it is put right.</summary>
+    /// <summary>
+    /// The number of scrub passes after which corruption must be gone: the one in progress when it occurred, one that finds it, and one by the end of which it
+    /// is repaired.
+    /// </summary>
     private const int PassesOwed = 3;
 
     private readonly long[] _passes = new long[2];
 
-    /// <summary>Damage beyond repair has been in its log at some time of this life.</summary>
+    /// <summary>Whether the log has had unrepairable corruption at some time in this incarnation.</summary>
     private bool _wasLogHurt;
     private bool _hasNewDamage;
     private int _readsReported;
 
-    /// <summary>What a start would find on the disk, as of <see cref="LookAtDisk"/>.</summary>
+    /// <summary>What a startup would find on the disk, as of the last call of <see cref="LookAtDisk"/>.</summary>
     public DiskFinding Finding { get; private set; }
 
-    /// <summary>Since its disk was last damaged, and since it started, it has read all of it again so often that the damage must be gone.</summary>
+    /// <summary>
+    /// Whether the node has scrubbed its entire disk often enough, since the last corruption and since its startup, that the corruption must be gone.
+    /// </summary>
     public bool HasScrubbed => _passes[0] >= PassesOwed && _passes[1] >= PassesOwed;
 
-    /// <summary>
-    /// Damages what was synced long enough ago: one bit, or so many bytes; false when there is nothing there yet.
-    /// </summary>
+    /// <summary>Corrupts one bit, or the given number of bytes, of data that was synced long enough ago. Returns false if there is no such data yet.</summary>
     public bool Rot(long where, int bytes, bool isInValue = false)
     {
         if ((!isInValue ? Faults.Locate(Disk, where) : Node is null ? null : Pages?.LocateValue(where)) is not { } place) return false;
@@ -62,7 +65,9 @@ internal sealed partial class SimulatedNode
         return true;
     }
 
-    /// <summary>Makes so many bytes of a page unreadable, from one of its values on. The summary is spared, because no start could do without it.</summary>
+    /// <summary>
+    /// Makes the given number of bytes of a page unreadable, starting at one of its values. The page's summary is spared, because every startup needs it.
+    /// </summary>
     public void Wear(long value, int bytes)
     {
         if (Node is null || Pages?.LocateValue(value) is not { } place || !Disk.Exists(place.File)) return;
@@ -71,21 +76,22 @@ internal sealed partial class SimulatedNode
         Faults.Sectors.Add(place.File, place.Offset, Math.Clamp(bytes, 1, valuesEnd - place.Offset));
     }
 
-    /// <summary>Turns one bit over, synced or not.</summary>
+    /// <summary>Flips one bit, whether or not it is synced.</summary>
     public void FlipBit(string file, long offset, int bit)
     {
         OnRotten(file);
         Disk.FlipBit(file, offset, bit);
     }
 
-    /// <summary>Damages a place of a role; false: there is none that is known to be durable.</summary>
+    /// <summary>Corrupts a region that is selected by its role. Returns false if no such region is known to be durable.</summary>
     public bool Damage(DamageStep step)
     {
         if (AimedDamage.Find(Disk, step, _plan.Disk.MendBytesMax) is not { } place) return false;
         OnRotten(place.File);
         DeterministicRandom random = _draws.Of(Concern.Damage, Position, _world.Queue.Now.Ticks);
 
-        // Flipped bits outlast a loss of power. If that brought an older copy back under them, the three would add up to a fourth with a right checksum.
+        // Flipped bits survive a power loss. If the power loss restored an older copy underneath them, the three copies would combine into a fourth one with a
+        // valid checksum.
         bool mayForge = step.Harm == Harm.Misdirected && place.Role == PlaceRole.Copy && !AimedDamage.IsDurable(Disk, place);
         AimedDamage.Apply(Disk, place, mayForge ? Harm.Garbage : step.Harm, ref random);
         return true;
@@ -93,19 +99,19 @@ internal sealed partial class SimulatedNode
 
     public void Misdirect(MisdirectStep step) => Faults.Misdirected = new MisdirectedWrite(Disk, step, _plan.Disk.MendBytesMax);
 
-    /// <summary>By the oracle it lacks something that it has acknowledged, or would if it started now.</summary>
+    /// <summary>Whether, according to the oracle, the node is missing acknowledged data, or would be if it restarted now.</summary>
     public bool IsHurt => IsIncomplete || IsBroken || Faults.Misdirected is not null || (IsRotten && JudgeOfStart().Harm != PastHarm.None) || HasLostValue;
 
-    /// <summary>A page is so damaged that only a peer may have one of its values.</summary>
+    /// <summary>Whether a page is so corrupted that one of its values can be recovered only from a peer.</summary>
     public bool HasLostValue => _hitPages.Count > 0 && (Node is null ? HasDamagedPage : Pages?.HasLostValue() == true);
 
-    /// <summary>Also one that only a checkpoint names.</summary>
+    /// <summary>Whether any page is corrupted beyond repair, including a page that only a checkpoint refers to.</summary>
     public bool HasDamagedPage => _hitPages.Any(IsBeyondRepair);
 
-    /// <summary>A read that has failed is damage as far as the node can know.</summary>
+    /// <summary>Whether the node may encounter corruption. From the node's point of view, a failed read is corruption too.</summary>
     public bool MayMeetDamage => _hitPages.Count > 0 || Faults.HasFailedRead;
 
-    /// <summary>Its next start may give back less than <see cref="Durable"/> holds.</summary>
+    /// <summary>Whether the node's next startup may recover less than <see cref="Durable"/> contains.</summary>
     public bool MayHaveLostMore =>
         _mayHaveDropped || IsBroken || Faults.Misdirected is not null || (IsRotten && JudgeOfStart().Harm != PastHarm.None);
 
@@ -136,24 +142,26 @@ internal sealed partial class SimulatedNode
         DamageCount++;
     }
 
-    /// <summary>Tries on a copy what a start would find.</summary>
+    /// <summary>Sets <see cref="Finding"/> to what a startup would find, by trying one on a copy of the disk.</summary>
     public void LookAtDisk()
     {
-        // A torn write may have been taken for damage.
+        // A torn write may have been mistaken for corruption.
         Finding = IsBroken || _truth.Owner != Position ? DiskFinding.Unusable : DiskFinding.Whole;
         if ((IsRotten || Durable.SaysRecovering) && Finding == DiskFinding.Whole) Finding = TryStart().Finding;
     }
 
-    /// <summary>Tries on a copy what of the disk a start would find damaged; empty: nothing.</summary>
+    /// <summary>Tries a startup on a copy of the disk. Returns a description of the corruption that it finds, or an empty string if there is none.</summary>
     public string FindDamage() => TryStart().Damage;
 
-    /// <summary>Tries on a copy what a start would make of the disk, and what it would say of it; nothing to say: empty.</summary>
+    /// <summary>
+    /// Tries a startup on a copy of the disk. Returns the finding, and the startup's description of any corruption, which is empty if there is none.
+    /// </summary>
     public (DiskFinding Finding, string Damage) TryStart()
     {
         SimulatedDisk copy = Disk.Copy();
         copy.ProcessCrash();
 
-        // A full disk may put the start off, and says nothing of what there is on it.
+        // Remove the capacity limit. A full disk may delay the startup, which says nothing about the disk's contents.
         copy.CapacityBytes = long.MaxValue;
         StartJudge judge = JudgeOfStart();
         try
@@ -190,7 +198,7 @@ internal sealed partial class SimulatedNode
         if (step.EndsPass) _passes[isLog ? 0 : 1]++;
         if (step.Repaired.Length == 0 && step.Damage.Length == 0) return;
 
-        // A read that has failed is damage as far as the node can know, and explains one report.
+        // From the node's point of view a failed read is corruption, so each failed read justifies one report.
         bool isTrue = IsRotten && (step.Damage.Length == 0 || !isLog || _wasLogHurt);
         if (!isTrue && ++_readsReported > Faults.FailedReads)
             throw new ViolationException($"SCRUB {Id} reports damage where there is none, or none that it could not repair: {step.Repaired}{step.Damage}");

@@ -8,7 +8,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World.Nodes;
 
-/// <summary>The data directory as a whole: which one it is, and what becomes of it.</summary>
+/// <summary>The node's data directory as a whole: its identity, and how it is wiped or replaced.</summary>
 internal sealed partial class SimulatedNode
 {
     private const string Cluster = "simulated";
@@ -20,77 +20,77 @@ internal sealed partial class SimulatedNode
     private int _drawn;
     private bool _hasRun;
 
-    /// <summary>What is true of the directory on its disk.</summary>
+    /// <summary>The ground truth about the data directory on the node's disk.</summary>
     public DirectoryTruth Truth => _truth;
 
-    /// <summary>The directory on its disk.</summary>
+    /// <summary>The identity of the data directory on the node's disk.</summary>
     public NodeIdentity Identity => _truth.Identity;
 
-    /// <summary>Its disk is not the one with which the run began.</summary>
+    /// <summary>Whether the node's disk is not the one that the run began with.</summary>
     public bool WasWiped => _truth.WasWiped;
 
-    /// <summary>When its disk was wiped last; never: long before the run.</summary>
+    /// <summary>When the node's disk was last wiped, or a time long before the run if it never was.</summary>
     public TimeSpan EmptySince { get; set; } = TimeSpan.MinValue / 2;
 
-    /// <summary>Something that was synced has been damaged.</summary>
+    /// <summary>Whether any synced data has been corrupted.</summary>
     public bool IsRotten => _truth.IsRotten;
 
-    /// <summary>It has found damage in its log and does not start any more: its work is for others to do.</summary>
+    /// <summary>Whether the node has found corruption in its log and no longer starts, so that the other nodes must do without it.</summary>
     public bool IsBroken
     {
         get => _truth.IsBroken;
         set => _truth = _truth with { IsBroken = value };
     }
 
-    /// <summary>The directory on its disk is its own, of this cluster, and no older image: the one that the others may count.</summary>
+    /// <summary>Whether the data directory belongs to this node and this cluster, and is not a stale copy. Only then may the other nodes count it.</summary>
     public bool HasOwnDirectory => _truth is { IsOlderImage: false } && _truth.Owner == Position && !IsEstranged;
 
-    /// <summary>Its directory belongs to another cluster of the same name: what it holds is nothing to judge this one by.</summary>
+    /// <summary>Whether the data directory belongs to another cluster of the same name, so that its contents cannot be checked against this cluster.</summary>
     public bool IsEstranged => _truth.Home != _world;
 
-    /// <summary>The directory on its disk has been another one, or an older image, at some time.</summary>
+    /// <summary>Whether the data directory has ever been replaced by a different directory or a stale copy.</summary>
     public bool HasChangedDirectory => _left.Count > 0;
 
-    /// <summary>An operator has given up the log in its directory, so it may be abandoned.</summary>
+    /// <summary>Whether an operator has given up the log in the node's data directory, so that the node may be abandoned.</summary>
     public bool IsGivenUp => _truth.IsGivenUp;
 
-    /// <summary>When its directory was copied last; null: never.</summary>
+    /// <summary>The latest image of the node's data directory, or null if none was taken.</summary>
     public DirectoryImage? Image => _image;
 
-    /// <summary>Names the present run of its machine.</summary>
+    /// <summary>Identifies the current boot of the node's machine.</summary>
     public long BootId => _machineRuns;
 
-    /// <summary>The cluster by whose log the node is judged.</summary>
+    /// <summary>The cluster against whose log the node is checked.</summary>
     public SimulatedWorld Home => _truth.Home;
 
-    /// <summary>The process ends; when it starts again, it is on an empty disk.</summary>
+    /// <summary>Terminates the process and empties the disk.</summary>
     public void Wipe()
     {
         Crash(Unsynced.Lost);
         BecomeEmpty();
     }
 
-    /// <summary>An operator has given up its log.</summary>
+    /// <summary>Records that an operator has given up the node's log.</summary>
     public void OnGivenUp() => _truth = _truth with { IsGivenUp = true };
 
-    /// <summary>Keeps an image of the directory.</summary>
+    /// <summary>Takes an image of the data directory.</summary>
     public void TakeImage() => _image = Copy();
 
-    /// <summary>A copy of the directory as it is now.</summary>
+    /// <summary>Returns a copy of the data directory as it is now.</summary>
     public DirectoryImage Copy() => new(Disk.Copy(), Disk.OperationCount, _misplaced ?? Durable.Copy(), _truth)
     {
         HitPages = [.. _hitPages],
         MachineDisk = Durability?.Disk.Copy(),
     };
 
-    /// <summary>The image that was taken of the directory is there again, if one was. The process is down.</summary>
-    /// <param name="isPartial">All but the file that says which directory it is, in which life.</param>
+    /// <summary>Restores the image of the data directory. Returns false if no image was taken. The process must be down.</summary>
+    /// <param name="isPartial">Whether to keep the current identity file, which identifies the directory and its incarnation.</param>
     public bool RollBack(bool isPartial)
     {
         if (_image is not { } image) return false;
         if (isPartial && image.Truth.Identity == Identity && image.Disk.Exists(DirectoryIdentity.FileName) && Disk.Exists(DirectoryIdentity.FileName))
         {
-            // No other node can tell: it is in the life that they know.
+            // No other node can detect this rollback, because the directory has the incarnation that they know.
             byte[] identity = Disk.Peek(DirectoryIdentity.FileName);
             Put(image with { Truth = image.Truth with { IsOlderImage = true, Past = _truth.Past } });
             Disk.Poke(DirectoryIdentity.FileName, 0, identity);
@@ -102,7 +102,9 @@ internal sealed partial class SimulatedNode
         return true;
     }
 
-    /// <summary>Another directory is on the disk. If no node has ever started on it, any node may use it. The process is down.</summary>
+    /// <summary>
+    /// Replaces the data directory on the disk. If no node has ever started on the new directory, any node may use it. The process must be down.
+    /// </summary>
     public void Put(DirectoryImage directory)
     {
         if (IsOwnerless(directory.Truth.Owner, directory.Disk))
@@ -119,12 +121,12 @@ internal sealed partial class SimulatedNode
         _hitPages.UnionWith(directory.HitPages);
         _misplaced = _truth.Owner == Position ? null : directory.Shadow;
 
-        // The log may have been in use in another run of the machine.
+        // The log may have been in use during another boot of the machine.
         _hasLostPower = _mayLackUnsynced = _plan.Disk.Flush is not null;
         _logBytesAtStop = null;
     }
 
-    /// <summary>A directory that was another node's, and in which nothing says so: any node may use it.</summary>
+    /// <summary>Returns whether a directory came from another node but contains nothing that says so. Any node may use such a directory.</summary>
     private bool IsOwnerless(int owner, SimulatedDisk disk) => owner != Position && !disk.Shown().Any(DirectoryIdentity.IsNameOf);
 
     private void BecomeEmpty()
@@ -136,7 +138,7 @@ internal sealed partial class SimulatedNode
         _truth = _truth with { IsRotten = false, Harm = default };
     }
 
-    /// <summary>There is no log, so the next start draws a new identity (Z8).</summary>
+    /// <summary>Treats the directory as new. It has no log, so the next startup generates a new identity (Z8).</summary>
     private void BecomeNew(SimulatedWorld home)
     {
         _left[Identity] = Disk.OperationCount;
@@ -161,11 +163,11 @@ internal sealed partial class SimulatedNode
         return DirectoryIdentity.Begin(disk, new DirectoryOwner(Cluster, Id), WriteAheadLog.IsIn(disk), () => _truth.Identity.Value, nonce);
     }
 
-    /// <summary>Begins a life of the directory, which is the node's own or is refused, untouched (Z8).</summary>
-    /// <exception cref="WrongDirectoryException">It is another node's, as it should be.</exception>
+    /// <summary>Begins a new incarnation of the data directory. A directory that is not the node's own must be rejected and left unchanged (Z8).</summary>
+    /// <exception cref="WrongDirectoryException">The directory belongs to another node, and was correctly rejected.</exception>
     private DirectoryLife BeginOwnLife()
     {
-        // A loss of power may have taken back the first names that its owner had made there: it is no node's then.
+        // A power loss may have undone the first files that the owner created in the directory. The directory then belongs to no node.
         if (IsOwnerless(_truth.Owner, Disk)) BecomeEmpty();
         if (_truth.Owner == Position) return BeginLife(Disk);
         using SimulatedDisk before = Disk.Copy();

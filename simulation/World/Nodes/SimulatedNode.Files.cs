@@ -7,7 +7,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World.Nodes;
 
-/// <summary>How the process uses its files: what it syncs, and what it keeps open.</summary>
+/// <summary>Checks how the process uses its files: what it syncs, and what it keeps open.</summary>
 internal sealed partial class SimulatedNode
 {
     private readonly HashSet<string> _supersededSnapshots = [];
@@ -18,10 +18,10 @@ internal sealed partial class SimulatedNode
 
     private Holdings Holdings => _store!.Holdings;
 
-    /// <summary>The disk has never been damaged or short of space, so the node has no reason to give up what it keeps for a recovery.</summary>
+    /// <summary>Whether the disk has never been corrupted or short of space, so that the node has no reason to discard what it keeps for a recovery.</summary>
     private bool IsDiskAtEase => !IsRotten && !Faults.HasFailedRead && !_hasBeenTight && _plan.Disk.CapacityBytes == long.MaxValue;
 
-    /// <summary>The caller disposes of it, so it is none of the node's holdings.</summary>
+    /// <summary>Captures the state for a backup. The caller disposes of the capture, so it does not count among the node's open resources.</summary>
     public SnapshotCapture CaptureForBackup()
     {
         Holdings own = Holdings;
@@ -47,7 +47,9 @@ internal sealed partial class SimulatedNode
             () => IsWitness || !IsDiskAtEase || Faults.Struck.Any(step => step is DiskFaultStep { Fault: DiskFaultKind.Full }));
     }
 
-    /// <summary>Every deletion follows a request, so a leader that the node knows only between two requests does not matter.</summary>
+    /// <summary>
+    /// Updates the checker on a snapshot request. Every deletion follows a request, so it does not matter if the node knows a leader only between two requests.
+    /// </summary>
     private void OnSnapshotRequest(SnapshotRequest request)
     {
         if (request is SnapshotRequest.Store || Running.Raft is not { IsRecovering: true, Counts: false, Leader.IsNone: true }) Faults.Spares?.KeepsAll = false;
@@ -59,7 +61,7 @@ internal sealed partial class SimulatedNode
         Holdings.OnStep(Disk.OpenFiles, Disk.DeletedAndOpen);
     }
 
-    /// <summary>As an embedded engine does when it stops: its process goes on.</summary>
+    /// <summary>Closes the node's files, as an embedded engine does when it stops while its process keeps running.</summary>
     private void CloseFiles(bool isInOrder)
     {
         if (isInOrder && !Faults.HasRefused) Syncs.OnLogFinished();

@@ -20,40 +20,40 @@ using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.World.Nodes;
 
-/// <summary>The state machine beside the store, and which release of it the node runs.</summary>
+/// <summary>The state machine that runs next to the store, and the release of it that the node runs.</summary>
 internal sealed partial class SimulatedNode
 {
     private const double NewCodeChance = 0.8, HoldChance = 0.1;
 
-    /// <summary>The service of the newest life, and what the application runs beside it before each pass.</summary>
+    /// <summary>The service of the current incarnation, and the host code that the application runs next to it before each pass.</summary>
     private (ServiceCore? Service, SimulatedCaller? Caller, Action? Run) _host;
 
-    /// <summary>The tokens of what the application has submitted, until the node answers.</summary>
+    /// <summary>The tokens of the application's submitted commands that the node has not responded to yet.</summary>
     private readonly HashSet<ulong> _unansweredOfHost = [];
     private ulong _lastOfHost = OfNobody;
 
-    /// <summary>Null while the process is down.</summary>
+    /// <summary>The operations of the embedding application, or null while the process is down.</summary>
     private HostOperations? _operations;
 
-    /// <summary>The node was restarted with <c>handlers.hold</c>. The hold ends with the faults.</summary>
+    /// <summary>Whether the node was restarted with <c>handlers.hold</c>. The hold ends when the faults end.</summary>
     private bool _beganHeld;
 
-    /// <summary>Null: the application's code takes no time in this run.</summary>
+    /// <summary>The clock that times the application's code, or null if that code takes no time in this run.</summary>
     private ApplicationClock? _applicationClock;
 
-    /// <summary>Null: the hosts of this run work for a whole term.</summary>
+    /// <summary>The host's tenure, or null if hosts in this run work for an entire term.</summary>
     private HostTenure? _tenure;
 
     /// <summary>The true time until which a slow state machine blocks the event loop.</summary>
     public TimeSpan BusyUntil { get; private set; }
 
-    /// <summary>Null: the state machine of this run is not durable.</summary>
+    /// <summary>The host of the durable state machine, or null if the state machine in this run is not durable.</summary>
     public DurableHost? Durability { get; }
 
-    /// <summary>This life runs the application's release before.</summary>
+    /// <summary>Whether this incarnation runs the application's previous release.</summary>
     public bool RunsOldCode { get; private set; }
 
-    /// <summary>Null: the process is down, or the run has no own state machine.</summary>
+    /// <summary>The replica of the run's state machine, or null if the process is down or the run has no custom state machine.</summary>
     public Replica? OwnReplica => Node?.Machines?.Set.Find(OwnMachine.Name);
 
     /// <summary>The replicas that are compared with a reference: <see cref="OwnReplica"/>, and that of a second custom state machine.</summary>
@@ -61,7 +61,9 @@ internal sealed partial class SimulatedNode
 
     public bool HasLostMachineFiles => Durability is not null && CheckedReplicas.Any(Durability.HasLostFiles);
 
-    /// <summary>Releases are safe from feature level 0.2 on, so that of an application does not begin earlier.</summary>
+    /// <summary>
+    /// Whether the application's new release may run. Releases are safe only from feature level 0.2, so an application's release does not begin before that.
+    /// </summary>
     public bool MayRunNewCode =>
         Home.Machine?.Own is var own && (own == Meter.Releases || own == Meter.Faults || Home.Checker.CommittedMembership?.Level >= FeatureLevel.Second);
 
@@ -70,7 +72,7 @@ internal sealed partial class SimulatedNode
 
     private bool IsHeld => _beganHeld && !_world.IsSettled;
 
-    /// <summary>The embedding application sends a command to the service, and waits for no answer.</summary>
+    /// <summary>Sends a command from the embedding application to the service, without waiting for a response.</summary>
     public void Call(ServiceCommand.Call call)
     {
         Submit(OwnReplica!, call);
@@ -78,9 +80,9 @@ internal sealed partial class SimulatedNode
     }
 
     /// <summary>Proposes an entry for a service, without a session.</summary>
-    /// <param name="service">Of this node.</param>
+    /// <param name="service">The service's replica on this node.</param>
     /// <param name="command">The entry.</param>
-    /// <param name="sender">The service whose handler sends it; null: no handler does.</param>
+    /// <param name="sender">The service whose event handler sends the command, or null if no handler does.</param>
     /// <returns>A token for <see cref="IsUnderWay"/>.</returns>
     public ulong Submit(Replica service, ServiceCommand command, string? sender = null)
     {
@@ -100,7 +102,9 @@ internal sealed partial class SimulatedNode
         OnInput();
     }
 
-    /// <summary>The end of the log does not tell this, because a command may wait in line before it is proposed.</summary>
+    /// <summary>
+    /// Returns whether a submitted command has no response yet. The end of the log does not show this, because a command may be queued before it is proposed.
+    /// </summary>
     public bool IsUnderWay(ulong token) => _unansweredOfHost.Contains(token);
 
     private void BeginApplication()
@@ -110,9 +114,14 @@ internal sealed partial class SimulatedNode
         (_host, BusyUntil) = (default, TimeSpan.Zero);
     }
 
-    /// <summary>Each start may be an update or a rollback, until faults end.</summary>
+    /// <summary>
+    /// Creates the node's state machines around its store. Until the faults end, each startup may be an upgrade or a rollback of the application.
+    /// </summary>
     /// <param name="store">The node's store.</param>
-    /// <param name="durability">Null: the state machine gets no files, because it is not durable or the start is only a trial on a copy of the disk.</param>
+    /// <param name="durability">
+    /// The host of the durable files, or null if the state machine gets no files because it is not durable or the startup is only a trial on a copy of the
+    /// disk.
+    /// </param>
     private IStateMachine MachineOver(OnceOnlyStore store, DurableHost? durability = null)
     {
         if (Home.Machine is not { } books) return store;
@@ -170,7 +179,7 @@ internal sealed partial class SimulatedNode
         Running.SubmitCommand(OfNobody, EntryKind.Command, CommandBuffer.Copy(order.ToBytes()).Fill(0, 0, 0), Now);
     }
 
-    /// <summary>Judges the entries that time alone has made this leader propose in a pass.</summary>
+    /// <summary>Checks the entries that this leader proposed in a pass only because time has passed.</summary>
     /// <param name="logged">The end of the log before the pass.</param>
     private void NoticeDeadlines(long logged)
     {
@@ -194,7 +203,7 @@ internal sealed partial class SimulatedNode
         _world.OnMoment(this, Moment.Timer);
     }
 
-    /// <summary>Null: the entry is not for that service.</summary>
+    /// <summary>Returns the service command in an entry, or null if the entry is not for that service.</summary>
     private static ServiceCommand? CommandIn(in Entry entry, Replica service) =>
         entry.Kind == EntryKind.Command && SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)
         && ServiceCommand.TryFind(envelope.Command, out ReadOnlySpan<byte> named) && named.StartsWith(service.Prefix)

@@ -11,20 +11,20 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.World.Nodes;
 
 /// <summary>
-/// Parts of a directory that go missing while no process has it. Of the log only what lies before the reach that the copy of term and vote names: beyond that
-/// nothing promises to miss it, for a torn write looks the same (D10).
+/// Removes parts of a data directory while no process is using it. In the log, only data before the durable end that the vote copy records is removed. There is
+/// no guarantee that a loss beyond that point is detected, because a torn write looks the same (D10).
 /// </summary>
 internal sealed partial class SimulatedNode
 {
-    /// <summary>What becomes garbage that imitates one flipped bit, and the bit, lie in a payload of at least so many bytes.</summary>
+    /// <summary>The minimum payload size that can contain both the garbage that imitates a flipped bit and that bit.</summary>
     private const int ImitatedBytesMin = 16;
 
     private (string File, byte[] Bytes)? _pageAway;
 
-    /// <summary>The operator has a page that belongs in this directory.</summary>
+    /// <summary>Whether the operator has a page that was moved out of this directory.</summary>
     public bool HasPageAway => _pageAway is not null;
 
-    /// <summary>Moves one of the pages that a checkpoint names out of the directory. The process is down.</summary>
+    /// <summary>Moves one of the pages that a checkpoint refers to out of the directory. The process must be down.</summary>
     public void MovePageAway(long which)
     {
         string[] named = [.. new NamedPages(Disk).All.Select(PageName.Of).Intersect(Disk.Shown())];
@@ -34,7 +34,7 @@ internal sealed partial class SimulatedNode
         LoseEnd(page, 0, 0);
     }
 
-    /// <summary>Copies that page back, over whatever has its name now. The process is down.</summary>
+    /// <summary>Copies the moved page back, overwriting any file that now has its name. The process must be down.</summary>
     public void PutPageBack()
     {
         if (_pageAway is not var (page, bytes)) return;
@@ -50,7 +50,7 @@ internal sealed partial class SimulatedNode
         Disk.Faults = Faults;
     }
 
-    /// <summary>Loses a part of the directory; nothing, where there is none, or nothing would miss it.</summary>
+    /// <summary>Removes or corrupts a part of the directory. Does nothing if there is no such part, or if its loss could not be detected.</summary>
     public void LosePart(DirectoryPart part, int bytes)
     {
         SimulatedDisk copy = Disk.Copy();
@@ -77,7 +77,7 @@ internal sealed partial class SimulatedNode
             case DirectoryPart.LastRecords:
                 foreach (Found record in Records(copy, durable).TakeLast(Math.Max(1, bytes))) Garble(record, ref random);
                 break;
-            // What follows it is its witness.
+            // Skip the last record, because a later record must show that the chosen one was synced.
             case DirectoryPart.LongRecord when Records(copy, reach).SkipLast(1).Where(IsLong).ToList() is { Count: > 0 } found:
                 Imitate(found[bytes % found.Count], ref random);
                 break;
@@ -87,23 +87,26 @@ internal sealed partial class SimulatedNode
     }
 
     /// <summary>
-    /// The copy of term and vote is all that is left of the log. Without it the directory is a new one, whatever else is in it. A node that does not start any
-    /// more is not counted.
+    /// Whether the copy of the term and vote is all that is left of the log. Without that copy, the directory counts as new, whatever else it contains. This is
+    /// false for a node that no longer starts.
     /// </summary>
     public bool IsCopyAllOfLog => !IsBroken && _truth.Owner == Position && WriteAheadLog.IsIn(Disk) && !Disk.Shown().Any(IsSegment);
 
-    /// <summary>The last file of the log has been lost.</summary>
+    /// <summary>Records that the last file of the log has been lost.</summary>
     public void OnLogLost()
     {
         Home.Checker.OnWiped(Position);
 
-        // A snapshot still says which history it belongs to.
+        // A snapshot still identifies the lineage that it belongs to.
         BecomeNew(Newest(".snap") is null ? _world : Home);
     }
 
     private static bool IsSegment(string name) => SegmentName.TryParse(name, out _) || SegmentName.TryParseAgain(name, out _);
 
-    /// <summary>What the copy names that is on the device: a loss of power before the next start takes back what was not synced.</summary>
+    /// <summary>
+    /// Returns the durable end of the log according to the vote copy that is on the device. A power loss before the next startup would undo anything that was
+    /// not synced.
+    /// </summary>
     private LogAddress DurableReach()
     {
         SimulatedDisk synced = Disk.Copy();
@@ -124,7 +127,7 @@ internal sealed partial class SimulatedNode
 
     private string[] Segments() => [.. Disk.Shown().Where(name => SegmentName.TryParse(name, out _))];
 
-    /// <summary>How far the segments are used, one between two names included; behind that are zeros.</summary>
+    /// <summary>Returns the number of used bytes in all segments, including one that is being renamed. Trailing zeros do not count.</summary>
     private long CountLogBytes()
     {
         long count = 0;
@@ -138,7 +141,7 @@ internal sealed partial class SimulatedNode
 
     private string? Newest(string suffix) => Disk.Shown().LastOrDefault(name => name.EndsWith(suffix, StringComparison.Ordinal));
 
-    /// <summary>So many bytes before where its content ends, and all that follows; 0: the whole file.</summary>
+    /// <summary>Truncates a file the given number of bytes before the end of its content, or removes the whole file if that number is 0.</summary>
     private void LoseEnd(string file, int bytes, long end)
     {
         if (!Disk.Shown().Contains(file, StringComparer.Ordinal)) return;
@@ -153,7 +156,7 @@ internal sealed partial class SimulatedNode
     private static bool HasLogToInspect(SimulatedDisk disk) =>
         disk.Shown().Any(name => SegmentName.TryParse(name, out _)) && !disk.Shown().Any(name => SegmentName.TryParseAgain(name, out _));
 
-    /// <summary>Records that are known to be durable, in order.</summary>
+    /// <summary>Returns the records that are known to be durable, in order.</summary>
     private static List<Found> Records(SimulatedDisk disk, LogAddress reach)
     {
         var found = new List<Found>();
@@ -180,7 +183,7 @@ internal sealed partial class SimulatedNode
         }
     }
 
-    /// <summary>Garbage in a payload that the checksum takes for one flipped bit at its end.</summary>
+    /// <summary>Writes garbage into a payload such that the checksum mistakes it for one flipped bit at the payload's end.</summary>
     private void Imitate(Found record, ref DeterministicRandom random)
     {
         const int Checksum = sizeof(uint);
@@ -189,7 +192,7 @@ internal sealed partial class SimulatedNode
         int count = 5 + (int)random.Next(record.Length - RecordHeader.Bytes - 12);
         ImitatedFlip.Apply(damaged, RecordHeader.Bytes - Checksum, count, 8 * (sound.Length - 1), ref random);
 
-        // Twice in one record it cancels out: that forges a checksum, which no reader can notice (LongRecordTests).
+        // Applied twice to one record, the imitation cancels out. That forges a valid checksum, which no reader can detect (LongRecordTests).
         byte[] whole = [.. Disk.Peek(record.File).AsSpan((int)record.Offset, Checksum), .. damaged];
         bool isForged = SegmentName.TryParse(record.File, out long sequence)
             && RecordHeader.ChecksumOf(whole, LogAddress.At(sequence, record.Offset)) == BitConverter.ToUInt32(whole);

@@ -13,12 +13,12 @@ using DEngine.Simulation.Workload;
 namespace DEngine.Simulation.World.Nodes;
 
 /// <summary>
-/// What happens around and inside a pass. What has arrived was stepped when it arrived; the pass itself is the one of production. At each of its steps others
-/// may go on, and callers' threads read.
+/// What happens around and inside a pass. Inputs are processed when they arrive, and the pass itself is the production code. At each point in the pass, other
+/// nodes may continue and callers' threads may read.
 /// </summary>
 internal sealed partial class SimulatedNode : IPassPort
 {
-    /// <summary>One in so many jobs of checks comes back after the loop has stopped waiting for it.</summary>
+    /// <summary>One in this many check jobs finishes only after the event loop has stopped waiting for it.</summary>
     private const int LateCheckSpacing = 64;
 
     private readonly Dictionary<long, CheckJob> _checks = [];
@@ -30,20 +30,22 @@ internal sealed partial class SimulatedNode : IPassPort
     private int _reached;
     private int _readsToAsk;
 
-    /// <summary>When the last pass began that found the lease valid; on true time.</summary>
+    /// <summary>The true time at which the last pass that found the lease valid began.</summary>
     private TimeSpan _leasedAt;
 
-    /// <summary>The loop is held up in the middle of a pass, and takes no input.</summary>
+    /// <summary>Whether the event loop is in the middle of a pass, during which it accepts no input.</summary>
     public bool IsInPass => _isInPass;
 
-    /// <summary>A thread reads: at once, or when a pass comes to where it is to.</summary>
+    /// <summary>Performs a thread's read, either immediately or when a pass reaches the requested point.</summary>
     public void ReadOnThread(ThreadReadStep read)
     {
         if (read.Point == PassPoint.Rest) _world.ReadOnThread(this, read);
         else _threadRead = read;
     }
 
-    /// <summary>Whether the gate admits a thread's read. It must give what the store shows; that is judged by the caller.</summary>
+    /// <summary>
+    /// Returns whether the read gate admits a thread's read. The gate must return the record that the store has. The caller checks the store's value itself.
+    /// </summary>
     public bool ReadThroughGate(ThreadReadStep read)
     {
         byte[] key = Encoding.UTF8.GetBytes(read.Key);
@@ -55,7 +57,7 @@ internal sealed partial class SimulatedNode : IPassPort
         return given?.Digest() == shown?.Digest() ? true : throw new ViolationException($"READ the gate of {Id} gives another record for {read.Key} than its store has");
     }
 
-    /// <summary>Whether a caller's thread can read a key's value. If it can, that is the one which the checkers see.</summary>
+    /// <summary>Returns whether a caller's thread can read a key's value. If it can, the value must be the one that the checkers see.</summary>
     private bool ReadsFromPages(byte[] key)
     {
         if (Running.IsStoreReleased) return ServesWhileReleased(key) ? throw new ViolationException($"READ {Id} serves a read from a released store") : false;
@@ -79,7 +81,7 @@ internal sealed partial class SimulatedNode : IPassPort
         }
     }
 
-    /// <summary>A read in each of so many passes.</summary>
+    /// <summary>Requests a linearizable read in each of the given number of passes.</summary>
     public void AskForReads(int passes)
     {
         _readsToAsk = passes;
@@ -160,7 +162,7 @@ internal sealed partial class SimulatedNode : IPassPort
     {
     }
 
-    /// <summary>Something has come in: a pass follows.</summary>
+    /// <summary>Schedules a pass after an input has arrived.</summary>
     private void OnInput()
     {
         _conduct!.OnInput(Now);
@@ -169,7 +171,7 @@ internal sealed partial class SimulatedNode : IPassPort
         SchedulePump();
     }
 
-    /// <summary>Jobs take different times, so they overtake each other.</summary>
+    /// <summary>Schedules a check job. Jobs take different amounts of time, so that they overtake each other.</summary>
     private void SubmitCheck(CheckJob job)
     {
         _checks[++_checkCount] = job;
@@ -189,16 +191,16 @@ internal sealed partial class SimulatedNode : IPassPort
         if (_plan.Views.RetainedBytesMax > 0) Running.ViewBudget?.BytesMax = _plan.Views.RetainedBytesMax;
     }
 
-    /// <summary>The pass has come to a point: what waits for it happens.</summary>
+    /// <summary>Runs the thread read that is waiting for this point in the pass, if there is one.</summary>
     private void Reach(PassPoint point)
     {
         if (!_isInPass || _threadRead is not { } read || read.Point != point || ++_reached < read.Count) return;
         _threadRead = null;
 
-        // It would hold the loop up, and nothing goes wrong any more.
+        // The read would stall the event loop, and the faults have ended.
         if (_world.IsSettled) return;
 
-        // Other threads of the node go on meanwhile.
+        // The node's other threads keep running during the stall.
         Pages?.IsOnLoop = false;
         _world.ReadOnThread(this, read);
         Pages?.IsOnLoop = _isInPass;

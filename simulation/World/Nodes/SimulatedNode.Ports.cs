@@ -34,22 +34,24 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World.Nodes;
 
-/// <summary>What reaches the node, and what it does to the world.</summary>
+/// <summary>The node's inputs from the world, and its outputs to the world.</summary>
 internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetwork, IReplySink, INodeObserver
 {
-    /// <summary>Records of a scan that leave with the answer; the others follow from the same state.</summary>
+    /// <summary>The number of a scan's records that are sent with the response. The rest are read later from the same state.</summary>
     private const int FirstPageMax = 3;
 
     private static readonly ReadRule Reads = new(ReadConsistency.Linearizable, AllowsOverride: true);
 
-    /// <summary>The lives of peers that it has heard in this life of its own. The first frame stands for the greeting.</summary>
+    /// <summary>
+    /// The peer incarnations from which the node has received a frame in its current incarnation. The first frame stands in for the handshake.
+    /// </summary>
     private readonly HashSet<(int From, Incarnation Life)> _greeted = [];
 
     private SimulatedFrame? _hears;
     private TimeSpan? _saidWitnessIsAheadAt;
     private bool _isMajorityLost;
 
-    /// <summary>What a host would know of the running node.</summary>
+    /// <summary>The health of the running node, as a host would see it.</summary>
     public NodeHealth Health => new()
     {
         IsInDoubt = Running.DoubtIndex > 0,
@@ -64,7 +66,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     public bool SaysWitnessIsAhead => _world.Queue.Now - _saidWitnessIsAheadAt < _plan.Node.Raft.ElectionTimeoutMax * 20;
 
-    /// <summary>In frames with entries or parts of snapshots, over all its lives.</summary>
+    /// <summary>The total size of the received frames with entries or snapshot chunks, over all the node's incarnations.</summary>
     public long BulkBytesReceived { get; private set; }
 
     public int SnapshotsReceived { get; private set; }
@@ -72,7 +74,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     /// <summary>The value of <see cref="Life"/> when the node last saved a snapshot of its own.</summary>
     public int LifeOfLastSave { get; private set; }
 
-    /// <summary>Reads that it may serve, of those that no client waits for.</summary>
+    /// <summary>The number of reads that the node was cleared to serve, among those that no client waits for.</summary>
     public int OwnReadsServed { get; private set; }
 
     public void OnFrame(int from, SimulatedFrame sent)
@@ -101,14 +103,14 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _world.Directories.OnTaken(Position, Running, before.Term, from, (MessageKind)sent.Bytes[FrameFormat.HeaderBytes], reason);
         _administration.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes);
 
-        // Like a forged frame, one that is refused for a program's age obliges the node to nothing.
+        // Like a forged frame, a frame that is rejected because of an outdated release does not require the node to do anything.
         bool isOutdated = Running.Raft.Effects.Events.FindIndex(told, happened => happened is OutdatedProgram) >= 0;
         _conduct.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, sent.IsForged || isOutdated);
         if (FrameFormat.KindOf(sent.Bytes) == MessageKind.Heartbeat && _conduct.WasFrameValid) Home.Times.OnHeartbeat(this, Heard.Read<Heartbeat>(sent.Bytes));
         OnInput();
     }
 
-    /// <summary>A frame with a bit turned over: the parser must find out. In production the connection ends there.</summary>
+    /// <summary>Checks that the parser detects a frame with a flipped bit. In production, the connection would be closed at this point.</summary>
     public void OnDamagedFrame(int from, SimulatedFrame sent)
     {
         FrameResult frame = FrameParser.Parse(sent.Bytes, FrameFormat.PeerFrameBytesMax);
@@ -130,7 +132,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         switch (request.Kind)
         {
             case RequestKind.Command or RequestKind.Repetition:
-                // As its connection does for a client that has logged in, once the node knows that logins are required.
+                // Mark the caller as a connection does for an authenticated client, once the node knows that authentication is required.
                 ReadOnlyMemory<byte> payload = request.EntryKind == EntryKind.RegisterSession && Running.Access.Published.IsEnabled ? CallerMark.Trusted.ToArray() : request.Payload;
                 _conduct.Deadlines.OnWrite((ulong)number, payload.Length, Now);
                 Running.SubmitCommand((ulong)number, request.EntryKind, payload, Now);
@@ -167,7 +169,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         OnInput();
     }
 
-    /// <summary>An operator asks for the newest feature level; false: nothing is proposed.</summary>
+    /// <summary>Requests the newest feature level, as an operator would. Returns false if nothing is proposed.</summary>
     public bool Upgrade()
     {
         bool isProposed = _administration!.Changes.Upgrade(Now);
@@ -186,7 +188,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         return pending;
     }
 
-    /// <summary>The loop takes the next step of a replacement.</summary>
+    /// <summary>Takes the next step of a replacement on the event loop.</summary>
     public ReplacementStep Advance(Replacement replacement)
     {
         ReplacementStep step = Running.Advance(replacement, Now);
@@ -194,7 +196,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         return step;
     }
 
-    /// <summary>An operator orders it to go on with what there is, and gives up the logs of these nodes; false: it refuses.</summary>
+    /// <summary>
+    /// Tells the node to continue with the remaining data, and to give up the logs of the given nodes. Returns false if the node rejects the request.
+    /// </summary>
     public bool AcceptLoss(NodeId[] givenUp)
     {
         LossAnswer answer = Running.AcceptLoss(Now, givenUp);
@@ -215,7 +219,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         OnInput();
     }
 
-    /// <summary>The time has come that the node had asked for; it may have put it off since, or have asked for an earlier one instead.</summary>
+    /// <summary>Handles a wake-up that the node requested. The node may since have postponed it, or replaced it with an earlier one.</summary>
     public void OnWake()
     {
         if (_world.Queue.Now < _wakeAt) return;
@@ -262,7 +266,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (saved.Snapshot.Last.Index > Running.Raft.DurableIndex) _world.OnMoment(this, Moment.Outrun);
     }
 
-    /// <summary>A page with live values has left the state, so a save has moved them.</summary>
+    /// <summary>Records a page cleaning. A page with live values has left the state, so a save has moved those values.</summary>
     private void OnCleaning()
     {
         _world.Contents.Add(Quantity.Cleanings);
@@ -283,7 +287,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         Running.OnSnapshot(result, Now);
         if (_snapshots.IsIdle && Running.Raft.Effects.Snapshots.Count == 0) Holdings.OnIdle();
 
-        // What it does not take over it has not promised anything about.
+        // The node has promised nothing about a snapshot that it does not install.
         if (result is SnapshotResult.Received received && Running.Raft.Snapshot == (received.Restore.KeptAs.IsNone ? received.Snapshot : received.Restore.KeptAs))
             Home.Checker.OnSnapshot(Position, Id, received.Snapshot, isOwn: false);
         if (result is SnapshotResult.Received { Restore.KeptAs.IsNone: false }) _world.Contents.Add(Quantity.StatesKeptAsPages);
@@ -297,7 +301,10 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         OnInput();
     }
 
-    /// <summary>As in production, a backup that a state machine has spoilt is followed by a snapshot, which halts that state machine.</summary>
+    /// <summary>
+    /// Delivers the result of an archive job. As in production, a backup that failed because of a state machine is followed by a snapshot, which halts that
+    /// state machine.
+    /// </summary>
     public void OnArchiveAnswer(ArchiveTask task)
     {
         _conduct!.Begin(Now);
@@ -328,7 +335,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (IsRotten) RottenSnapshots.JudgeFind(Id, before, Disk.Shown());
     }
 
-    /// <summary>What the node's store holds under a key now; null: nothing.</summary>
+    /// <summary>Returns the current value of a key in the node's store, or null if the key is absent.</summary>
     public string? ValueOf(string key) =>
         View().TryGet(Encoding.UTF8.GetBytes(key), out KeyValueRecord? record) ? Encoding.UTF8.GetString(record.Value.Span) : null;
 
@@ -371,7 +378,10 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     string? INetwork.ConnectedAt(NodeId peer) => _world.Addresses.Reaches(Position, (int)peer.Value - 1) ? _world.Addresses.Of((int)peer.Value - 1) : null;
 
-    /// <summary>Without addresses a node goes down as a machine does: no connection ends.</summary>
+    /// <summary>
+    /// Returns whether the node is connected to a peer. In a run without addresses, a node goes down like a machine that loses power, so no connection ever
+    /// ends.
+    /// </summary>
     bool INetwork.IsConnected(NodeId peer) =>
         !_plan.HasAddresses || (_world.Addresses.Reaches(Position, (int)peer.Value - 1) && _world.Nodes[(int)peer.Value - 1].Node is not null);
 
@@ -403,7 +413,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         CountEffect();
         _unansweredOfHost.Remove(token);
 
-        // A lone node refuses a write that needs a value which it has just failed to read.
+        // A single node rejects a write that needs a value which it has just failed to read.
         bool mayRefuse = status == CommandStatus.NoLeader && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Damage is not null);
         _conduct!.Requests.OnAnswered(token, isFailed: !mayRefuse && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
         bool areKeysFull = OwnReplica?.Code?.Service is { } service && service.Applied.Keys.Bytes > service.KeyBounds.BytesMax;
@@ -440,7 +450,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (token == OfNobody) return;
         if (status == ReadStatus.Ready) DivergenceChecker.OnServed(this, Running);
 
-        // A read of a wrong state that is not known to be wrong yet says nothing against the other nodes.
+        // A read from a diverged state that has not been detected yet is not evidence against the other nodes.
         if (status != ReadStatus.Ready) _world.Answer(this, (long)token, new Answer { ReadStatus = status });
         else if (HasGoneWrong || !ReadsFromPages(Encoding.UTF8.GetBytes(_world.RequestOf((long)token).Key))) _world.LoseAnswer((long)token);
         else AnswerRead((long)token, appliedIndex);
@@ -451,20 +461,21 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         Request request = _world.RequestOf(number);
         if (request.Consistency != ReadConsistency.Eventual) _world.Directories.OnServed(this);
 
-        // A lease that was last valid before the read came does not cover it. One may begin within a pass, where a transfer is given up.
+        // A lease that was last valid before the read arrived does not cover the read. A lease may begin within a pass, when a leadership transfer is
+        // abandoned.
         if (Running.Raft.HoldsLeaseAt(Now)) _leasedAt = _world.Queue.Now;
         if (request.Consistency == ReadConsistency.Linearizable || (request.Consistency == ReadConsistency.Lease && _leasedAt < _world.AskedAt(number)))
             Home.Rounds.OnAnswered(Position, Running, _world.AskedAt(number));
         Answer shown = Show(request, appliedIndex);
 
-        // Eventually another history's is what a client gets there: nothing to judge this one's by.
+        // An eventual read on this node returns the data of another cluster, which cannot be checked against this one.
         if (IsEstranged) _world.LoseAnswer(number);
         else _world.Answer(this, number, shown);
     }
 
     void INodeObserver.OnEvent(NodeEvent happened)
     {
-        // A start applies the committed entries before the checkers of its conduct exist, and may fail to read a value for one.
+        // A startup applies the committed entries before the conduct checkers exist, and may fail to read a value for one of them.
         if (_conduct is null && happened is PageUnreadable) return;
         _conduct!.OnEvent(happened);
         _administration!.OnEvent(happened);
@@ -517,7 +528,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 _world.OnRefused(this, refused);
                 break;
             case StateDiffers { Other: var other } when !_world.IsLiar(other):
-                // A node that has been lied to may doubt itself, until it has asked the others.
+                // A node that received a forged digest may suspect its own state until it has asked the other nodes.
                 _world.Divergence.OnDoubt(this);
                 break;
             case UndecodableFrame { From: var from, Reason: var reason }:
@@ -527,12 +538,12 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         }
     }
 
-    /// <summary>What a reader is shown now: the newest published state.</summary>
+    /// <summary>Builds the response to a read from the newest published state.</summary>
     private Answer Show(Request request, long appliedIndex)
     {
         KeyValueView view = View();
 
-        // What this very pass has committed must be known before it is judged.
+        // The checker must learn what this pass has committed before the read is checked.
         Home.Checker.Check(Position, Running);
         Home.Reads.OnShown(Branch, Running, Position, appliedIndex, view);
         if (request.Kind == RequestKind.Scan)
@@ -557,7 +568,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _ => null,
     };
 
-    /// <summary>A node that has something to do, and waits for no other, must not sleep: only chance would wake it.</summary>
+    /// <summary>Checks that a node does not sleep while it has work that depends on no other node. Only chance would wake it.</summary>
     private void CheckWakefulness()
     {
         if (_pumpScheduled) return;

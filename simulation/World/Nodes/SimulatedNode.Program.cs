@@ -4,19 +4,19 @@ using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.World.Nodes;
 
-/// <summary>Which program the node runs.</summary>
+/// <summary>The release that the node runs.</summary>
 internal sealed partial class SimulatedNode
 {
-    /// <summary>What the next start runs.</summary>
+    /// <summary>The release that the next startup runs.</summary>
     public NodeProgram Installed { get; set; }
 
-    /// <summary>What this life runs; while the process is down, what the last one ran.</summary>
+    /// <summary>The release that this incarnation runs or, while the process is down, that the last one ran.</summary>
     public NodeProgram Program { get; private set; }
 
-    /// <summary>The last start has refused the data directory as too new. The node stays down until another program is installed.</summary>
+    /// <summary>Whether the last startup rejected the data directory as too new. The node stays down until another release is installed.</summary>
     public bool NeedsNewerProgram { get; set; }
 
-    /// <summary>Every life of the node reads this list, so clearing it ends the preference without a restart.</summary>
+    /// <summary>The node's preferred leaders. Every incarnation reads this same list, so clearing it ends the preference without a restart.</summary>
     public List<NodeId> PreferredLeaders => field ??= [.. _plan.Preference.ListOf(Position, _plan.NodeCount)];
 
     private NodeOptions OptionsOfProgram(uint starts)

@@ -5,13 +5,13 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World.Nodes;
 
-/// <summary>What mostly scenarios do to a node, and the counts by which they tell that a line has had an effect.</summary>
+/// <summary>The actions that mostly scenarios perform on a node, and the counters that show that a line has had an effect.</summary>
 internal sealed partial class SimulatedNode
 {
-    /// <summary>Grows whenever a file is damaged or lost.</summary>
+    /// <summary>A counter that increases whenever a file is corrupted or lost.</summary>
     public long DamageCount { get; private set; }
 
-    /// <summary>How often something has had to wait for the end of a pause.</summary>
+    /// <summary>How often an event has had to wait for the end of a pause.</summary>
     public long EventsPaused { get; set; }
 
     /// <summary>How often a job has had to wait for a disk that hangs.</summary>
@@ -21,13 +21,13 @@ internal sealed partial class SimulatedNode
 
     public bool IsSlow => _world.Queue.Now < _slowUntil;
 
-    /// <summary>The lives of the process that ended between two effects of a pass.</summary>
+    /// <summary>The incarnations of the process that crashed between two effects of a pass.</summary>
     public HashSet<int> LivesEndedInPass { get; } = [];
 
-    /// <summary>The reads of threads whose point in a pass was reached.</summary>
+    /// <summary>The thread reads whose point in a pass was reached.</summary>
     public HashSet<ThreadReadStep> ReachedReads { get; } = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>Whether a job waits for a part of the disk that hangs without a time limit.</summary>
+    /// <summary>Returns whether a job is waiting for a part of the disk that hangs indefinitely.</summary>
     public bool HasWaitingJob(DiskPart part) => FindWaitingJob(part) >= 0;
 
     public SimulationEvent? TakeWaitingJob(DiskPart part)
@@ -39,7 +39,7 @@ internal sealed partial class SimulatedNode
         return job;
     }
 
-    /// <summary>Damages what the step names, if the disk has it.</summary>
+    /// <summary>Corrupts the record or file that the step names, if it exists on the disk.</summary>
     public void DamageNamed(NamedDamageStep step)
     {
         string file = step.IsIdentity ? DirectoryIdentity.FileName : HardStateFile.Name;
@@ -56,7 +56,7 @@ internal sealed partial class SimulatedNode
 
     private Found? FindWhole(string file) => Disk.Shown().Contains(file, StringComparer.Ordinal) ? new Found(file, 0, Disk.Peek(file).Length) : null;
 
-    /// <summary>The newest record with this index: older ones were replaced by it.</summary>
+    /// <summary>Returns the newest record with this index, which has replaced any older ones.</summary>
     private Found? FindRecordOf(long index)
     {
         if (!HasLogToInspect(Disk)) return null;

@@ -8,7 +8,9 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.World.Nodes;
 
-/// <summary>A stop in order, as the owner of the process asks for it: the same sequence as in production, and the same end of the log's work.</summary>
+/// <summary>
+/// A graceful shutdown at the request of the process's owner. It uses the same sequence as production, and ends the log's work in the same way.
+/// </summary>
 internal sealed partial class SimulatedNode : IStopView
 {
     private StopSequence? _stop;
@@ -19,15 +21,13 @@ internal sealed partial class SimulatedNode : IStopView
     private bool _ledAtStop;
     private long? _logBytesAtStop;
 
-    /// <summary>It is stopping: it takes no new requests.</summary>
+    /// <summary>Whether the node is shutting down, and accepts no new requests.</summary>
     public bool IsStopping => _stop is not null;
 
-    /// <summary>Its loop has ended; only its disk is still at work.</summary>
+    /// <summary>Whether the node's event loop has ended, so that only its disk is still working.</summary>
     public bool HasLeftLoop { get; private set; }
 
-    /// <summary>
-    /// The process has stopped in order, and nothing has been written to the log since. A start that failed may have written to it.
-    /// </summary>
+    /// <summary>Whether the process has shut down gracefully, and nothing has been written to the log since. A failed startup may have written to it.</summary>
     private bool IsAsStopped => _logBytesAtStop is { } bytes && CountLogBytes() <= bytes;
 
     bool IStopView.IsIdle => !_world.HasUnanswered(Position, Life);
@@ -37,7 +37,7 @@ internal sealed partial class SimulatedNode : IStopView
     private StopLimits StopLimits =>
         new(_plan.Node.Raft.ElectionTimeoutMin / 2, _plan.Node.Raft.ElectionTimeoutMin, _plan.Node.Raft.ElectionTimeoutMin * 5);
 
-    /// <summary>The process is to stop, and to start again a while after that.</summary>
+    /// <summary>Begins a graceful shutdown. The process restarts the given time after it has stopped.</summary>
     public void BeginStop(TimeSpan down)
     {
         if (IsStopping) return;
@@ -51,14 +51,16 @@ internal sealed partial class SimulatedNode : IStopView
         ScheduleStopPoll();
     }
 
-    /// <summary>Whether what happens is for this life of its process: of one whose loop has ended only the disks are at work.</summary>
+    /// <summary>
+    /// Returns whether an event is for the current incarnation of the process. After the event loop has ended, only disk events are accepted.
+    /// </summary>
     public bool TakesIn(in SimulationEvent happened)
     {
         if (Node is null || (happened.Life >= 0 && happened.Life != Life)) return false;
         return !HasLeftLoop || happened.Kind is EventKind.DiskDone or EventKind.SnapshotStep;
     }
 
-    /// <summary>Something that is due has to wait: the process stands still, or its disk hangs. A stop may take longer then.</summary>
+    /// <summary>Records that a scheduled event has to wait because the process is paused or its disk hangs. A shutdown may then take longer.</summary>
     public void OnHeldUp() => _isStopHeldUp = true;
 
     public void OnStopPoll()
@@ -76,8 +78,8 @@ internal sealed partial class SimulatedNode : IStopView
         _worker.BeginStop();
     }
 
-    /// <summary>Its log's work is over: the process ends.</summary>
-    /// <returns>How long it stays down.</returns>
+    /// <summary>Ends the process after its log's work has finished.</summary>
+    /// <returns>How long the process stays down.</returns>
     public TimeSpan EndInOrder()
     {
         StopLimits limits = StopLimits;
@@ -95,7 +97,7 @@ internal sealed partial class SimulatedNode : IStopView
         return _stopDown;
     }
 
-    /// <summary>What a node finds that has stopped in order: nothing torn.</summary>
+    /// <summary>Checks that a node that shut down gracefully finds no torn writes at startup.</summary>
     private void JudgeStart(NodeRecovery recovery, bool wasAsStopped)
     {
         if (wasAsStopped && !IsRotten && recovery.Storage.TornBytes > 0)

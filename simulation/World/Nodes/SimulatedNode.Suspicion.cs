@@ -4,7 +4,7 @@ namespace DEngine.Simulation.World.Nodes;
 
 internal sealed partial class SimulatedNode
 {
-    /// <summary>The connection from a peer ends, whether that peer runs or not.</summary>
+    /// <summary>Ends the connection from a peer, whether or not that peer is running.</summary>
     public void Suspect(NodeId peer)
     {
         _conduct!.Begin(Now);

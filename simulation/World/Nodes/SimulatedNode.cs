@@ -33,12 +33,12 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.World.Nodes;
 
 /// <summary>
-/// One node: the real <see cref="Core.Nodes.Node"/> over the real write-ahead log, with a simulated clock, disk and loop around it. Its ports lead into the
-/// world; its process can end at any of them.
+/// One simulated node: the real <see cref="Core.Nodes.Node"/> on the real write-ahead log, with a simulated clock, disk and event loop. Its ports connect to
+/// the world, and its process can crash at any of them.
 /// </summary>
 internal sealed partial class SimulatedNode
 {
-    /// <summary>From an input to the end of the pass: other inputs of that time join it, as in a busy loop.</summary>
+    /// <summary>The time from an input to the end of the pass. Other inputs that arrive in this time join the same pass, as in a busy event loop.</summary>
     private static readonly TimeSpan PassTime = TimeSpan.FromMicroseconds(20);
 
     /// <summary>The token of commands that no client waits for.</summary>
@@ -106,57 +106,57 @@ internal sealed partial class SimulatedNode
 
     public SimulatedSnapshotWorker SnapshotWorker => _snapshots;
 
-    /// <summary>Null: the store of this life, or of the last, has no pages.</summary>
+    /// <summary>The paged store of the current or last incarnation, or null if that store has no pages.</summary>
     public SimulatedPages? Pages { get; private set; }
 
     private PageOptions PageOptions => _plan.Pages.ToOptions(_plan.Disk, _plan.TreeFill);
 
     public TurningPoints Turns { get; } = new();
 
-    /// <summary>When it was last elected, on true time.</summary>
+    /// <summary>The true time at which the node was last elected.</summary>
     public TimeSpan ElectedAt { get; set; }
 
     /// <summary>The term of the last reported role change. The events that follow belong to it, even if the node has left it in the same pass.</summary>
     private long ReportedTerm { get; set; }
 
-    /// <summary>How often it has refused what no correct node says.</summary>
+    /// <summary>How many forged messages the node has rejected.</summary>
     public int Refused { get; set; }
 
-    /// <summary>When all of the disk is at work again.</summary>
+    /// <summary>The time at which no part of the disk hangs anymore.</summary>
     public TimeSpan DiskHangsUntil => _worker.HangsUntil > _snapshots.HangsUntil ? _worker.HangsUntil : _snapshots.HangsUntil;
 
-    /// <summary>A leader is sending it a snapshot of what it does not have yet.</summary>
+    /// <summary>Whether a leader is sending the node a snapshot beyond its commit index.</summary>
     public bool IsReceiving => Node is { } running && _snapshots.Incoming.Last.Index > running.Raft.CommitIndex;
 
-    /// <summary>A snapshot is durable, and its disk has not dropped yet what that covers of the log.</summary>
+    /// <summary>Whether a snapshot is durable, but the log entries that it covers have not been dropped from the disk yet.</summary>
     public bool IsDropping => Node is { Raft: var raft }
         && (_snapshots.HasUnheardSnapshot || _isDropDue || raft.Effects.Persist.DropBefore is not null || _dropTicket > raft.DurableTicket);
 
     /// <summary>The running node; null while the process is down.</summary>
     public Node? Node { get; private set; }
 
-    /// <summary>Counts the process's lives: what was meant for an earlier one does not reach this one.</summary>
+    /// <summary>The incarnation number of the process. Events for an earlier incarnation do not reach the current one.</summary>
     public int Life { get; private set; }
 
-    /// <summary>Stopped by the scheduler until then; the process lives and its memory stays.</summary>
+    /// <summary>The time until which the process is paused. It keeps its in-memory state meanwhile.</summary>
     public TimeSpan PausedUntil { get; set; }
 
-    /// <summary>Whether the process runs, and will not stand still any more at an instant.</summary>
+    /// <summary>Returns whether the process is running, and will not be paused at the given time.</summary>
     public bool ShowsLife(TimeSpan at) => Node is not null && PausedUntil <= at;
 
-    /// <summary>It may lack what it has acknowledged, whether it has found out yet or not.</summary>
+    /// <summary>Whether the node may be missing acknowledged data, whether or not it has found out yet.</summary>
     public bool IsIncomplete => _hasLostPower || Durable.IsIncomplete || Durable.SaysRecovering;
 
-    /// <summary>What is left of it when the safety phase is over.</summary>
+    /// <summary>The state in which the node is left when the safety phase ends.</summary>
     public Aftermath Aftermath { get; set; }
 
-    /// <summary>What its disk must hold, by its own account.</summary>
+    /// <summary>What the node's disk must contain, according to the node's own reports.</summary>
     public DurableShadow Durable => Home.Checker.DiskOf(Position);
 
-    /// <summary>Its file says so.</summary>
+    /// <summary>Whether the node's configuration file makes it a witness.</summary>
     public bool IsWitness => _plan.AttributesOf(Position) != default;
 
-    /// <summary>It is a witness, and runs as one.</summary>
+    /// <summary>Whether the node is a witness, and is running as one.</summary>
     public bool LacksData => IsWitness && Node is { Raft.IsWitness: true };
 
     public bool IsLeader => Node is { Raft.IsLeader: true };
@@ -167,7 +167,7 @@ internal sealed partial class SimulatedNode
 
     public ulong StateDigest => _store?.StateDigest ?? 0;
 
-    /// <summary>The branch of the committed log that its state is from.</summary>
+    /// <summary>The branch of the committed log that the node's state comes from.</summary>
     public CommittedStates Branch => Home.Branches.Of(Running.Raft);
 
     public PublishedRoot Root => _store!.Inner.Root;
@@ -175,23 +175,25 @@ internal sealed partial class SimulatedNode
     /// <summary>The node's own store. Unlike <see cref="Root"/>, its views read the real pages.</summary>
     public IStore Store => _store!.Inner.Store;
 
-    /// <summary>Its state must be the model's.</summary>
+    /// <summary>Whether the node's state must equal the model's.</summary>
     public bool HasJudgedState => !IsWitness && !IsEstranged && !HasGoneWrong;
 
     public ulong ComputeStoreDigest() => _store!.ComputeDigest();
 
     public KeyValueView View() => _store!.Inner.View();
 
-    /// <summary>A command has had another effect on its state than elsewhere.</summary>
+    /// <summary>Whether the node's state has diverged, because a command had a different effect on it than on the other nodes.</summary>
     public bool HasGoneWrong => Node is not null && _store!.HasGoneWrong;
 
-    /// <summary>Whether the node answers reads by its lease at this instant, on the loop or on callers' threads; it may be in the middle of a pass.</summary>
+    /// <summary>
+    /// Returns whether the node is currently serving lease reads, on the event loop or on callers' threads. The node may be in the middle of a pass.
+    /// </summary>
     public bool HoldsLease() => Node is { } running && (running.Raft.HoldsLeaseAt(Now) || running.Gate.Admits(ReadConsistency.Lease, Now));
 
-    /// <summary>Starts the process: recovers what the disk holds and joins in.</summary>
+    /// <summary>Starts the process, which recovers the contents of its disk and joins the cluster.</summary>
     /// <exception cref="IOException">The log cannot be opened.</exception>
-    /// <exception cref="InvalidDataException">The data is too new for the program.</exception>
-    /// <exception cref="SimulatedCrashException">It ended while it was starting.</exception>
+    /// <exception cref="InvalidDataException">The data is too new for the release.</exception>
+    /// <exception cref="SimulatedCrashException">The process crashed during startup.</exception>
     public void Start(Membership membership)
     {
         Life++;
@@ -211,7 +213,7 @@ internal sealed partial class SimulatedNode
         bool hasPages = _plan.Pages.PageBytes > 0 && Program.Level >= FeatureLevel.Third && !_draws.Of(Concern.Pages, Position, Life).Chance(_plan.Pages.InMemory);
         _hitPages.IntersectWith(PageCopies.In(Disk).Concat(new NamedPages(Disk).All));
 
-        // A store without pages reads every value at its start, and the oracle knows only what one with pages reads.
+        // Use pages if any are corrupted. A store without pages reads every value at startup, and the oracle models only what a store with pages reads.
         hasPages |= _hitPages.Count > 0;
         Pages = hasPages ? new SimulatedPages(Id, Disk, PageOptions, _hitPages) { Sectors = Faults.Sectors } : null;
         _store = new OnceOnlyStore(Id, _plan.TreeFill, Pages);
@@ -284,7 +286,7 @@ internal sealed partial class SimulatedNode
     }
 
     /// <summary>
-    /// The process ends now. A disk job that was under way may have got anywhere. With the power gone too, what was not synced may be lost.
+    /// Terminates the process now. A disk job that was in progress may have been performed to any extent. If the power fails too, unsynced data may be lost.
     /// </summary>
     public void Crash(Unsynced unsynced)
     {
@@ -312,7 +314,7 @@ internal sealed partial class SimulatedNode
             if (failure.IsDropped) Disk.DropUnwritten();
             _mayHaveDropped |= _plan.Disk.Flush is not null;
 
-            // Whether the system has dropped anything the node cannot know.
+            // The node cannot know whether the operating system has discarded anything.
             _hasLostPower |= _plan.Disk.Flush is not null;
             _mayLackUnsynced |= _plan.Disk.Flush is not null;
             return;
@@ -333,10 +335,10 @@ internal sealed partial class SimulatedNode
         _mayHaveDropped |= _mayLackUnsynced && unsynced != Unsynced.Kept;
     }
 
-    /// <summary>The process is to end between two effects; down for <paramref name="down"/> then.</summary>
+    /// <summary>Schedules a crash between two effects of a pass, after which the process stays down for <paramref name="down"/>.</summary>
     public void CrashAtEffect(long count, TimeSpan down) => (_effectsUntilCrash, _downAfterEffect) = (count, down);
 
-    /// <summary>Everything that was to go wrong with the process does not.</summary>
+    /// <summary>Cancels all pending faults of the process.</summary>
     public void Disarm()
     {
         _effectsUntilCrash = long.MaxValue;
@@ -348,19 +350,19 @@ internal sealed partial class SimulatedNode
         PausedUntil = BusyUntil = TimeSpan.Zero;
     }
 
-    /// <summary>The disk, or a part of it, does nothing until then.</summary>
+    /// <summary>Makes the disk, or a part of it, hang until the given time.</summary>
     public void Hang(DiskPart part, TimeSpan until)
     {
         if (part != DiskPart.Snapshots) _worker.HangsUntil = until;
         if (part != DiskPart.Log) _snapshots.HangsUntil = until;
     }
 
-    /// <summary>How long the process stays down that has just ended by itself.</summary>
+    /// <summary>Returns how long the process stays down after a scheduled fault has just terminated it.</summary>
     public TimeSpan DownTime() => Faults.TakeFired()?.Down ?? _downAfterEffect;
 
     public void SlowDown(int factor, TimeSpan until) => (_slowness, _slowUntil) = (factor, until);
 
-    /// <summary>Keeps an event until the process goes on; it is not known when that is.</summary>
+    /// <summary>Defers an event until the process or its disk resumes, at a time that is not known yet.</summary>
     public void PutOff(in SimulationEvent happened) => _putOff.Add(happened);
 
     public List<SimulationEvent> TakePutOff()
@@ -370,7 +372,7 @@ internal sealed partial class SimulatedNode
         return taken;
     }
 
-    /// <summary>Puts commands that no client waits for into the log, if the node leads.</summary>
+    /// <summary>Appends commands that no client waits for to the log, if the node is the leader.</summary>
     public void Propose(int count)
     {
         _conduct!.Begin(Now);
@@ -414,7 +416,7 @@ internal sealed partial class SimulatedNode
         Running.IsStorageFull = isFull;
     }
 
-    /// <summary>The clock has jumped or changed its pace: what was to happen by it happens at another time.</summary>
+    /// <summary>Reschedules the node's wake-up after its clock has jumped or changed its rate.</summary>
     public void OnClockChanged()
     {
         _wakeAt = TimeSpan.MaxValue;
@@ -427,7 +429,9 @@ internal sealed partial class SimulatedNode
         new QueryChecker(Branch, $"{Id}, after a snapshot,").JudgeWhole(Root);
     }
 
-    /// <summary>What this node has just committed may begin a new branch, so that is looked at first.</summary>
+    /// <summary>
+    /// Returns whether an entry is still in the committed log. What this node has just committed may begin a new branch, so the checker is updated first.
+    /// </summary>
     private bool IsStillCommitted(LogPosition entry)
     {
         Home.Checker.Check(Position, Running);

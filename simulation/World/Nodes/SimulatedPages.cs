@@ -8,7 +8,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World.Nodes;
 
-/// <summary>The paged store of one life of a node, and what is promised of it (K6, K7).</summary>
+/// <summary>The paged store of one incarnation of a node, with the checks of its guarantees (K6, K7).</summary>
 internal sealed class SimulatedPages : IPageReads
 {
     private readonly NodeId _node;
@@ -17,10 +17,10 @@ internal sealed class SimulatedPages : IPageReads
     private readonly HashSet<long> _hit;
     private bool _isFaultless;
 
-    /// <param name="node">For messages.</param>
-    /// <param name="disk">The node's.</param>
-    /// <param name="options">The sizes.</param>
-    /// <param name="hit">The pages that a fault has struck, which the node may fail to read.</param>
+    /// <param name="node">The node to name in messages.</param>
+    /// <param name="disk">The node's disk.</param>
+    /// <param name="options">The page and cache sizes.</param>
+    /// <param name="hit">The pages that a fault has affected, which the node may fail to read.</param>
     public SimulatedPages(NodeId node, SimulatedDisk disk, PageOptions options, HashSet<long> hit)
     {
         (_node, _disk, _reads, _hit) = (node, disk, new DiskPageReads(disk), hit);
@@ -37,16 +37,16 @@ internal sealed class SimulatedPages : IPageReads
 
     public BadSectors Sectors { get; init; } = new();
 
-    /// <summary>Each writes a backup out whose capture pins pages.</summary>
+    /// <summary>Actions that each write out a backup whose capture pins pages.</summary>
     public List<Action> Backups { get; } = [];
 
-    /// <summary>The loop is in a pass, and must not wait for a disk.</summary>
+    /// <summary>Whether the event loop is in a pass, during which it must not wait for the disk.</summary>
     public bool IsOnLoop { get; set; }
 
-    /// <summary>The node has started: a page that is missing from now on has been deleted too early.</summary>
+    /// <summary>Whether the node has started. A page that is missing from then on has been deleted too early.</summary>
     public bool HasStarted { get; set; }
 
-    /// <summary>A fault has struck the page that was read last.</summary>
+    /// <summary>Whether a fault has affected the most recently read page.</summary>
     public bool WasLastReadHit { get; private set; }
 
     public int Read(long page, long offset, Span<byte> bytes)
@@ -57,7 +57,7 @@ internal sealed class SimulatedPages : IPageReads
         return _isFaultless ? Copies.Read(page, offset, bytes) : _reads.Read(page, offset, bytes);
     }
 
-    /// <summary>Its reads meet no fault and no damage. They still need their files.</summary>
+    /// <summary>Runs a function whose reads encounter no faults and no corruption. The files that they read must still exist.</summary>
     public T WithoutFaults<T>(Func<T> read)
     {
         (bool wasOnLoop, IsOnLoop, _isFaultless) = (IsOnLoop, false, true);
@@ -66,15 +66,15 @@ internal sealed class SimulatedPages : IPageReads
         return result;
     }
 
-    /// <summary>When the process ends, or the faults do.</summary>
+    /// <summary>Writes out all pending backups. It is called when the process ends, or when the faults end.</summary>
     public void FinishBackups()
     {
         Backups.ForEach(write => write());
         Backups.Clear();
     }
 
-    /// <summary>A caller's thread reads a key of the newest state from the disk.</summary>
-    /// <returns>False: the value is damaged, and the caller gets an error.</returns>
+    /// <summary>Reads a key of the newest state from the disk, as a caller's thread does.</summary>
+    /// <returns>False if the value is corrupted, in which case the caller gets an error.</returns>
     public bool TryRead(ReadOnlySpan<byte> key, out KeyValueRecord? record)
     {
         (bool wasOnLoop, IsOnLoop) = (IsOnLoop, false);
@@ -94,20 +94,20 @@ internal sealed class SimulatedPages : IPageReads
         }
     }
 
-    /// <summary>Where one of the values begins that are in pages and alive; null: there is none.</summary>
+    /// <summary>Returns the start of one of the live values that are stored in pages, or null if there is none.</summary>
     public (string File, long Offset)? LocateValue(long which)
     {
         (string File, long Offset)[] places = [.. Store.Volume.Pages.SelectMany(page => StoredIn(page).Select(value => (PageName.Of(page.Number), value.Offset)))];
         return places.Length > 0 ? places[which % places.Length] : null;
     }
 
-    /// <summary>Whether a value that is alive lies in more than one flipped bit, in a bad sector, or in a file that is gone.</summary>
+    /// <summary>Returns whether a live value has more than one flipped bit, is in a bad sector, or is in a file that is gone.</summary>
     public bool HasLostValue() => _hit.Count > 0 && Store.Volume.Pages.Any(page => _hit.Contains(page.Number) && WrongBitsIn(page) > 1);
 
-    /// <returns>A page of the state in which something alive is damaged; empty: none.</returns>
+    /// <returns>The name of a page of the state in which live data is corrupted, or an empty string if there is none.</returns>
     public string FindRot() => Store.Volume.Pages.FirstOrDefault(page => WrongBitsIn(page) > 0) is { } rotten ? PageName.Of(rotten.Number) : "";
 
-    /// <returns>What is on the disk of a node at peace, and of no use; empty: nothing.</returns>
+    /// <returns>A description of a useless file on the disk of a node whose faults have ended, or an empty string if there is none.</returns>
     public string FindLeftovers(bool isLeader, int images)
     {
         HashSet<long> needed = [.. Store.Volume.Pages.Select(page => page.Number), .. new Oracle.NamedPages(_disk).All];
@@ -120,7 +120,7 @@ internal sealed class SimulatedPages : IPageReads
     private static IEnumerable<(long Offset, long Length)> StoredIn(Page page) => Enumerable.Range(0, page.Slots).Where(page.IsAlive)
         .Select(slot => (Offset: (long)page.OffsetOf(slot) + sizeof(uint), Length: (long)page.OffsetOf(slot + 1) - page.OffsetOf(slot) - sizeof(uint))).Where(value => value.Length > 0);
 
-    /// <summary>The most that any value of it has, or its summary if that has one at all.</summary>
+    /// <summary>Returns the highest number of flipped bits in any live value of the page. A corrupted summary counts as one bit.</summary>
     private int WrongBitsIn(Page page)
     {
         string name = PageName.Of(page.Number);
