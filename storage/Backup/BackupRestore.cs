@@ -12,7 +12,7 @@ using DEngine.Storage.Snapshots;
 
 namespace DEngine.Storage.Backups;
 
-/// <summary>Makes the data directory of a new cluster's node from a backup.</summary>
+/// <summary>Creates the data directory for a node of a new cluster from a backup.</summary>
 internal static class BackupRestore
 {
     public const string OfWitness =
@@ -24,12 +24,15 @@ internal static class BackupRestore
 
     private const string Changed = "The backup changed while it was being read.";
 
-    /// <summary>As a node takes a leader's snapshot in: every byte is checked on its way, and the name comes when all of it is durable. Blocks.</summary>
-    /// <param name="source">The backup, at its beginning; seekable. One of release 0.1.0-preview is translated.</param>
-    /// <param name="snapshot">What a first reading has found it to be.</param>
-    /// <param name="disk">Has no files of a node; it has none after a failure either.</param>
-    /// <param name="directory">What people call the disk.</param>
-    /// <param name="machine">Empty; judges the content.</param>
+    /// <summary>
+    /// Restores a backup in the way that a node receives a leader's snapshot: every byte is verified, and the file gets its name only when all of it is
+    /// durable. This method blocks.
+    /// </summary>
+    /// <param name="source">A seekable stream at the beginning of the backup. A backup from release 0.1.0-preview is converted.</param>
+    /// <param name="snapshot">The backup's ID, as determined by an earlier read.</param>
+    /// <param name="disk">The target disk, which must contain no files of a node. It contains none after a failure either.</param>
+    /// <param name="directory">The name of the disk in messages.</param>
+    /// <param name="machine">An empty state machine, which validates the content.</param>
     /// <param name="bump">Added to the backup's index: see <see cref="RevisionBump"/>.</param>
     public static void Restore(Stream source, SnapshotId snapshot, IDisk disk, string directory, IStateMachine machine, long bump = 0)
     {
@@ -38,16 +41,18 @@ internal static class BackupRestore
         change.Commit();
     }
 
-    /// <summary>The same within a <see cref="DirectoryChange"/> of the caller, which cleans up after a failure.</summary>
+    /// <summary>Restores a backup like <see cref="Restore"/>, but within the caller's <see cref="DirectoryChange"/>, which cleans up after a failure.</summary>
     public static void Write(Stream source, SnapshotId snapshot, IDisk disk, IStateMachine machine, long bump = 0)
     {
         if (Receive(source, snapshot, disk, machine, bump) is { } problem) throw new InvalidDataException($"Nothing was restored. {problem}");
     }
 
-    /// <summary>Whether a node could not write its pages beside a backup, and the backup's feature level allows <see cref="WriteAsPages"/>.</summary>
-    /// <param name="source">The backup, at its beginning; seekable.</param>
-    /// <param name="snapshot">What a first reading has found it to be.</param>
-    /// <param name="freeBytes">What the disk would have free beside the backup.</param>
+    /// <summary>
+    /// Whether a node would lack the space to write its pages in addition to the backup, and the backup's feature level allows <see cref="WriteAsPages"/>.
+    /// </summary>
+    /// <param name="source">A seekable stream at the beginning of the backup.</param>
+    /// <param name="snapshot">The backup's ID, as determined by an earlier read.</param>
+    /// <param name="freeBytes">The free space that the disk would have with the backup on it.</param>
     /// <param name="options">The sizes of pages.</param>
     public static bool NeedsPages(Stream source, SnapshotId snapshot, long freeBytes, PageOptions options)
     {
@@ -57,12 +62,14 @@ internal static class BackupRestore
         return PagedIntake.IsNeeded(snapshot.Bytes, freeBytes, options) && !IsOld(source) && SnapshotFormat.LevelIn(header) >= FeatureLevel.Fifth;
     }
 
-    /// <summary>As <see cref="Write"/>, but it leaves pages and a checkpoint, from which a node starts without a second copy of the data.</summary>
-    /// <param name="source">The backup, at its beginning; null: the disk has its file already, as <see cref="SnapshotName.Part"/>.</param>
-    /// <param name="snapshot">What a first reading has found it to be.</param>
+    /// <summary>
+    /// Restores a backup like <see cref="Write"/>, but produces pages and a checkpoint, from which a node starts without a second copy of the data.
+    /// </summary>
+    /// <param name="source">A stream at the beginning of the backup, or null if the disk already has the file as <see cref="SnapshotName.Part"/>.</param>
+    /// <param name="snapshot">The backup's ID, as determined by an earlier read.</param>
     /// <param name="disk">As for <see cref="Write"/>.</param>
     /// <param name="options">The sizes of pages.</param>
-    /// <param name="beside">Makes the empty state machine that judges the content, with a given store in it.</param>
+    /// <param name="beside">Creates the empty state machine that validates the content, around a given store.</param>
     public static void WriteAsPages(Stream? source, SnapshotId snapshot, IDisk disk, PageOptions options, Func<IStateMachine, IStateMachine> beside)
     {
         var pages = new PageFiles(disk, new DiskPageReads(disk), options);
@@ -77,7 +84,7 @@ internal static class BackupRestore
         if ((isComplete ? Finish(files, restore) : Changed) is { } problem) throw new InvalidDataException($"Nothing was restored. {problem}");
     }
 
-    /// <returns>Why the backup is of no use; null: it is in place.</returns>
+    /// <returns>The reason why the backup cannot be used, or null if it has been restored.</returns>
     private static string? Receive(Stream source, SnapshotId snapshot, IDisk disk, IStateMachine machine, long bump)
     {
         using SnapshotFiles files = new(disk);
@@ -101,7 +108,7 @@ internal static class BackupRestore
         return TryCopy(source, snapshot, files) ? Finish(files, restore) : Changed;
     }
 
-    /// <returns>False: the source is not as long as the snapshot.</returns>
+    /// <returns>False if the source's length differs from the snapshot's.</returns>
     private static bool TryCopy(Stream source, SnapshotId snapshot, ISnapshotStorage files)
     {
         byte[] buffer = new byte[64 << 10];

@@ -4,8 +4,8 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Storage.Backups;
 
-/// <summary>Turns a capture into the bytes of a backup, a piece at a time. One thread at a time.</summary>
-/// <param name="capture">Stays the caller's.</param>
+/// <summary>Converts a capture into the bytes of a backup, one piece at a time. Only one thread may use it at a time.</summary>
+/// <param name="capture">The capture, which the caller still owns.</param>
 internal sealed class BackupWriter(SnapshotCapture capture)
 {
     private readonly SnapshotEncoder _encoder = new(capture.Last, capture.Level);
@@ -13,8 +13,8 @@ internal sealed class BackupWriter(SnapshotCapture capture)
     private readonly ArrayBufferWriter<byte> _output = new();
     private bool _hasEnded;
 
-    /// <summary>The next bytes, valid until the next call; empty: the backup is complete.</summary>
-    /// <exception cref="StateDivergedException">The state is not what its own digest says.</exception>
+    /// <summary>Returns the next bytes, which are valid until the next call, or an empty buffer when the backup is complete.</summary>
+    /// <exception cref="StateDivergedException">The state does not match its own digest.</exception>
     public ReadOnlyMemory<byte> Next()
     {
         _piece.ResetWrittenCount();

@@ -19,48 +19,54 @@ using DEngine.Storage.Wal.Format;
 namespace DEngine.Storage.Backups;
 
 /// <summary>
-/// Makes a backup of the newest snapshot in a data directory and the whole log behind it. The last entries may not have been committed: no other node is left
-/// to say so.
+/// Creates a backup from the newest snapshot in a data directory and the entire log after it. The last entries may not have been committed, and no other node
+/// is left to say whether they were.
 /// </summary>
-/// <param name="copy">A copy of the directory of a stopped node. It is changed, as by a start.</param>
-/// <param name="bootId">Names the present run of the machine.</param>
+/// <param name="copy">A copy of a stopped node's directory. It is modified, as it would be at startup.</param>
+/// <param name="bootId">Identifies the current boot of the machine.</param>
 internal sealed class DirectoryBackup(IDisk copy, long bootId)
 {
     public const string WaysOut = $"{OtherCopies} If neither is possible, {NodeRecovery.WaysOut}";
 
     private const string OtherCopies = "Save the data directory of another node, or replace the file with an intact copy.";
 
-    /// <summary>Opens the log if it is no write-ahead log, given the life that it must know of and its <see cref="WriteAheadLogOptions.KeepEntry"/>; null: it is one.</summary>
+    /// <summary>
+    /// Opens a log that is not a write-ahead log, given the incarnation that it must know of and its <see cref="WriteAheadLogOptions.KeepEntry"/>. It is null
+    /// for a write-ahead log.
+    /// </summary>
     public Func<uint, Func<Entry, Entry>, ILogStorage>? OtherLog { get; init; }
 
-    /// <summary>The directory that such a log says it belongs to; none: it does not say.</summary>
+    /// <summary>The directory that the log of <see cref="OtherLog"/> claims to belong to, or none if it does not record that.</summary>
     public NodeIdentity OwnerOfOtherLog { get; init; }
 
-    /// <summary>The machine has the directory's <see cref="IMachineNote"/>. That stays for the node's next start.</summary>
+    /// <summary>Whether the machine has the directory's <see cref="IMachineNote"/>. The note is kept for the node's next startup.</summary>
     public bool HasMachineNote { get; init; }
 
-    /// <summary>Those that the node has run with.</summary>
+    /// <summary>The log options that the node ran with.</summary>
     public WriteAheadLogOptions Log { get; init; } = new();
 
-    /// <summary>Those of the cluster.</summary>
+    /// <summary>The cluster's session options.</summary>
     public SessionOptions Sessions { get; init; } = new();
 
-    /// <summary>Root's password in the backup; null: it stays as it is.</summary>
+    /// <summary>The root user's password in the backup, or null to leave it unchanged.</summary>
     public PasswordHash? RootPassword { get; init; }
 
-    /// <summary>Has the state machine's store. Null: that has no pages, so a checkpoint with any damaged value is passed over for an older snapshot.</summary>
+    /// <summary>
+    /// The pages of the state machine's store, or null if the store has no pages. In that case, a checkpoint with any corrupted value is skipped in favor of an
+    /// older snapshot.
+    /// </summary>
     public DirectoryPages? Pages { get; init; }
 
-    /// <summary>The failure of an attempt with <see cref="Pages"/>. It is thrown again unless this attempt reaches as far.</summary>
+    /// <summary>The failure of an earlier attempt with <see cref="Pages"/>. It is rethrown unless this attempt reaches at least the same index.</summary>
     public LostValueException? EarlierFailure { get; init; }
 
-    /// <summary>Null: the backup has every key, or fails. Needs <see cref="Pages"/> to leave keys out.</summary>
+    /// <summary>The salvage operation, or null if the backup must contain every key or fail. Leaving keys out requires <see cref="Pages"/>.</summary>
     public Salvage? Salvage { get; init; }
 
-    /// <param name="machine">Empty.</param>
-    /// <param name="receive">Told the bytes of the backup, in order; valid during the call.</param>
-    /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
-    /// <exception cref="LostValueException">The saved state or an entry needs a damaged value.</exception>
+    /// <param name="machine">An empty state machine.</param>
+    /// <param name="receive">Receives the bytes of the backup in order. They are valid only during the call.</param>
+    /// <returns>The reason why acknowledged entries may be missing, or an empty string if none are.</returns>
+    /// <exception cref="LostValueException">The saved state or an entry needs a corrupted value.</exception>
     /// <exception cref="IOException">The directory holds no data, or cannot be read.</exception>
     public string Write(IStateMachine machine, Action<ReadOnlyMemory<byte>> receive) => Read(machine, holdsLog: false, (applier, level, _) =>
     {
@@ -70,8 +76,8 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
     });
 
-    /// <summary>As <see cref="Write"/>, but the result is a checkpoint in the copy, with its pages. Needs <see cref="Pages"/>.</summary>
-    /// <returns>With the names of those files. Null: the feature level allows no checkpoint.</returns>
+    /// <summary>Works like <see cref="Write"/>, but produces a checkpoint and its pages in the copy. Requires <see cref="Pages"/>.</summary>
+    /// <returns>The result of <see cref="Write"/> and the names of the files, or null if the feature level does not allow a checkpoint.</returns>
     public (string Missing, string[] Files)? WriteCheckpoint(IStateMachine machine)
     {
         string[]? files = null;
@@ -80,9 +86,9 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         return files is null ? null : (missing, files);
     }
 
-    /// <param name="machine">Empty.</param>
-    /// <param name="holdsLog">The log's commands stay in memory, as at a start, and take no disk space.</param>
-    /// <param name="save">Gets all that the copy holds, and its feature level.</param>
+    /// <param name="machine">An empty state machine.</param>
+    /// <param name="holdsLog">Whether the log's commands stay in memory, as at startup, and take no disk space.</param>
+    /// <param name="save">Receives the state with everything that the copy holds, and its feature level.</param>
     private string Read(IStateMachine machine, bool holdsLog, Action<Applier, FeatureLevel, PagedSnapshots> save)
     {
         // Without a segment there is no log to open, and the snapshots are all that is left.
@@ -108,7 +114,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         if (RootAccount.IsMissing(directory.Logins, applier.Access.State, found.Members?.Losses ?? default)) Append(applier, RootAccount.Requiring);
         if (RootPassword is { } password) Append(applier, RootAccount.Resetting(password));
 
-        // The first attempt of a salvage may have fallen back to an older checkpoint whose directory is gone, so it gives up no state machine.
+        // The first attempt of a salvage may have fallen back to an older checkpoint whose directory is gone, so it discards no state machine.
         bool discardsUnusable = Salvage is { LeavesKeysOut: true };
         List<string> warnings = (machine as IMachineSetHolder)?.Set.PrepareCapture(snapshots, found.Snapshot, discardsUnusable) ?? [];
         save(applier, applier.Level > found.Level ? applier.Level : found.Level, snapshots);
@@ -125,7 +131,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         return isMixed ? $"{mixed} {missing}".TrimEnd() : missing;
     }
 
-    /// <summary>Applies changes of users as further entries. The backup begins a new history, so no other node has entries there.</summary>
+    /// <summary>Applies changes to users as additional entries. The backup begins a new lineage, so no other node has entries at those indexes.</summary>
     private static void Append(Applier applier, IReadOnlyList<AccessCommand> commands)
     {
         var stamp = new EntryStamp(applier.Time, applier.Level > FeatureLevel.Second ? applier.Level : FeatureLevel.Second);
@@ -150,7 +156,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
 
             applier.Publish();
 
-            // Bytes of the backup cannot be taken back, so damage is looked for while the caller can still begin again.
+            // Bytes of the backup cannot be taken back once they are written, so look for corruption while the caller can still start over.
             if (found.Restore is { IsCheckpoint: true }) Pages?.ReadAllValues();
         }
         catch (StorageDamagedException) when (Pages?.Store is { FirstLost: { } lost })

@@ -12,8 +12,8 @@ using DEngine.Storage.Snapshots;
 namespace DEngine.Storage.Backups;
 
 /// <summary>
-/// A paged store on the copy of a directory, for a tool without a loop. It takes a checkpoint's pages over unread, so a damaged value matters only where it is
-/// needed. One thread.
+/// A paged store on a copy of a data directory, for a tool that has no event loop. It adopts a checkpoint's pages without reading them, so a corrupted value
+/// matters only if it is needed. Not thread-safe.
 /// </summary>
 internal sealed class DirectoryPages : IDisposable
 {
@@ -24,7 +24,7 @@ internal sealed class DirectoryPages : IDisposable
 
     private readonly PageFiles _files;
 
-    /// <param name="copy">Gets new pages, and loses those that nothing needs.</param>
+    /// <param name="copy">The copy, to which new pages are written, and from which unused pages are deleted.</param>
     public DirectoryPages(RealDisk copy)
         : this(new PageFiles(copy, new SharedPageReads(copy), Options))
     {
@@ -34,13 +34,16 @@ internal sealed class DirectoryPages : IDisposable
 
     public PagedStore Store { get; }
 
-    /// <summary>For a copy that shares its pages with the directory. Cleaning those would take disk space, and free none.</summary>
+    /// <summary>
+    /// Creates an instance that does not clean pages, for a copy that shares its pages with the directory. Cleaning them would use disk space without freeing
+    /// any.
+    /// </summary>
     public static DirectoryPages WithoutCleaning(IDisk copy) => new(new PageFiles(copy, new DiskPageReads(copy), Options with { DeadBytesMin = long.MaxValue }));
 
-    /// <summary>They load into <see cref="Store"/>. The caller disposes of them.</summary>
+    /// <summary>Creates a snapshot storage that loads into <see cref="Store"/>. The caller disposes of it.</summary>
     public PagedSnapshots CreateSnapshots() => new(new SnapshotFiles(_files.Disk), _files, Store);
 
-    /// <summary>Moves new values from memory to pages when enough of them have gathered. Call it between entries.</summary>
+    /// <summary>Moves new values from memory to pages when enough of them have accumulated. Call it between entries.</summary>
     public void WriteIfDue(Applier applier)
     {
         if (Store.UnwrittenBytes < UnwrittenBytesMax) return;
@@ -70,7 +73,7 @@ internal sealed class DirectoryPages : IDisposable
     }
 
     /// <summary>Reads the values of the published state and its history.</summary>
-    /// <exception cref="StorageDamagedException">One is damaged.</exception>
+    /// <exception cref="StorageDamagedException">A value is corrupted.</exception>
     public void ReadAllValues()
     {
         using IStateCapture capture = Store.Capture();

@@ -8,7 +8,9 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Storage.Backups;
 
-/// <summary>Gathers another system's keys and leases, and writes them as a backup. Only the keys are in memory. One thread at a time.</summary>
+/// <summary>
+/// Collects another system's keys and leases, and writes them as a backup. Only the keys are kept in memory. Only one thread may use it at a time.
+/// </summary>
 internal sealed class ImportedStore : IDisposable
 {
     private readonly ScratchValues _values;
@@ -16,8 +18,8 @@ internal sealed class ImportedStore : IDisposable
     private readonly Dictionary<long, List<byte[]>> _leasedKeys = [];
 
     /// <param name="sourceRevision">The revision at which the other system is read.</param>
-    /// <param name="scratch">Has the values until this is disposed of.</param>
-    /// <exception cref="InvalidDataException">A store cannot go on from it.</exception>
+    /// <param name="scratch">The disk that holds the values until this object is disposed of.</param>
+    /// <exception cref="InvalidDataException">A store cannot continue from that revision.</exception>
     public ImportedStore(long sourceRevision, IDisk scratch)
     {
         if (sourceRevision is < 1 or >= RevisionBump.IndexMax)
@@ -26,14 +28,14 @@ internal sealed class ImportedStore : IDisposable
         _values = new ScratchValues(scratch);
         _engine = new StoreEngine(NodeFill.Default, _values);
 
-        // The changes of the source's last revision are not here, so a watch from that one has to be told "compacted".
+        // The changes of the source's last revision are not imported, so a watch from that revision must get a "compacted" error.
         _engine.BeginHistoryAt(Revision = sourceRevision + 1);
     }
 
-    /// <summary>Where the backup's history begins. No key has this revision.</summary>
+    /// <summary>The revision at which the backup's history begins. No key has this revision.</summary>
     public long Revision { get; }
 
-    /// <summary>Users, roles and whether logins are required.</summary>
+    /// <summary>The users, the roles, and whether authentication is required.</summary>
     public AccessState Access { get; set; } = AccessState.Blank;
 
     /// <summary>The state machines that the backup contains in addition to the store.</summary>
@@ -42,10 +44,10 @@ internal sealed class ImportedStore : IDisposable
     /// <summary>The feature level that the backup's content requires.</summary>
     public FeatureLevel Level { get; init; } = FeatureLevel.Second;
 
-    /// <summary>The leases that keys name. <see cref="AddLease"/> is due for each.</summary>
+    /// <summary>The leases that keys refer to. <see cref="AddLease"/> must be called for each of them.</summary>
     public IEnumerable<long> LeasesInUse => _leasedKeys.Keys;
 
-    /// <summary>Adds a key, each once.</summary>
+    /// <summary>Adds a key. Each key may be added only once.</summary>
     /// <exception cref="InvalidDataException">No store can hold such an entry.</exception>
     public void AddKey(in KeyValueEntry entry)
     {
@@ -62,7 +64,7 @@ internal sealed class ImportedStore : IDisposable
         keys.Add(entry.Key.ToArray());
     }
 
-    /// <summary>Adds a lease, each once, after all keys. Its remaining time runs from when the restored cluster has a leader.</summary>
+    /// <summary>Adds a lease. Add each lease once, after all keys. Its remaining time starts to run when the restored cluster has a leader.</summary>
     public void AddLease(long id, long timeToLiveMs, long remainingMs)
     {
         _engine.Leases.Set(new LeaseRecord(id, timeToLiveMs, remainingMs, IsImplicit: false));
@@ -70,12 +72,12 @@ internal sealed class ImportedStore : IDisposable
         foreach (byte[] key in keys) _engine.Leases.Attach(key, id);
     }
 
-    /// <param name="receive">Told the bytes of the backup, in order; valid during the call.</param>
+    /// <param name="receive">Receives the bytes of the backup in order. They are valid only during the call.</param>
     public void Write(Action<ReadOnlyMemory<byte>> receive)
     {
         Invariant.Holds(_leasedKeys.Count == 0, "every lease that a key names is in the backup");
 
-        // The source's revision does not count changes of users, so these may have taken more indexes than it has.
+        // The source's revision does not count changes to users, so those changes may have used more indexes than that revision.
         long index = Math.Max(Revision, Access.Revision);
         var sessions = new SessionTable(new SessionOptions());
         using var capture = new SnapshotCapture(

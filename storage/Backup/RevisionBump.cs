@@ -9,12 +9,12 @@ using DEngine.Storage.Snapshots;
 namespace DEngine.Storage.Backups;
 
 /// <summary>
-/// Writes a backup as a snapshot at a higher index, at which the store's history begins. A backup and a bump always give the same bytes, and those name the
-/// cluster's history (Z6): so nodes with the same bump form one cluster, and refuse a node with another.
+/// Writes a backup as a snapshot at a higher index, at which the store's history begins. The same backup and bump always produce the same bytes, and those
+/// bytes identify the cluster's lineage (Z6). So nodes with the same bump form one cluster, and reject a node with a different bump.
 /// </summary>
 /// <remarks>
-/// Sessions and named state machines are copied: the indexes in them stay in the past. So is a store below feature level 0.2, whose history begins with the
-/// first entry of that level.
+/// Sessions and named state machines are copied unchanged, so the indexes in them stay in the past. A store below feature level 0.2 is copied too, because its
+/// history begins with the first entry of that level.
 /// </remarks>
 internal sealed class RevisionBump : IDisposable
 {
@@ -30,17 +30,17 @@ internal sealed class RevisionBump : IDisposable
 
     private RevisionBump(SnapshotFiles target, IValueStore values, long index) => (_target, _values, _index) = (target, values, index);
 
-    /// <summary>Why a backup that ends at an index cannot be bumped by so much; null: it can.</summary>
+    /// <summary>Returns the reason why a backup that ends at an index cannot be bumped by the given amount, or null if it can.</summary>
     public static string? RefusalOf(long bump, long index) => bump == 0 || (bump > 0 && bump <= IndexMax - index) ? null
         : $"The revision of this backup cannot be bumped by {bump}: the allowed range is 0 to {Math.Max(0, IndexMax - index)}. Nothing was restored. "
             + "A billion is enough for most clusters.";
 
-    /// <param name="source">The backup, at its beginning. One of release 0.1.0-preview is translated.</param>
-    /// <param name="backup">What a first reading has found it to be.</param>
-    /// <param name="bump">Added to its index; <see cref="RefusalOf"/> has allowed it.</param>
-    /// <param name="target">Opened.</param>
+    /// <param name="source">A stream at the beginning of the backup. A backup from release 0.1.0-preview is converted.</param>
+    /// <param name="backup">The backup's ID, as determined by an earlier read.</param>
+    /// <param name="bump">The amount to add to the backup's index, which <see cref="RefusalOf"/> must have allowed.</param>
+    /// <param name="target">The destination, which must be open.</param>
     /// <param name="values">Keeps the store's values until they are written in their new order.</param>
-    /// <returns>The snapshot, which is durable; null: the source is not that backup any more.</returns>
+    /// <returns>The durable snapshot, or null if the source no longer matches the backup's ID.</returns>
     public static SnapshotId? Write(Stream source, SnapshotId backup, long bump, SnapshotFiles target, IValueStore values)
     {
         using var bumped = new RevisionBump(target, values, backup.Last.Index + bump);
@@ -72,7 +72,7 @@ internal sealed class RevisionBump : IDisposable
         WriteStore();
         if (section == SnapshotSection.Digest && SnapshotDigest.TryRead(piece, out SnapshotDigest digest))
         {
-            // Only the change is added, so a backup whose state is not what its digest says is still refused when it is loaded.
+            // Only the difference is added, so a backup whose state does not match its digest is still rejected when it is loaded.
             _piece.ResetWrittenCount();
             (digest with { State = digest.State + _digestChange }).Write(_piece);
             piece = _piece.WrittenSpan;

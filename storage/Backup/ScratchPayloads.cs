@@ -6,10 +6,10 @@ using DEngine.Storage.Disk;
 namespace DEngine.Storage.Backups;
 
 /// <summary>
-/// The commands of a log in a temporary file, for the log may not fit into memory, and only its end tells which entries count. Other entries stay whole: they
-/// are short, and a start reads the members from them. One thread.
+/// Keeps the commands of a log in a temporary file, because the log may not fit into memory, and only its end shows which entries count. Other entries stay in
+/// memory: they are short, and startup reads the membership from them. Not thread-safe.
 /// </summary>
-/// <param name="disk">Has the file from the first command until this is disposed of.</param>
+/// <param name="disk">The disk that holds the file, from the first command until this object is disposed of.</param>
 internal sealed class ScratchPayloads(IDisk disk) : IDisposable
 {
     private const string Name = "payloads.scratch";
@@ -20,7 +20,9 @@ internal sealed class ScratchPayloads(IDisk disk) : IDisposable
     private IDiskFile? _file;
     private long _end;
 
-    /// <summary>The entry with a reference in place of its command. A log does this with all of its entries, or with none.</summary>
+    /// <summary>
+    /// Stores an entry's command in the file, and returns the entry with a reference in its place. A log must do this for all of its entries or for none.
+    /// </summary>
     public Entry Keep(Entry entry)
     {
         if (entry.Kind != EntryKind.Command) return entry;
@@ -34,8 +36,8 @@ internal sealed class ScratchPayloads(IDisk disk) : IDisposable
         return entry with { Payload = reference };
     }
 
-    /// <summary>The entry as it was in the log.</summary>
-    /// <exception cref="IOException">The file does not have what was written.</exception>
+    /// <summary>Returns the entry as it was in the log.</summary>
+    /// <exception cref="IOException">The file does not contain what was written.</exception>
     public Entry Load(Entry entry)
     {
         if (_file is null || entry.Kind != EntryKind.Command) return entry;

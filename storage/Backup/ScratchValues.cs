@@ -3,13 +3,15 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Storage.Backups;
 
-/// <summary>Long values in a temporary file, for a store that is built only to be written again, and may not fit into memory. One thread.</summary>
-/// <param name="disk">Has the file from the first value until this is disposed of.</param>
+/// <summary>
+/// Keeps long values in a temporary file, for a store that is built only to be written out again and may not fit into memory. Not thread-safe.
+/// </summary>
+/// <param name="disk">The disk that holds the file, from the first value until this object is disposed of.</param>
 internal sealed class ScratchValues(IDisk disk) : IValueStore, IDisposable
 {
     private const string Name = "values.scratch";
 
-    /// <summary>Where a long value begins in the file, by its version's digest. Addresses would not do, for a restore gives them anew.</summary>
+    /// <summary>The file offset of each long value, keyed by its version's digest. Addresses cannot be the key, because a restore reassigns them.</summary>
     private readonly Dictionary<ulong, long> _offsets = [];
 
     private IDiskFile? _file;

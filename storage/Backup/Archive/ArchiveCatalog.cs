@@ -2,7 +2,7 @@ using DEngine.Protocol.Archive;
 
 namespace DEngine.Storage.Archive;
 
-/// <summary>What one listing of an archive shows, by the names of its files alone. Files of other names are left out.</summary>
+/// <summary>The contents of an archive as one listing shows them, based only on the file names. Files with other names are ignored.</summary>
 internal sealed class ArchiveCatalog
 {
     private const int ListingsMax = 4;
@@ -13,13 +13,16 @@ internal sealed class ArchiveCatalog
         Spans = [.. files.GroupBy(static file => file.History).SelectMany(SpansOf).OrderBy(static span => span.First.DateMs)];
     }
 
-    /// <summary>By history, then by first index.</summary>
+    /// <summary>The files, ordered by lineage and then by first index.</summary>
     public IReadOnlyList<ArchiveFile> Files { get; }
 
-    /// <summary>All that can be restored, by the date at which it begins.</summary>
+    /// <summary>The spans that can be restored, ordered by their start date.</summary>
     public IReadOnlyList<ArchiveSpan> Spans { get; }
 
-    /// <summary>A listing takes time, and may miss both a merged file and the runs that it replaces. So lost entries count only if the next listing lacks them too.</summary>
+    /// <summary>
+    /// Lists the archive. A listing takes time, and may miss both a merged file and the runs that it replaces, so entries count as lost only if the next
+    /// listing lacks them too.
+    /// </summary>
     public static ArchiveCatalog Read(IArchive archive, string prefix = "")
     {
         ArchiveHole[] before = [];
@@ -32,9 +35,11 @@ internal sealed class ArchiveCatalog
         }
     }
 
-    /// <summary>Lists only the folder of one history. If that has no files it lists all, so that a refusal can name the others.</summary>
-    /// <param name="archive">A cluster may be writing it.</param>
-    /// <param name="history">Its id or its folder; null: all.</param>
+    /// <summary>
+    /// Lists only the folder of one lineage. If that has nothing to restore, it lists the entire archive, so that an error can name the other lineages.
+    /// </summary>
+    /// <param name="archive">The archive, which a cluster may be writing to.</param>
+    /// <param name="history">The lineage's ID or folder, or null for all lineages.</param>
     public static ArchiveCatalog ReadHistory(IArchive archive, string? history)
     {
         if (history is null || !history.All(static letter => char.IsAsciiHexDigit(letter) || letter == '-')) return Read(archive);
@@ -42,7 +47,7 @@ internal sealed class ArchiveCatalog
         return own.Spans.Any(span => PointFinder.IsNamed(span.History, history)) ? own : Read(archive);
     }
 
-    /// <summary>The entries behind a span that no run has, up to the next file of its history; null: the history ends with the span.</summary>
+    /// <summary>Returns the entries after a span that no run contains, up to the next file of its lineage, or null if the lineage ends with the span.</summary>
     public ArchiveHole? HoleAfter(ArchiveSpan span)
     {
         long first = span.Last.Index + 1;
@@ -58,13 +63,13 @@ internal sealed class ArchiveCatalog
 
         long NextFullIndex() => (Spans.FirstOrDefault(later => later.History == span.History && later.First.Index >= first)?.First ?? next!.Last).Index;
 
-        // A backup may be written before the runs that lead to it. They are missing only if later ones are there.
+        // A backup may be written before the runs that lead to it. Those runs count as missing only if later ones exist.
         ArchiveHole? HoleBefore(ArchiveFile full) => Files.Any(file => file.History == span.History && file.Kind != ArchiveFileKind.Full && file.Last.Index >= first)
             ? new ArchiveHole(span.History, first, full.Last.Index, IsRecorded: false)
             : null;
     }
 
-    /// <remarks>Of the runs that begin alike the longest comes first, and the others are then not needed.</remarks>
+    /// <remarks>Among runs with the same first index, the longest comes first, which makes the others unnecessary.</remarks>
     private static ArchiveCatalog ReadOnce(IArchive archive, string prefix)
     {
         (List<ArchiveFile> files, HashSet<string> marks) = ([], []);
@@ -102,9 +107,9 @@ internal sealed class ArchiveCatalog
     }
 }
 
-/// <summary>Consecutive points of one history, each of which can be restored.</summary>
-/// <param name="Fulls">Oldest first; the span begins with the first of them.</param>
-/// <param name="Runs">Lead from there to the end. Each reaches further than the one before, and may overlap it.</param>
+/// <summary>Consecutive points of one lineage, each of which can be restored.</summary>
+/// <param name="Fulls">The full backups, oldest first. The span begins with the first of them.</param>
+/// <param name="Runs">The runs that lead from the first backup to the end of the span. Each reaches further than the one before, and may overlap it.</param>
 internal sealed record ArchiveSpan(IReadOnlyList<ArchiveFile> Fulls, IReadOnlyList<ArchiveFile> Runs)
 {
     public ArchiveHistory History => Fulls[0].History;
@@ -115,18 +120,18 @@ internal sealed record ArchiveSpan(IReadOnlyList<ArchiveFile> Fulls, IReadOnlyLi
 
     public bool Contains(long index) => index >= First.Index && index <= Last.Index;
 
-    /// <summary>The backup from which the fewest entries lead to a point of the span.</summary>
+    /// <summary>Returns the backup from which the fewest entries lead to a point of the span.</summary>
     public ArchiveFile FullFor(long index) => Fulls.Last(full => full.Last.Index <= index);
 }
 
 /// <summary>Entries that the archive lacks.</summary>
-/// <param name="History">In which they are missing.</param>
-/// <param name="FirstIndex">Of the first.</param>
-/// <param name="LastIndex">Of the last.</param>
-/// <param name="IsRecorded">The cluster has recorded that it could not archive them. Otherwise files have been lost.</param>
+/// <param name="History">The lineage from which they are missing.</param>
+/// <param name="FirstIndex">The index of the first missing entry.</param>
+/// <param name="LastIndex">The index of the last missing entry.</param>
+/// <param name="IsRecorded">Whether the cluster has recorded that it could not archive them. Otherwise, files have been lost.</param>
 internal readonly record struct ArchiveHole(ArchiveHistory History, long FirstIndex, long LastIndex, bool IsRecorded)
 {
-    /// <summary>They followed a monthly backup, and were deleted for their age.</summary>
+    /// <summary>Whether the entries followed a monthly backup, and were deleted because of their age.</summary>
     public bool IsExpired { get; init; }
 
     public override string ToString() => IsExpired ? $"The entries after the monthly backup of revision {FirstIndex - 1} have expired."

@@ -1,6 +1,6 @@
 namespace DEngine.Storage.Archive;
 
-/// <summary>The errors that name a file of the archive which cannot be used.</summary>
+/// <summary>Creates the exceptions for archive files that cannot be used.</summary>
 internal static class ArchiveDamage
 {
     public static InvalidDataException Of(IArchive archive, ArchiveFile file, string cause) => Of(archive, file.Name, cause);
@@ -9,7 +9,9 @@ internal static class ArchiveDamage
         $"{name} in {archive.Location} is corrupted: {cause}. Replace it with an intact copy. "
         + "If you have none, move the file out of the archive: 'dengine backup list' then shows what the other files can restore.");
 
-    /// <exception cref="InvalidDataException">The file has gone since it was listed. Its inner exception is a <see cref="FileNotFoundException"/>.</exception>
+    /// <exception cref="InvalidDataException">
+    /// The file has disappeared since it was listed. The inner exception is a <see cref="FileNotFoundException"/>.
+    /// </exception>
     public static Stream Open(IArchive archive, ArchiveFile file)
     {
         try

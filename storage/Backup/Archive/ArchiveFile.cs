@@ -20,19 +20,21 @@ internal enum ArchiveFileKind
     Gap,
 }
 
-/// <summary>All that the name of a file in the archive says, so that a listing shows what can be restored. See docs/internals/archive.md.</summary>
-/// <param name="History">Its folder.</param>
-/// <param name="Kind">Its extension.</param>
-/// <param name="FirstIndex">Of its first entry; a backup repeats its last.</param>
-/// <param name="Last">The state after its last entry.</param>
-/// <param name="DateMsMin">The earliest date from the entry before its first to its last. The date may step back, so it can be anywhere among them.</param>
+/// <summary>The information in the name of an archive file, which lets a listing show what can be restored. See docs/internals/archive.md.</summary>
+/// <param name="History">The lineage, which determines the folder.</param>
+/// <param name="Kind">The kind of file, which determines the extension.</param>
+/// <param name="FirstIndex">The index of the first entry. For a backup, it is the same as the last index.</param>
+/// <param name="Last">The state after the last entry.</param>
+/// <param name="DateMsMin">
+/// The earliest date among the file's entries and the entry before them. The date may step back, so any of these entries can have it.
+/// </param>
 /// <param name="DateMsMax">The latest of those dates.</param>
 internal sealed record ArchiveFile(ArchiveHistory History, ArchiveFileKind Kind, long FirstIndex, ArchivePoint Last, long DateMsMin, long DateMsMax)
 {
-    /// <summary>Follows the name of a file that is still being written, in a place where that has a name at all.</summary>
+    /// <summary>The suffix of a file that is still being written, in storage where such a file has a name at all.</summary>
     public const string PartialMark = ".partial-";
 
-    /// <summary>Follows a backup's name in that of an empty file, which says that the backup is kept without its log.</summary>
+    /// <summary>The suffix that is added to a backup's name for an empty marker file, which indicates that the backup is kept without its log.</summary>
     public const string MonthlyMark = ".monthly";
 
     private const string DateFormat = "yyyyMMdd'T'HHmmssfff'Z'";
@@ -41,16 +43,16 @@ internal sealed record ArchiveFile(ArchiveHistory History, ArchiveFileKind Kind,
 
     private static readonly string[] Extensions = ["snap", "log", "gap"];
 
-    /// <summary>As listed.</summary>
+    /// <summary>The file's size according to the listing.</summary>
     public long Bytes { get; init; }
 
     /// <inheritdoc cref="LoggedRun.Tier"/>
     public int Tier { get; init; }
 
-    /// <summary>What a merged file has before compression; 0 for any other.</summary>
+    /// <summary>The size of a merged file before compression, or 0 for any other file.</summary>
     public long MergedBytes { get; init; }
 
-    /// <summary>The listing has this backup's <see cref="MonthlyMark"/>.</summary>
+    /// <summary>Whether the listing contains this backup's <see cref="MonthlyMark"/>.</summary>
     public bool IsMonthly { get; init; }
 
     public LoggedRun Logged => new(FirstIndex, Last, DateMsMin, DateMsMax, Tier, Tier > 0 ? MergedBytes : Bytes);
@@ -74,7 +76,7 @@ internal sealed record ArchiveFile(ArchiveHistory History, ArchiveFileKind Kind,
     public static ArchiveFile Gap(ArchiveHistory history, ArchivePoint previous, ArchivePoint last) =>
         new(history, ArchiveFileKind.Gap, previous.Index + 1, last, last.DateMs, last.DateMs);
 
-    /// <returns>Null: no archive has a file of this name.</returns>
+    /// <returns>The parsed name, or null if it is not a valid name for an archive file.</returns>
     public static ArchiveFile? TryParse(string name, long bytes = 0)
     {
         if (name.Split('/', '-', '.')
@@ -89,11 +91,11 @@ internal sealed record ArchiveFile(ArchiveHistory History, ArchiveFileKind Kind,
         var file = new ArchiveFile(history, (ArchiveFileKind)kind, Number(first), point, dateMs - Number(back), dateMs + Number(ahead)) { Bytes = bytes };
         if (rest is [var mergedBytes, var tier, _]) file = file with { MergedBytes = Number(mergedBytes), Tier = (int)Math.Min(Number(tier), LoggedRun.TierMax) };
 
-        // A part that cannot be read becomes 0, and so changes the name.
+        // A part that cannot be parsed becomes 0, which changes the name.
         return file.Name == name && file.FirstIndex > 0 && file.FirstIndex <= point.Index && file.DateMsMin > 0 && file.DateMsMax <= EntryDate.MsMax ? file : null;
     }
 
-    /// <summary>Whether this is a merged file for which the other one may have been deleted.</summary>
+    /// <summary>Whether this is a merged file that covers the given run, which may therefore have been deleted.</summary>
     public bool Replaces(ArchiveFile run) => History == run.History && Tier > run.Tier && FirstIndex <= run.FirstIndex && Last.Index >= run.Last.Index;
 
     private static long Number(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number <= 1L << 48 ? number : 0;

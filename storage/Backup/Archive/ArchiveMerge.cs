@@ -11,7 +11,7 @@ internal static class ArchiveMerge
     {
         try
         {
-            // A single source is a merged file whose runs an earlier job has not deleted.
+            // A single source is a merged file whose runs an earlier job did not delete.
             ArchiveFile merged = job.Sources is [var only] ? ArchiveFile.Of(job.History, only) : Write(archive, job);
             ReadBack(archive, merged, ArchiveFile.Of(job.History, job.Sources[0]));
             job.Merged = merged.Logged;
@@ -55,7 +55,8 @@ internal static class ArchiveMerge
         }
         catch (InvalidDataException damage) when (firstSource != merged && damage.InnerException is not FileNotFoundException)
         {
-            // A reader would prefer it to the sound runs. It stays if another leader has deleted those for a file of the same name.
+            // Delete the merged file, because a reader would prefer it to the intact runs. It stays if another leader has already replaced those runs with a
+            // file of the same name.
             ArchiveDamage.Open(archive, firstSource).Dispose();
             archive.Delete([merged.Name]);
             throw new IOException($"The merged file {merged.Name} failed verification after it was written, so the original log files are kept.", damage);

@@ -14,13 +14,15 @@ using DEngine.Storage.Snapshots;
 namespace DEngine.Storage.Archive;
 
 /// <summary>
-/// Builds the states of a span: a full backup, and then one entry after the other. Wherever the archive has recorded a digest, the state has to come to it
-/// (B5). One thread; every method blocks.
+/// Rebuilds the states of a span by loading a full backup and then applying the entries in order. Wherever the archive has recorded a digest, the state must
+/// match it (B5). Not thread-safe, and every method blocks.
 /// </summary>
-/// <remarks>Methods throw <see cref="InvalidDataException"/> for a file that is missing, short or damaged, and for a state that differs from the cluster's.</remarks>
+/// <remarks>
+/// Methods throw <see cref="InvalidDataException"/> for a file that is missing, truncated or corrupted, and for a state that differs from the cluster's.
+/// </remarks>
 internal sealed class ArchiveReplay : IDisposable
 {
-    /// <summary>The store fetches the memory of so many entries ahead, and publishes after them.</summary>
+    /// <summary>The store prefetches the memory for this many entries, and publishes its state after applying them.</summary>
     private const int BatchEntries = 256;
 
     private readonly IArchive _archive;
@@ -35,14 +37,14 @@ internal sealed class ArchiveReplay : IDisposable
     private SnapshotId _machinePartsId;
     private (ArchiveFile Listed, ArchiveRun Content)? _run;
 
-    /// <summary>The last entry at which the state is known to be the cluster's.</summary>
+    /// <summary>The last index at which the state is known to match the cluster's.</summary>
     private long _confirmedIndex;
 
-    /// <param name="archive">Stays the caller's.</param>
-    /// <param name="span">Of that archive.</param>
-    /// <param name="machine">Empty; stays the caller's.</param>
-    /// <param name="scratch">An empty place for temporary files.</param>
-    /// <param name="sessions">Those of the cluster; null: the defaults.</param>
+    /// <param name="archive">The archive, which the caller still owns.</param>
+    /// <param name="span">A span of that archive.</param>
+    /// <param name="machine">An empty state machine, which the caller still owns.</param>
+    /// <param name="scratch">An empty disk for temporary files.</param>
+    /// <param name="sessions">The cluster's session options, or null for the defaults.</param>
     public ArchiveReplay(IArchive archive, ArchiveSpan span, IStateMachine machine, IDisk scratch, SessionOptions? sessions = null)
     {
         (_archive, _span, _machine) = (archive, span, machine);
@@ -55,17 +57,17 @@ internal sealed class ArchiveReplay : IDisposable
 
     public StepLimits Limits { get; init; }
 
-    /// <summary>Has the state machine's store; null: that has no pages.</summary>
+    /// <summary>The pages of the state machine's store, or null if the store has no pages.</summary>
     public DirectoryPages? Pages { get; init; }
 
-    /// <summary>Told how many bytes have been read from the archive since it was last told. It may throw to end the work.</summary>
+    /// <summary>Receives the number of bytes read from the archive since the previous call. It may throw to abort the replay.</summary>
     public Action<long>? OnRead { get; init; }
 
-    /// <summary>The bytes that lead from one of a span's backups to a point.</summary>
+    /// <summary>Returns the number of bytes that must be read to get from one of a span's backups to a point.</summary>
     public static long BytesToRead(ArchiveSpan span, ArchiveFile full, long index) =>
         full.Bytes + (index == full.Last.Index ? 0 : span.Runs.Where(run => run.Last.Index > full.Last.Index && run.FirstIndex <= index).Sum(static run => run.Bytes));
 
-    /// <summary>Begins with one of the span's backups. Call it once, before all else.</summary>
+    /// <summary>Loads one of the span's backups as the starting state. Call it once, before any other method.</summary>
     public void Load(ArchiveFile full)
     {
         SnapshotRestore restore = Applier.BeginRestore();
@@ -84,7 +86,7 @@ internal sealed class ArchiveReplay : IDisposable
 
         Applier.Restore(restore, full.Last.Position);
 
-        // What an entry about a state machine does depends on the members: for example, a version rises to the lowest that they have.
+        // The effect of an entry about a state machine depends on the members. For example, a version upgrade goes to the lowest version that they have.
         (_machine as IMachineSetHolder)?.Set.OnMembers(restore.ArchivedMembers!);
         _confirmedIndex = full.Last.Index;
         foreach (ArchiveFile run in _span.Runs.Where(run => run.Last.Index > full.Last.Index)) _runs.Enqueue(run);
@@ -92,8 +94,8 @@ internal sealed class ArchiveReplay : IDisposable
     }
 
     /// <summary>Applies the entries up to an index of the span, and publishes the state.</summary>
-    /// <param name="index">Nothing happens if the state is there already.</param>
-    /// <param name="onApplied">Told each entry after it has been applied, which may be before it is published.</param>
+    /// <param name="index">The last index to apply. Nothing happens if the state has already reached it.</param>
+    /// <param name="onApplied">Receives each entry after it has been applied, which may be before it is published.</param>
     public void ApplyThrough(long index, Action<Entry, ApplyStatus>? onApplied = null)
     {
         Invariant.Holds(index <= _span.Last.Index, "a replay ends within its span", index, _span.Last.Index);
@@ -118,11 +120,11 @@ internal sealed class ArchiveReplay : IDisposable
         }
     }
 
-    /// <summary>Has each state machine that is halted, or has no code here, read its last good state.</summary>
+    /// <summary>Makes each state machine that is halted, or whose code is not available here, read its last good state.</summary>
     public void RecallMachines() => (_machine as IMachineSetHolder)?.Set.PrepareCapture(_machineParts, _machinePartsId);
 
-    /// <summary>Writes the present state as a backup. It counts only after <see cref="ConfirmRestOfRun"/>.</summary>
-    /// <param name="receive">Told the bytes of the backup, in order; valid during the call.</param>
+    /// <summary>Writes the current state as a backup. The backup is valid only after <see cref="ConfirmRestOfRun"/> has succeeded.</summary>
+    /// <param name="receive">Receives the bytes of the backup in order. They are valid only during the call.</param>
     public void WriteBackup(Action<ReadOnlyMemory<byte>> receive)
     {
         RecallMachines();
@@ -132,7 +134,10 @@ internal sealed class ArchiveReplay : IDisposable
         while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
     }
 
-    /// <summary>Only the end of a run has a digest. Digests are a chain, so the state at a point within the run is confirmed by going on to there.</summary>
+    /// <summary>
+    /// Verifies the current state by applying the rest of the run. Only the end of a run has a digest, but digests form a chain, so a match there also confirms
+    /// a point within the run.
+    /// </summary>
     public void ConfirmRestOfRun()
     {
         if (_run is { Listed.Last: { Digest: not 0 } last } && _confirmedIndex < Applier.AppliedIndex) ApplyThrough(last.Index);

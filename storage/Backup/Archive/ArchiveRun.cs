@@ -13,28 +13,30 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Archive;
 
-/// <summary>A file of consecutive committed entries. Its checksum covers its name too, so a renamed or misplaced file is not believed. See docs/internals/archive.md.</summary>
+/// <summary>
+/// A file of consecutive committed entries. Its checksum also covers its name, so a renamed or misplaced file is rejected. See docs/internals/archive.md.
+/// </summary>
 /// <param name="Previous">The state before the first entry.</param>
-/// <param name="Entries">Their payloads lie in small arrays, as those of a node's log do.</param>
+/// <param name="Entries">The entries. Their payloads are stored in small arrays, like those in a node's log.</param>
 internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
 {
-    /// <summary>Far more than a run and the largest entry together. It bounds what a foreign file can make a reader allocate.</summary>
+    /// <summary>Limits how much memory a foreign file can make a reader allocate. It is far more than a run and the largest entry together.</summary>
     private const int FileBytesMax = 1 << 30;
 
-    /// <summary>A run is handed over in pieces of this size, so that writing it allocates nothing large.</summary>
+    /// <summary>A run is uploaded in pieces of this size, so that writing it needs no large allocation.</summary>
     private const int PieceBytes = 64 << 10;
 
-    /// <summary>About what the numbers before a payload take.</summary>
+    /// <summary>The approximate size of the numeric fields before a payload.</summary>
     private const int EntryHeaderBytes = 16;
 
-    /// <summary>Of Brotli. Higher qualities cost the leader several times as much.</summary>
+    /// <summary>The Brotli settings. Higher qualities cost the leader several times as much.</summary>
     private const int Quality = 4, WindowBits = 22;
 
     private static ReadOnlySpan<byte> Magic => "ENGARUN1"u8;
 
     private static ReadOnlySpan<byte> MergedMagic => "ENGARUN2"u8;
 
-    /// <summary>The name that a job's file gets.</summary>
+    /// <summary>Returns the description, and thus the name, of a job's file.</summary>
     public static ArchiveFile Describe(ArchiveJob.Run job)
     {
         (ArchivePoint point, long min, long max) = (job.Previous, job.Previous.DateMs, job.Previous.DateMs);
@@ -47,7 +49,7 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
         return new ArchiveFile(job.History, ArchiveFileKind.Run, job.Previous.Index + 1, point with { Digest = job.Digest }, min, max);
     }
 
-    /// <summary>The time and the date after the next entry, as an applier computes them. The digest is left out.</summary>
+    /// <summary>Returns the time and the date after the next entry, as an applier computes them. The digest is omitted.</summary>
     public static ArchivePoint After(in ArchivePoint previous, in Entry entry)
     {
         TimeSpan time = entry.Stamp.Time > previous.Time ? entry.Stamp.Time : previous.Time;
@@ -99,7 +101,7 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
         return file;
     }
 
-    /// <exception cref="InvalidDataException">The file is missing, short or damaged, or of a newer feature level.</exception>
+    /// <exception cref="InvalidDataException">The file is missing, truncated or corrupted, or has a newer feature level.</exception>
     public static ArchiveRun Read(IArchive archive, ArchiveFile file)
     {
         ReadOnlyMemory<byte> bytes = ReadBytes(archive, file), content = bytes[..^sizeof(uint)];
@@ -118,7 +120,7 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
     private static void Write(FieldWriter fields, in Entry entry) =>
         fields.Numbers(entry.Term, (long)entry.Kind, entry.Stamp.Level.Value, entry.Stamp.Time.Ticks / TimeSpan.TicksPerMillisecond).Bytes(entry.Payload.Span);
 
-    /// <summary>The listed size is only a hint: the place may store a file in another form than it gives back.</summary>
+    /// <summary>Reads an entire file. The listed size is only a hint, because the storage may keep a file in a different form than it returns.</summary>
     private static ReadOnlyMemory<byte> ReadBytes(IArchive archive, ArchiveFile file)
     {
         long count = file.Bytes;
@@ -149,7 +151,7 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
             new LogPosition(fields.Number(min: 1), file.FirstIndex - 1), TimeSpan.FromMilliseconds(fields.Number(0, timeMsMax)), fields.Number(1, EntryDate.MsMax), (ulong)fields.Number());
         var entries = new RaftLog((int)Math.Min(file.Last.Index - previous.Index, content.Length), previous.Position);
 
-        // The store copies a value at once if it would keep a large array alive, which makes a replay several times slower.
+        // The store copies a value immediately if it would keep a large array alive, which makes a replay several times slower.
         var slabs = new PayloadSlabs();
         while (!fields.IsAtEnd)
         {

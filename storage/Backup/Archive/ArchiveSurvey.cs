@@ -6,8 +6,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Archive;
 
 /// <summary>
-/// What a leader learns from a listing of its cluster's files: how far each history reaches, and what no point within the period needs (B4). An archive may
-/// have millions of runs, so only those behind a history's newest backup are remembered.
+/// Analyzes a listing of a cluster's files for the leader: how far each lineage reaches, and which files no point within the retention period needs (B4). An
+/// archive may have millions of runs, so only those after a lineage's newest backup are kept in memory.
 /// </summary>
 internal static class ArchiveSurvey
 {
@@ -40,12 +40,12 @@ internal static class ArchiveSurvey
         job.Expired = FindExpired(job, histories.Values, unfinished, marks);
     }
 
-    /// <summary>Backups go first, so that a deletion which is interrupted leaves no span that begins and then breaks off.</summary>
+    /// <summary>Deletes expired files. Backups are deleted first, so that an interrupted deletion leaves no span that begins and then breaks off.</summary>
     public static void Prune(IArchive archive, ArchiveJob.Prune job, StepLimits limits = default)
     {
         Delete(job.Names);
 
-        // A place that is full has room for these now.
+        // Even if the storage was full, it now has space for these marker files.
         foreach (string mark in job.Marks)
         {
             using IArchiveUpload upload = archive.Create(mark);
@@ -68,7 +68,7 @@ internal static class ArchiveSurvey
     private static ArchiveJob.Prune? FindExpired(
         ArchiveJob.Survey job, ICollection<Listed> histories, List<(string Name, ArchiveFile Meant)> unfinished, SortedSet<string> marks)
     {
-        // Only a history with a backup of its own can take the place of the older ones.
+        // Only a lineage with a backup of its own can replace the older lineages.
         if (histories.FirstOrDefault(listed => listed.History == job.Tip?.History) is not { NewestFull: { } newest } own) return null;
         List<string> names = [.. unfinished.Where(upload => IsOwn(upload.Meant.History) && upload.Meant.Last.Time < newest.Last.Time).Select(static upload => upload.Name)];
         List<(ArchiveHistory, long)> logs = [];
@@ -76,7 +76,7 @@ internal static class ArchiveSurvey
         HashSet<ArchiveFile> monthly = FindMonthly(histories.Where(listed => IsOwn(listed.History)).SelectMany(static listed => listed.Fulls), job.Monthly);
         foreach (Listed listed in histories.Where(listed => IsOwn(listed.History)))
         {
-            // A history that has ended goes as a whole. Any other is kept from its last backup before the period on.
+            // A lineage that has ended is deleted completely. Any other is kept starting from its last backup before the retention period.
             bool hasEnded = listed != own && IsOld(listed.Last);
             ArchiveFile? kept = hasEnded ? null : listed.Fulls.Where(full => IsOld(full.Last)).MaxBy(static full => full.Last.Index);
             long lastIndex = hasEnded ? listed.Last.Index : kept?.Last.Index ?? 0;
@@ -84,7 +84,7 @@ internal static class ArchiveSurvey
             {
                 string mark = full.Name + ArchiveFile.MonthlyMark;
 
-                // One node that lacks the setting must not delete a year's backups when it leads.
+                // A single node that lacks the setting must not delete a year's backups when it becomes the leader.
                 if (job.Monthly.Months == 0 && marks.Contains(mark)) continue;
                 if (!monthly.Contains(full)) names.AddRange(marks.Contains(mark) ? [full.Name, mark] : [full.Name]);
                 else if (!marks.Contains(mark)) newMarks.Add(mark);
@@ -98,11 +98,14 @@ internal static class ArchiveSurvey
         // All clusters that were migrated from release 0.1.0-preview have the same root.
         bool IsOwn(ArchiveHistory history) => history == own.History || history.Root != Applier.MigratedBranch;
 
-        // Elapsed time has to agree, so that a clock which jumps ahead deletes nothing.
+        // The elapsed time must also exceed the period, so that a clock that jumps ahead deletes nothing.
         bool IsOld(ArchivePoint point) => job.Period != TimeSpan.Zero && job.Now.DateMs - point.DateMs > job.Period.TotalMilliseconds && job.Now.Time - point.Time > job.Period;
     }
 
-    /// <summary>Months count only if they have a backup, so neither an idle year nor a clock that jumps ahead deletes the older ones.</summary>
+    /// <summary>
+    /// Selects the monthly backups to keep. A month counts only if it has a backup, so neither an idle year nor a clock that jumps ahead deletes the older
+    /// backups.
+    /// </summary>
     private static HashSet<ArchiveFile> FindMonthly(IEnumerable<ArchiveFile> fulls, MonthlyRetention retention)
     {
         return [.. fulls.GroupBy(MonthOf).OrderByDescending(static month => month.Key).Take(retention.Months).Select(static month => month.MinBy(First)!)];
@@ -116,7 +119,7 @@ internal static class ArchiveSurvey
 #pragma warning restore RS0030
     }
 
-    /// <summary>The files of one history so far.</summary>
+    /// <summary>The files of one lineage that have been listed so far.</summary>
     private sealed class Listed(ArchiveFile first)
     {
         private readonly List<LoggedRun> _runsSinceFull = [];
@@ -128,7 +131,7 @@ internal static class ArchiveSurvey
 
         public ArchiveFile? NewestFull { get; private set; }
 
-        /// <summary>The lowest index with which a run or a gap ends.</summary>
+        /// <summary>The lowest index at which a run or a gap ends.</summary>
         public long FirstLogEnd { get; private set; } = long.MaxValue;
 
         public ArchivePoint Last => NewestFull?.Last.Index > _lastLogged.Index ? NewestFull.Last : _lastLogged;
@@ -160,7 +163,8 @@ internal static class ArchiveSurvey
                 if (run.FirstIndex <= reach + 1 && run.Last.Index > reach) (reach, bytes) = (run.Last.Index, bytes + run.Bytes);
             }
 
-            // A backup may be ahead of the runs, and the entries between are still owed. Only those before the first backup that has its log are not.
+            // A backup may be ahead of the runs, and the entries in between must still be archived. Only the entries before the first backup that has its log
+            // need not be.
             ArchivePoint firstFull = Fulls.Where(file => !marks.Contains(file.Name + ArchiveFile.MonthlyMark)).MinBy(static file => file.Last.Index)?.Last ?? full;
             var tip = new ArchiveTip(History, firstFull.Index > _lastLogged.Index ? firstFull : _lastLogged);
             return new SurveyedHistory(tip, reach, full, bytes, _runsSinceFull) { Samples = samples };

@@ -3,10 +3,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Archive;
 
-/// <summary>Does a leader's jobs on an archive, and fills in their outcomes. It blocks, and throws what the archive throws.</summary>
+/// <summary>Executes a leader's jobs on an archive, and fills in their outcomes. Its methods block, and pass on the archive's exceptions.</summary>
 internal static class ArchiveWork
 {
-    /// <summary>Any job but a full backup.</summary>
+    /// <summary>Executes any job except a full backup.</summary>
     public static void Do(IArchive archive, ArchiveJob job, StepLimits limits = default)
     {
         switch (job)
@@ -32,9 +32,9 @@ internal static class ArchiveWork
         }
     }
 
-    /// <param name="archive">Gets the backup.</param>
-    /// <param name="job">The caller disposes of its capture.</param>
-    /// <param name="next">Gives the bytes of that capture, as <see cref="Backups.BackupWriter.Next"/> does.</param>
+    /// <param name="archive">The archive that receives the backup.</param>
+    /// <param name="job">The job. The caller disposes of its capture.</param>
+    /// <param name="next">Returns the next bytes of that capture, as <see cref="Backups.BackupWriter.Next"/> does.</param>
     public static void WriteFull(IArchive archive, ArchiveJob.Full job, Func<ReadOnlyMemory<byte>> next)
     {
         using IArchiveUpload upload = archive.Create(ArchiveFile.Full(job.History, job.Point).Name);

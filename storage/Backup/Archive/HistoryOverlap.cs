@@ -2,12 +2,15 @@ using DEngine.Protocol.Archive;
 
 namespace DEngine.Storage.Archive;
 
-/// <summary>Histories of one cluster that were written at the same time, as by a copied disk. No file tells which of them, or of those that follow, is the original.</summary>
-/// <param name="SinceMs">The date from which two histories went on side by side.</param>
-/// <param name="Histories">All that have files of that date or later, each with its last date, the newest first.</param>
+/// <summary>
+/// Lineages of one cluster that were written at the same time, for example from a copied disk. The files do not show which of them, or of the lineages that
+/// follow, is the original.
+/// </summary>
+/// <param name="SinceMs">The date from which two lineages were written concurrently.</param>
+/// <param name="Histories">All lineages that have files from that date or later, each with its last date, newest first.</param>
 internal sealed record HistoryOverlap(long SinceMs, IReadOnlyList<(ArchiveHistory History, long LastMs)> Histories)
 {
-    /// <returns>Null: each history begins after the one before it has ended.</returns>
+    /// <returns>The overlap, or null if each lineage begins after the previous one has ended.</returns>
     public static HistoryOverlap? In(ArchiveCatalog catalog)
     {
         (ArchiveHistory History, long FirstMs, long LastMs)[] periods =

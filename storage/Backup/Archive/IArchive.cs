@@ -1,17 +1,17 @@
 namespace DEngine.Storage.Archive;
 
 /// <summary>
-/// The place that keeps an archive's files: a directory, or a prefix in S3. A name is a folder, '/' and a file. Calls block, and two threads may call at once.
-/// Every call may throw <see cref="IOException"/>, whose message is for people and holds no credentials.
+/// The storage for an archive's files: a directory, or a prefix in S3. A name consists of a folder, '/' and a file name. Calls block, and two threads may call
+/// concurrently. Every call may throw <see cref="IOException"/>, whose message is human-readable and contains no credentials.
 /// </summary>
 internal interface IArchive : IDisposable
 {
-    /// <summary>What people call the place. It holds no credentials.</summary>
+    /// <summary>The location as it is shown in messages. It contains no credentials.</summary>
     string Location { get; }
 
     /// <summary>
-    /// The files whose folders begin with a prefix, read as they are enumerated. Any order is right. A reader needs least memory if a folder's files come in
-    /// order of name, or its backups first. A '*' at the start of the prefix stands for any beginning of a folder's name.
+    /// Lists the files whose folders begin with a prefix, reading them lazily as they are enumerated. Any order is valid, but a reader needs the least memory
+    /// if a folder's files come in name order, or with its backups first. A '*' at the start of the prefix matches any beginning of a folder's name.
     /// </summary>
     IEnumerable<ArchiveItem> List(string prefix);
 
@@ -19,21 +19,21 @@ internal interface IArchive : IDisposable
     /// <exception cref="FileNotFoundException">There is no such file.</exception>
     Stream Open(string name);
 
-    /// <summary>Begins a file. A file of the same name has the same content, and may be replaced.</summary>
+    /// <summary>Starts to upload a file. An existing file with the same name has the same content, and may be replaced.</summary>
     IArchiveUpload Create(string name);
 
-    /// <summary>Deletes files, the first ones first. One that is not there is no error.</summary>
+    /// <summary>Deletes files in the given order. A missing file is not an error.</summary>
     void Delete(IReadOnlyList<string> names);
 }
 
-/// <summary>A file that gets its name only when it is whole and durable. If it is disposed of before that, it is given up. One thread.</summary>
+/// <summary>A file that gets its name only when it is complete and durable. Disposing of it before that abandons the upload. Not thread-safe.</summary>
 internal interface IArchiveUpload : IDisposable
 {
-    /// <param name="bytes">Valid during the call only.</param>
+    /// <param name="bytes">The bytes, which are valid only during the call.</param>
     void Write(ReadOnlyMemory<byte> bytes);
 
     void Complete();
 }
 
-/// <summary>A file in a listing, with its stored size. If it is encrypted, reading it gives fewer bytes.</summary>
+/// <summary>A file in a listing, with its stored size. If the file is encrypted, reading it returns fewer bytes.</summary>
 internal readonly record struct ArchiveItem(string Name, long Bytes);

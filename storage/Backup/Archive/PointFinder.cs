@@ -11,19 +11,19 @@ internal readonly record struct FoundPoint(ArchiveSpan Span, long Index)
 {
     public RestorePoint Exactly => new() { Revision = Index, History = Span.History.Id };
 
-    /// <summary>As it is typed.</summary>
+    /// <summary>Formats the point as command-line arguments.</summary>
     public override string ToString() => $"--revision {Index} --lineage {Span.History.Id}";
 }
 
-/// <summary>Finds the one entry that a <see cref="RestorePoint"/> means, or refuses it. A point is never replaced by a near one.</summary>
+/// <summary>Finds the single entry that a <see cref="RestorePoint"/> refers to, or rejects the point. A nearby point is never substituted.</summary>
 internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
 {
     private const int ChoicesShownMax = 4;
 
     public static string Show(DateTimeOffset date) => date.ToUniversalTime().ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
-    /// <summary>The spans of one history, or of all if none is named.</summary>
-    /// <exception cref="RestorePointException">There are none.</exception>
+    /// <summary>Returns the spans of one lineage, or of all lineages if none is named.</summary>
+    /// <exception cref="RestorePointException">There are no such spans.</exception>
     public IReadOnlyList<ArchiveSpan> SpansOf(string? history)
     {
         if (catalog.Spans.Count == 0)
@@ -40,7 +40,7 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
     }
 
     /// <exception cref="RestorePointException">The archive does not have the point, or has it more than once.</exception>
-    /// <exception cref="InvalidDataException">A run that has to be read for its dates is damaged.</exception>
+    /// <exception cref="InvalidDataException">A run that has to be read for its dates is corrupted.</exception>
     public FoundPoint Find(RestorePoint point)
     {
         if (point is { Revision: not null, At: not null }) throw new ArgumentException("Set either Revision or At, not both.", nameof(point));
@@ -55,7 +55,10 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
     public static bool IsNamed(ArchiveHistory history, string name) =>
         name.Equals(history.Id, StringComparison.OrdinalIgnoreCase) || name.Equals(history.Folder, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Nothing in the files tells which cluster is meant: the one that has been silent for long may be idle, and not replaced.</summary>
+    /// <summary>
+    /// Throws if the archive contains several clusters. The files do not show which one is meant, because a cluster that has written nothing for a long time
+    /// may be idle rather than replaced.
+    /// </summary>
     private void RefuseSeveralClusters()
     {
         // All clusters that were migrated from release 0.1.0-preview have the same root.
@@ -89,7 +92,8 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
         ArchiveSpan[] lasts = [.. spans.GroupBy(static span => span.History).Select(static history => history.MaxBy(static span => span.Last.Index)!)];
         ArchiveSpan last = lasts.MaxBy(static span => (span.Last.Position.Term, span.Last.DateMs))!;
 
-        // A wrong clock makes the date step back, and an older image of a disk the term. Where the two disagree, only the operator knows which it was.
+        // A wrong clock makes the date step back, and a stale copy of a disk makes the term step back. If date and term disagree, only the operator knows which
+        // of these happened.
         FoundPoint found = Only(
             [.. lasts.Where(span => span == last || ((span.History.Root, span.History.Branch) == (last.History.Root, last.History.Branch) && span.Last.DateMs > last.Last.DateMs))
                 .Select(static span => new FoundPoint(span, span.Last.Index))],
@@ -114,14 +118,18 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
             : throw Absent(spans, $"revision {revision}", revision, static point => point.Index);
     }
 
-    /// <summary>The state at a time is that after an entry which is not later, if the next entry is. Behind a span's last entry nothing is known.</summary>
+    /// <summary>
+    /// Finds the state at a time, which is the state after an entry that is not later than that time and whose next entry is later. Nothing is known about the
+    /// time after a span's last entry.
+    /// </summary>
     private FoundPoint FindDate(IReadOnlyList<ArchiveSpan> spans, DateTimeOffset at)
     {
         long atMs = at.ToUnixTimeMilliseconds();
         List<FoundPoint> found = [];
         foreach (IGrouping<ArchiveHistory, ArchiveSpan> history in spans.GroupBy(static span => span.History))
         {
-            // A step of the date over the time stands for a time without a leader, unless the date has come back since, or has also run through that time.
+            // If the date jumps over the requested time, that counts as a period without a leader, unless the date has moved back since, or has also passed
+            // through that time normally.
             (FoundPoint Point, bool IsStep)[] crossings = [.. history.SelectMany(span => CrossingsOf(span, atMs)).Distinct()];
             bool countsSteps = Array.TrueForAll(crossings, static crossing => crossing.IsStep) && history.MaxBy(static span => span.Last.Index)!.Last.DateMs > atMs;
             found.AddRange(crossings.Where(crossing => countsSteps || !crossing.IsStep).Select(static crossing => crossing.Point));

@@ -1,6 +1,6 @@
 namespace DEngine.Storage.Archive;
 
-/// <summary>Reads the runs of one listing, although the leader may have merged them since. One thread.</summary>
+/// <summary>Reads the runs of one listing, even if the leader has merged them since. Not thread-safe.</summary>
 internal sealed class RunReader(IArchive archive)
 {
     /// <summary>A merged file may itself be merged before it is read.</summary>
@@ -9,8 +9,8 @@ internal sealed class RunReader(IArchive archive)
     private IReadOnlyList<ArchiveFile> _mergedFiles = [];
     private (ArchiveFile File, ArchiveRun Content)? _merged;
 
-    /// <returns>The file's entries. If they come from a merged file, it has others before and behind them.</returns>
-    /// <exception cref="InvalidDataException">The file is damaged, or it is missing and no merged file has its entries.</exception>
+    /// <returns>The file's entries. If they come from a merged file, the result also has other entries before and after them.</returns>
+    /// <exception cref="InvalidDataException">The file is corrupted, or it is missing and no merged file has its entries.</exception>
     public ArchiveRun Read(ArchiveFile file)
     {
         if (_merged is { } last && last.File.Replaces(file)) return last.Content;

@@ -16,7 +16,7 @@ internal sealed class CommandKeys
 
     public List<KeyRange> Written { get; } = [];
 
-    /// <returns>Null: the entry is neither a transaction nor a compare-and-swap.</returns>
+    /// <returns>The keys, or null if the entry is neither a transaction nor a compare-and-swap.</returns>
     public static CommandKeys? Of(in Entry entry)
     {
         ReadOnlySpan<byte> command = CommandIn(entry);
@@ -35,7 +35,7 @@ internal sealed class CommandKeys
 
     public static bool EndsLeases(in Entry entry) => StoreCommand.TryRead(CommandIn(entry)) is StoreCommand.Revoke or StoreCommand.Maintain;
 
-    /// <summary>The same entry with a command that changes nothing. Its session still counts it, so the client's later commands are applied.</summary>
+    /// <summary>Returns the same entry with a command that changes nothing. Its session still counts it, so the client's later commands are applied.</summary>
     public Entry WithoutEffect(in Entry entry) => entry with { Payload = (byte[])[.. entry.Payload.Span[..^_commandLength], .. new StoreCommand.Renew([]).Encode().Span] };
 
     private static ReadOnlySpan<byte> CommandIn(Entry entry)

@@ -4,7 +4,7 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Storage.Backups.Salvaging;
 
-/// <summary>What a salvage knows of a key that it cannot vouch for.</summary>
+/// <summary>What a salvage knows about a key whose value it cannot guarantee.</summary>
 internal enum KeyLoss : byte
 {
     /// <summary>The key existed, and is not in the backup.</summary>
@@ -13,27 +13,27 @@ internal enum KeyLoss : byte
     /// <summary>The key is not in the backup, and may have existed.</summary>
     MayBeLost,
 
-    /// <summary>The key is in the backup. A later write of it may be missing, or its last write depended on such a key.</summary>
+    /// <summary>The key is in the backup, but a later write to it may be missing, or its last write depended on an uncertain key.</summary>
     MayBeOld,
 }
 
-/// <summary>The keys that a salvage cannot vouch for. It follows them through the entries behind the checkpoint.</summary>
+/// <summary>Tracks the keys whose values a salvage cannot guarantee, through the entries after the checkpoint.</summary>
 internal sealed class LostKeys
 {
     private readonly SortedDictionary<byte[], KeyLoss> _keys = new(KeyOrder);
 
     public static IComparer<byte[]> KeyOrder { get; } = Comparer<byte[]>.Create(static (left, right) => left.AsSpan().SequenceCompareTo(right));
 
-    /// <summary>In order of key.</summary>
+    /// <summary>The keys, in key order.</summary>
     public IEnumerable<KeyValuePair<byte[], KeyLoss>> All => _keys;
 
-    /// <summary>The files of pages that are missing or damaged.</summary>
+    /// <summary>The names of the page files that are missing or corrupted.</summary>
     public SortedSet<string> DamagedPages { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Versions in pages whose summary is gone. The names of their keys went with it, so any key that is absent may be one of them.</summary>
+    /// <summary>The number of versions in pages whose summary is lost. Their key names are lost too, so any absent key may be one of them.</summary>
     public long UnnamedVersions { get; set; }
 
-    /// <summary>The backup has no history before this revision; 0: it has all that the node had.</summary>
+    /// <summary>The revision before which the backup has no history, or 0 if it has all the history that the node had.</summary>
     public long HistoryFrom { get; set; }
 
     public void Add(ReadOnlySpan<byte> key, KeyLoss loss) => _keys[key.ToArray()] = loss;
@@ -41,8 +41,8 @@ internal sealed class LostKeys
     public bool MayBeOld(byte[] key) => _keys.TryGetValue(key, out KeyLoss loss) && loss == KeyLoss.MayBeOld;
 
     /// <summary>
-    /// Applies the next entry. A command that reads a lost key is left out, because its outcome here could be one that never happened. The keys that it may have
-    /// written are in doubt from then on, and so are those of a command that reads a key in doubt. Any other write makes its keys certain.
+    /// Applies the next entry. A command that reads a lost key is skipped, because its outcome here could be one that never happened. The keys that it may have
+    /// written are uncertain from then on, and so are those of a command that reads an uncertain key. Any other write makes its keys certain.
     /// </summary>
     public void Apply(Applier applier, StoreEngine store, Entry entry)
     {
@@ -66,7 +66,10 @@ internal sealed class LostKeys
         ? _keys.TryGetValue(keys.Start.ToArray(), out KeyLoss loss) ? [loss] : []
         : _keys.Where(pair => keys.Contains(pair.Key)).Select(static pair => pair.Value).Distinct();
 
-    /// <summary>The end of a lease makes no key certain, because the write that is missing may have given the key another lease.</summary>
+    /// <summary>
+    /// Stops tracking the keys that an entry has changed. The end of a lease does not make a key certain, because the missing write may have given the key
+    /// another lease.
+    /// </summary>
     private void ForgetChanged(ChangeList changes, Entry entry)
     {
         for (int at = changes.Count - 1; at >= 0 && changes[at].Revision == entry.Index; at--)

@@ -11,8 +11,8 @@ using DEngine.Storage.Wal;
 namespace DEngine.Storage.Backups.Salvaging;
 
 /// <summary>
-/// Saves what can be read of a damaged directory. It makes up to three attempts of a <see cref="DirectoryBackup"/>, each on a new copy, and each gives up more
-/// than the one before. One thread.
+/// Saves what can be read from a corrupted directory. It runs a <see cref="DirectoryBackup"/> up to three times, each time on a new copy, and each attempt
+/// gives up more data than the one before. Not thread-safe.
 /// </summary>
 internal sealed class Salvage
 {
@@ -25,22 +25,22 @@ internal sealed class Salvage
 
     private enum Attempt : byte
     {
-        /// <summary>Succeeds if another file still has whatever is damaged.</summary>
+        /// <summary>Succeeds if another file still has the data that is corrupted.</summary>
         Whole,
         WithoutLostKeys,
 
-        /// <summary>For a log that cannot be opened at all.</summary>
+        /// <summary>Omits the log, for the case that it cannot be opened at all.</summary>
         WithoutLog,
     }
 
-    /// <summary>What the backup lacks of the key-value store.</summary>
+    /// <summary>The keys of the key-value store that are missing from the backup or uncertain.</summary>
     public LostKeys Keys { get; private set; } = new();
 
-    /// <summary>A checkpoint with a damaged page is loaded through <see cref="Load"/>, and not passed over.</summary>
+    /// <summary>Whether a checkpoint with a corrupted page is loaded through <see cref="Load"/> instead of being skipped.</summary>
     public bool LeavesKeysOut => _attempt != Attempt.Whole;
 
-    /// <param name="save">Makes a copy by <see cref="Copy"/>, and writes a <see cref="DirectoryBackup"/> of it that has this salvage.</param>
-    /// <returns>Why acknowledged entries may be missing, apart from <see cref="Keys"/>; empty: none is.</returns>
+    /// <param name="save">Makes a copy with <see cref="Copy"/>, and writes a <see cref="DirectoryBackup"/> of it that uses this salvage.</param>
+    /// <returns>The reason why acknowledged entries may be missing, apart from <see cref="Keys"/>, or an empty string if none are.</returns>
     /// <exception cref="IOException">Nothing can be saved.</exception>
     public string Run(Func<string> save)
     {
@@ -48,14 +48,16 @@ internal sealed class Salvage
         return _unreadable.Count == 0 ? missing : $"The disk cannot read parts of {string.Join(", ", _unreadable)}. {missing}".TrimEnd(' ', '.');
     }
 
-    /// <summary>Copies the files that the present attempt uses. Blocks that the disk cannot read become zeros, which checksums then show as damage.</summary>
+    /// <summary>
+    /// Copies the files that the current attempt uses. Blocks that the disk cannot read become zeros, which the checksums then detect as corruption.
+    /// </summary>
     public void Copy(IDisk source, IReadOnlyList<string> names, IDisk copy)
     {
         foreach (string name in names.Where(name => _attempt != Attempt.WithoutLog || !IsOfLog(name))) CopyFile(source, name, copy);
         if (!copy.List().Any(static name => IsOfLog(name) && name != HardStateFile.Name)) TakeBackNewest(copy);
     }
 
-    /// <summary>Loads a checkpoint's file. It leaves out the history, and the keys that its pages no longer have.</summary>
+    /// <summary>Loads a checkpoint's file, omitting the history and the keys that its pages no longer have.</summary>
     public SnapshotId Load(IDisk copy, string name, SnapshotId snapshot, SnapshotRestore restore) =>
         new SalvagedCheckpoint(copy, restore, _loaded[restore] = new LostKeys()).Load(name, snapshot.Last);
 
@@ -67,13 +69,13 @@ internal sealed class Salvage
         _loaded.Clear();
     }
 
-    /// <summary>Bytes of the backup cannot be taken back, so a failure from here on is final.</summary>
+    /// <summary>Called when output begins. Bytes of the backup cannot be taken back, so any later failure is final.</summary>
     public void OnWriting() => _isWriting = true;
 
     private static bool IsOfLog(string name) =>
         name.StartsWith("wal-", StringComparison.Ordinal) || name.StartsWith("faster-log.", StringComparison.Ordinal) || name.StartsWith(HardStateFile.Name, StringComparison.Ordinal);
 
-    /// <summary>Without a log, nothing would say that a snapshot which was set aside is missed.</summary>
+    /// <summary>Reinstates the newest snapshot if it was set aside. Without a log, nothing else would show that this snapshot is missing.</summary>
     private static void TakeBackNewest(IDisk copy)
     {
         LogPosition newest = default;
@@ -128,7 +130,10 @@ internal sealed class Salvage
         }
     }
 
-    /// <summary>A file that the disk cannot open counts as missing. A lack of permission is still thrown, because the operator can mend that.</summary>
+    /// <summary>
+    /// Opens a file, or returns null if the disk cannot open it, so that it counts as missing. A permission error is still thrown, because the operator can fix
+    /// it.
+    /// </summary>
     private IDiskFile? TryOpen(IDisk source, string name)
     {
         try

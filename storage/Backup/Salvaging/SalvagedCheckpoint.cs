@@ -13,8 +13,8 @@ using DEngine.Storage.Wal.Recovery;
 namespace DEngine.Storage.Backups.Salvaging;
 
 /// <summary>
-/// Gives a checkpoint to a restore as if it were a whole snapshot of the keys that survive, without history: history with holes would tell watches a past that
-/// never was. Sessions, users, leases, quotas and the application's state machines pass unchanged.
+/// Feeds a checkpoint to a restore as if it were a full snapshot of the surviving keys. The history is omitted, because a history with holes would show watches
+/// a past that never happened. Sessions, users, leases, quotas and the application's state machines are passed on unchanged.
 /// </summary>
 internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, LostKeys lost)
 {
@@ -23,14 +23,14 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
     private SurvivingKeys? _keys;
     private long _lease;
 
-    /// <exception cref="IOException">The snapshot's own file is damaged.</exception>
+    /// <exception cref="IOException">The snapshot's own file is corrupted.</exception>
     public SnapshotId Load(string name, LogPosition last)
     {
         using IDiskFile file = disk.Open(name);
         SnapshotReader reader = SnapshotReader.Open(file, mayRepair: true);
         restore.BackupLevel = reader.Level;
 
-        // Only the state's digest confirms the repair of a long chunk, and a state without some keys has another digest.
+        // Only the state's digest can confirm the repair of a long chunk, and a state that lacks some keys has a different digest.
         while (reader.TryRead(out SnapshotSection section, out ReadOnlySpan<byte> piece) && !reader.NeedsDigest) Read(section, piece);
         if (!reader.IsWhole || reader.Last != last) throw LogDamage.Snapshot(name, reader.Sound, last.Index);
         _keys?.Complete();
@@ -52,7 +52,7 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
         foreach (LoadedRow record in _keys.TakeUnleased()) Give(record);
     }
 
-    /// <summary>Beside its pages, a checkpoint has the store's header, its leases and its quotas.</summary>
+    /// <summary>Reads the items that a checkpoint has in addition to its pages: the store's header, its leases and its quotas.</summary>
     private void ReadItems(FieldReader fields)
     {
         while (!fields.IsAtEnd)

@@ -3,17 +3,19 @@ using DEngine.Storage.Pages;
 
 namespace DEngine.Storage.Backups.Salvaging;
 
-/// <summary>The newest version of each key in those pages of a checkpoint whose summaries can be read. A key's later versions are in later pages.</summary>
+/// <summary>Finds the newest version of each key in the pages of a checkpoint whose summaries can be read. A key's later versions are in later pages.</summary>
 internal sealed class SurvivingKeys
 {
     private readonly SortedDictionary<byte[], Version> _newest = new(LostKeys.KeyOrder);
     private readonly IPageReads _reads;
     private readonly LostKeys _lost;
 
-    /// <summary>The position in the checkpoint of the last page whose summary is gone; -1: there is none.</summary>
+    /// <summary>The position in the checkpoint of the last page whose summary is lost, or -1 if there is none.</summary>
     private readonly int _lastGap = -1;
 
-    /// <summary>That page may have had a change of history, and so a newer version of a key that is alive in an earlier page.</summary>
+    /// <summary>
+    /// Whether the page at <see cref="_lastGap"/> may have held a change from the history, and thus a newer version of a key that is live in an earlier page.
+    /// </summary>
     private readonly bool _mayLackChanges;
 
     public SurvivingKeys(IPageReads reads, Manifest manifest, LostKeys lost)
@@ -27,15 +29,16 @@ internal sealed class SurvivingKeys
             lost.UnnamedVersions += Enumerable.Range(0, listed.Slots).Count(listed.IsAlive);
         }
 
-        // History follows the live versions that are older than it. A version in a page's last slot proves nothing: the change that replaces it may be in the next.
+        // The history comes after the live versions that are older than it. A version in a page's last slot proves nothing, because the change that replaces it
+        // may be in the next page.
         _mayLackChanges = manifest.FirstRevision != long.MaxValue && !_newest.Values.Any(version =>
             version.Position > _lastGap && version.Exists && version.Record.ModifyRevision < manifest.FirstRevision && version.Slot < version.Page.Slots - 1);
     }
 
-    /// <summary>The keys without a lease, with their values. The others wait for <see cref="TakeLeased"/>.</summary>
+    /// <summary>Returns the keys without a lease, with their values. The others remain for <see cref="TakeLeased"/>.</summary>
     public IEnumerable<LoadedRow> TakeUnleased()
     {
-        // In the order of the files.
+        // Read the values in file order.
         foreach (Version version in _newest.Values.Where(static version => version.Record.Lease == 0 || !version.Exists).OrderBy(static version => (version.Position, version.Slot)).ToArray())
         {
             _newest.Remove(version.Record.Key.ToArray());
@@ -44,7 +47,7 @@ internal sealed class SurvivingKeys
         }
     }
 
-    /// <summary>A key that the checkpoint lists under a lease, with its value; null: that version is lost.</summary>
+    /// <summary>Returns a key that the checkpoint lists under a lease, with its value, or null if that version is lost.</summary>
     public LoadedRow? TakeLeased(byte[] key, long lease)
     {
         if (_newest.Remove(key, out Version? version) && version.Record.Lease == lease) return Load(version);
@@ -54,7 +57,7 @@ internal sealed class SurvivingKeys
         return null;
     }
 
-    /// <summary>The keys that are left have a lease that no longer lists them: a lost change has replaced or deleted them.</summary>
+    /// <summary>Marks the remaining keys as possibly lost. Their lease no longer lists them, so a lost change has replaced or deleted them.</summary>
     public void Complete()
     {
         foreach (byte[] key in _newest.Keys) _lost.Add(key, KeyLoss.MayBeLost);
