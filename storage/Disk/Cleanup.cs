@@ -1,6 +1,9 @@
 namespace DEngine.Storage.Disk;
 
-/// <summary>Cleanup after a fault may meet the same fault. That must neither skip the next step nor hide the first error.</summary>
+/// <summary>
+/// Runs cleanup steps and ignores their I/O errors. Cleanup after a fault may hit the same fault, which must neither skip the next step nor hide the first
+/// error.
+/// </summary>
 internal static class Cleanup
 {
     public static void Try(Action step)

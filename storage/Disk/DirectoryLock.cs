@@ -5,9 +5,9 @@ using Microsoft.Win32.SafeHandles;
 namespace DEngine.Storage.Disk;
 
 /// <summary>
-/// The lock that says which process has a data directory (Z9): flock on its file <see cref="RealDisk.LockName"/>. It ends with the process, so a crash
-/// leaves none behind. The file names the process and its machine, so that the directory is told from one that another process has put there. The directory
-/// itself is locked too, where the file system can: an operator may delete the file.
+/// The lock that determines which process owns a data directory (Z9): an flock on its file <see cref="RealDisk.LockName"/>. It ends with the process, so a
+/// crash leaves no stale lock. The file names the process and its machine, so that the directory can be distinguished from one that another process has put in
+/// its place. The directory itself is locked too if the file system supports that, because an operator may delete the file.
 /// </summary>
 internal sealed class DirectoryLock : IDisposable
 {
@@ -18,7 +18,7 @@ internal sealed class DirectoryLock : IDisposable
     private readonly SafeFileHandle? _directory;
     private readonly byte[] _token;
 
-    /// <exception cref="IOException">Another process has it, locks cannot be had there, or the device failed.</exception>
+    /// <exception cref="IOException">Another process holds the lock, the file system does not support locks, or the device failed.</exception>
     public DirectoryLock(string directory)
     {
         _path = Path.Combine(directory, RealDisk.LockName);
@@ -29,7 +29,7 @@ internal sealed class DirectoryLock : IDisposable
             _handle = file = Open(directory, _path);
             PrivateFiles.Restrict(_handle);
 
-            // .NET asks for the lock too, but not where it was told not to (DOTNET_SYSTEM_IO_DISABLEFILELOCKING), and it ignores that there may be none.
+            // .NET also takes the lock, but not if that is disabled (DOTNET_SYSTEM_IO_DISABLEFILELOCKING), and it ignores a file system without locks.
             if (!OperatingSystem.IsWindows()) TakeFromSystem(directory);
             _token = WriteToken();
         }
@@ -41,8 +41,8 @@ internal sealed class DirectoryLock : IDisposable
         }
     }
 
-    /// <summary>Keeps nodes off a directory that is only read. It writes nothing, so the volume may be read-only or full.</summary>
-    /// <exception cref="IOException">Another process has the directory.</exception>
+    /// <summary>Keeps nodes from using a directory while it is being read. It writes nothing, so the volume may be read-only or full.</summary>
+    /// <exception cref="IOException">Another process is using the directory.</exception>
     public static IDisposable TakeToRead(string directory)
     {
         string path = Path.Combine(directory, RealDisk.LockName);
@@ -60,7 +60,8 @@ internal sealed class DirectoryLock : IDisposable
     }
 
     /// <summary>
-    /// What has become of the locked directory; null: it is where it was. Any thread. Opens a file; asks nothing on Windows, which keeps directories in use.
+    /// Describes what has happened to the locked directory, or returns null if it is still in place. It opens a file, except on Windows, where a directory that
+    /// is in use cannot be removed. Thread-safe.
     /// </summary>
     public string? FindFault()
     {
@@ -69,7 +70,7 @@ internal sealed class DirectoryLock : IDisposable
         if (isMissing) return IsDirectoryThere() ? null : "no longer exists";
         if (found.IsInvalid) return null;
 
-        // A lock that can be had is not the one that this process holds.
+        // If the lock can be acquired, it is not the lock that this process holds.
         if (UnixLock.TryTake(found, isShared: true) == LockAnswer.Taken) return "has been replaced by another directory";
         Span<byte> token = stackalloc byte[TokenBytesMax];
         int length = RandomAccess.Read(found, token, 0);
@@ -83,7 +84,8 @@ internal sealed class DirectoryLock : IDisposable
     }
 
     /// <summary>
-    /// Before the file is touched: a process that finds it missing must not put another one there under the owner. Null: there is no such lock.
+    /// Locks the directory itself, or returns null if that is not supported. Call it before the lock file is touched, so that a process that finds the file
+    /// missing does not create another one while the owner is running.
     /// </summary>
     private static SafeFileHandle? TakeDirectory(string directory)
     {
@@ -94,7 +96,7 @@ internal sealed class DirectoryLock : IDisposable
         return answer == LockAnswer.Held ? throw InUse(directory, "its lock", cause: null) : null;
     }
 
-    /// <summary>Only the file has been deleted: the directory of this path is locked, and by this process as far as can be told.</summary>
+    /// <summary>Returns true if only the lock file has been deleted: the directory at this path is still locked, presumably by this process.</summary>
     private bool IsDirectoryThere()
     {
         if (_directory is null) return false;
@@ -146,7 +148,7 @@ internal sealed class DirectoryLock : IDisposable
         }
         catch (IOException error) when (DiskErrors.IsFull(error))
         {
-            // The lock is what counts; a node starts on a full disk too.
+            // Only the lock matters. A node must also start on a full disk.
             return [];
         }
     }

@@ -2,7 +2,7 @@ using DEngine.Core.Persistence;
 
 namespace DEngine.Storage.Disk;
 
-/// <summary>Tells "full" and "no descriptor", which may pass, from every other I/O error, which is final.</summary>
+/// <summary>Distinguishes a full disk and a lack of file descriptors, which may be transient, from all other I/O errors, which are final.</summary>
 internal static class DiskErrors
 {
     private const int NoSpaceUnix = 28; // ENOSPC, the same number on Linux and macOS
@@ -22,13 +22,13 @@ internal static class DiskErrors
     private const int NotSupportedLinux = 95; // EOPNOTSUPP
     private const int NotSupportedMacOs = 45; // ENOTSUP
 
-    /// <summary>Nothing was opened or made, and the device was not asked.</summary>
+    /// <summary>Returns true if no file descriptor was available. Nothing was opened or created, and the device was not accessed.</summary>
     public static bool LacksDescriptor(IOException error) => error.HResult is ProcessFilesUnix or SystemFilesUnix && !OperatingSystem.IsWindows();
 
-    /// <summary>The device was asked, and has not stored what it was given.</summary>
+    /// <summary>Returns true if the device was accessed and failed to store the data.</summary>
     public static bool IsDeviceFault(IOException error) => (error.HResult == DeviceFaultUnix && !OperatingSystem.IsWindows()) || IsFull(error);
 
-    /// <summary>Another process has the file's lock.</summary>
+    /// <summary>Returns true if another process holds the file's lock.</summary>
     public static bool IsTaken(IOException error) => error.HResult switch
     {
         SharingViolationWindows => true,
@@ -37,7 +37,7 @@ internal static class DiskErrors
         _ => false,
     };
 
-    /// <summary>The file system does not know what was asked for.</summary>
+    /// <summary>Returns true if the file system does not support the operation.</summary>
     public static bool IsUnsupported(IOException error) => error.HResult switch
     {
         NotPermittedUnix => !OperatingSystem.IsWindows(),
@@ -46,7 +46,10 @@ internal static class DiskErrors
         _ => false,
     };
 
-    /// <summary>For exception filters: .NET keeps the operating system's error number in <see cref="Exception.HResult"/>.</summary>
+    /// <summary>
+    /// Returns true if the disk is full or a quota is exceeded, for use in exception filters. .NET keeps the operating system's error number in
+    /// <see cref="Exception.HResult"/>.
+    /// </summary>
     public static bool IsFull(IOException error) => error.HResult switch
     {
         DiskFullWindows or HandleDiskFullWindows => true,

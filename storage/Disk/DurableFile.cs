@@ -2,12 +2,14 @@ using Microsoft.Win32.SafeHandles;
 
 namespace DEngine.Storage.Disk;
 
-/// <summary>The one way to make a file's bytes durable. Outside Windows the framework's own calls return normally when the device fails (.NET 10.0).</summary>
+/// <summary>
+/// The only correct way to make a file's bytes durable. Except on Windows, the framework's own calls return normally when the device fails (.NET 10.0).
+/// </summary>
 internal static class DurableFile
 {
-    /// <param name="file">Open for writing.</param>
-    /// <param name="path">For the message.</param>
-    /// <exception cref="IOException">The bytes may be gone.</exception>
+    /// <param name="file">The file, which is open for writing.</param>
+    /// <param name="path">The path to use in the error message.</param>
+    /// <exception cref="IOException">The written bytes may be lost.</exception>
     public static void Sync(SafeFileHandle file, string path)
     {
         if (OperatingSystem.IsWindows()) RandomAccess.FlushToDisk(file);

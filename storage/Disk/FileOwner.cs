@@ -3,19 +3,22 @@ using Microsoft.Win32.SafeHandles;
 
 namespace DEngine.Storage.Disk;
 
-/// <summary>The user and group of a file. Root hands what it makes in a service's directory to that service, which could not open it otherwise. Linux only.</summary>
+/// <summary>
+/// The user and group of a file. When root creates a file in a service's directory, it gives the file to that service's user, who could not open it otherwise.
+/// Linux only.
+/// </summary>
 internal readonly partial record struct FileOwner(uint User, uint Group)
 {
     private const int WorkingDirectory = -100; // AT_FDCWD
     private const uint UserAndGroup = 0x8 | 0x10; // STATX_UID | STATX_GID
 
-    /// <summary>In units of 4 bytes. The layout of struct statx is the same on every processor.</summary>
+    /// <summary>The size of struct statx and the offsets of its fields, in units of 4 bytes. The layout is the same on every processor.</summary>
     private const int StatusWords = 64, UserWord = 5, GroupWord = 6;
 
-    /// <summary>The user and group of this process; null: not on Linux.</summary>
+    /// <summary>The user and group of this process, or null if it does not run on Linux.</summary>
     public static FileOwner? OfProcess => OperatingSystem.IsLinux() ? new FileOwner(GetUser(), GetGroup()) : null;
 
-    /// <summary>Null: there is no such file, or the system does not say.</summary>
+    /// <summary>Returns the owner of a file, or null if the file does not exist or the system does not report it.</summary>
     public static FileOwner? Of(string path)
     {
         if (!OperatingSystem.IsLinux()) return null;
@@ -26,15 +29,21 @@ internal readonly partial record struct FileOwner(uint User, uint Group)
         }
         catch (EntryPointNotFoundException)
         {
-            // A C library from before 2018.
+            // C libraries from before 2018 lack statx.
             return null;
         }
     }
 
-    /// <summary>The owner of the first of these paths that is not root's. Null: there is none, or this process is not root and keeps what it makes.</summary>
+    /// <summary>
+    /// Returns the owner of the first of these paths that does not belong to root. Returns null if there is none, or if this process is not root and so keeps
+    /// the files that it creates.
+    /// </summary>
     public static FileOwner? ToKeep(params string[] paths) => Environment.IsPrivilegedProcess ? paths.Select(Of).FirstOrDefault(owner => owner is { User: not 0 }) : null;
 
-    /// <summary>A refusal is ignored: on some volumes the options of the mount decide, and a node that cannot open a file names its owner.</summary>
+    /// <summary>
+    /// Gives a file to this owner. A failure is ignored, because on some volumes the mount options determine the owner, and a node that cannot open a file
+    /// reports who owns it.
+    /// </summary>
     public void Take(SafeFileHandle file) => _ = ChangeOwner(file, User, Group);
 
     /// <inheritdoc cref="Take(SafeFileHandle)"/>

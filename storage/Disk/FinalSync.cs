@@ -3,14 +3,15 @@ using DEngine.Core.Persistence;
 namespace DEngine.Storage.Disk;
 
 /// <summary>
-/// Syncs that are final when they fail (D6), "full" included: space that was promised at the write is denied at the sync, which leaves unknown what there is.
+/// Performs syncs whose failure is final (D6), even if the error is a full disk. In that case, space that was promised at the write was denied at the sync, so
+/// the file's contents are unknown.
 /// </summary>
 internal static class FinalSync
 {
     /// <summary>Makes a file's bytes durable.</summary>
     /// <param name="file">The file.</param>
-    /// <param name="what">What it is, for the message: "The log".</param>
-    /// <exception cref="IOException">They may be gone.</exception>
+    /// <param name="what">The name of the file in the error message, such as "The log".</param>
+    /// <exception cref="IOException">The written bytes may be lost.</exception>
     public static void Of(IDiskFile file, string what)
     {
         try

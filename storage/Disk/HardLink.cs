@@ -5,7 +5,7 @@ namespace DEngine.Storage.Disk;
 /// <summary>Gives a file a second name, which takes no disk space.</summary>
 internal static partial class HardLink
 {
-    /// <returns>False: the file system has no such links, or has refused this one.</returns>
+    /// <returns>False if the file system does not support hard links, or has rejected this one.</returns>
     public static bool TryMake(string path, string newPath) => OperatingSystem.IsWindows() ? LinkOnWindows(newPath, path, 0) != 0 : Link(path, newPath) == 0;
 
     [LibraryImport("libc", EntryPoint = "link", StringMarshalling = StringMarshalling.Utf8)]

@@ -3,15 +3,17 @@ using System.Runtime.InteropServices;
 namespace DEngine.Storage.Disk;
 
 /// <summary>
-/// The free space of a volume as Linux counts it. .NET multiplies the free blocks by the preferred size of a transfer, which on some file systems is far above
-/// that of a block, and takes a volume without a limit for a full one.
+/// Reads the free space of a volume as Linux counts it. .NET multiplies the free blocks by the preferred transfer size, which on some file systems is far
+/// larger than a block, and reports a volume without a limit as full.
 /// </summary>
 internal static partial class LinuxVolume
 {
-    // Positions in struct statvfs, which begins with eight numbers of 64 bits in every process of 64 bits.
+    // Positions in struct statvfs, which begins with eight 64-bit numbers in every 64-bit process.
     private const int BlockBytesAt = 1, BlocksAt = 2, AvailableBlocksAt = 4, NumbersMax = 32;
 
-    /// <returns>Null: this system cannot be asked so, or the call has failed. <see cref="long.MaxValue"/>: the volume has no limit.</returns>
+    /// <returns>
+    /// The free bytes, <see cref="long.MaxValue"/> if the volume has no limit, or null if the call is not available on this system or has failed.
+    /// </returns>
     public static long? FreeBytes(string directory)
     {
         Span<ulong> facts = stackalloc ulong[NumbersMax];

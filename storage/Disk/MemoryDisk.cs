@@ -57,7 +57,7 @@ public sealed class MemoryDisk : IDisk
     private Content Find(string name) =>
         _files.TryGetValue(name, out Content? content) ? content : throw new FileNotFoundException($"The file {name} does not exist.", name);
 
-    /// <summary>Bytes of a file, whatever its name. It lasts as long as the name or an open file does.</summary>
+    /// <summary>The bytes of a file, independent of its name. They exist for as long as the name or an open file does.</summary>
     private sealed class Content
     {
         public SparseBytes Bytes { get; } = new();

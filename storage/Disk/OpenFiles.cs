@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace DEngine.Storage.Disk;
 
 /// <summary>
-/// The open files of a directory, and their names. Writes and syncs go on succeeding when another program deletes, renames or
-/// replaces such a file, and no later start finds them (Z9). Any thread.
+/// Tracks the open files of a directory and their names. If another program deletes, renames or replaces such a file, writes and syncs still succeed, but the
+/// next startup does not find the data (Z9). Thread-safe.
 /// </summary>
 internal sealed class OpenFiles
 {
@@ -13,11 +13,11 @@ internal sealed class OpenFiles
 
     public void Add(SafeFileHandle file, string name) => _names[file] = new Place(name, PathOf(file));
 
-    /// <summary>Before the file is closed.</summary>
+    /// <summary>Stops tracking a file. Call it before the file is closed.</summary>
     public void Remove(SafeFileHandle file) => _names.TryRemove(file, out _);
 
-    /// <summary>Before this process takes the name away itself.</summary>
-    /// <returns>The files that had it.</returns>
+    /// <summary>Stops tracking a name. Call it before this process itself deletes or renames the file.</summary>
+    /// <returns>The open files that had the name.</returns>
     public SafeFileHandle[] Remove(string name)
     {
         SafeFileHandle[] files = [.. _names.Where(pair => pair.Value.Name == name).Select(pair => pair.Key)];
@@ -25,13 +25,13 @@ internal sealed class OpenFiles
         return files;
     }
 
-    /// <summary>The name that a file has lost; null: none has, or the system does not say (only Linux does).</summary>
-    /// <param name="matters">Which names are looked at.</param>
+    /// <summary>Returns the name that an open file has lost, or null if there is none or the system does not report it (only Linux does).</summary>
+    /// <param name="matters">Selects the names to check.</param>
     public string? FindLost(Func<string, bool> matters)
     {
         foreach ((SafeFileHandle file, Place place) in _names)
         {
-            // Looked up again afterwards: this process may have renamed or closed it meanwhile.
+            // Look the file up again afterwards, because this process may have renamed or closed it in the meantime.
             if (matters(place.Name) && PathOf(file) != place.Path && ReferenceEquals(_names.GetValueOrDefault(file), place)) return place.Name;
         }
 

@@ -1,20 +1,20 @@
 namespace DEngine.Storage.Disk;
 
 /// <summary>
-/// A copy of some files of a directory that takes no disk space. What is written to them stays in memory, so it suits the few changes that a start makes. The
-/// original files never change. One thread at a time.
+/// A copy of some files of a directory that takes no disk space. Writes to these files stay in memory, so it suits the few changes that startup makes. The
+/// original files never change. Only one thread may use it at a time.
 /// </summary>
-/// <param name="original">Only read. Stays the caller's.</param>
-/// <param name="names">Its files that are part of the copy.</param>
-/// <param name="own">Gets the new files, and has none of those names. Stays the caller's.</param>
+/// <param name="original">The original disk, which is only read. The caller still owns it.</param>
+/// <param name="names">The names of the original files that are part of the copy.</param>
+/// <param name="own">The disk that receives new files, and that must have none of those names. The caller still owns it.</param>
 internal sealed class OverlayDisk(IDisk original, IEnumerable<string> names, IDisk own) : IDisk
 {
-    /// <summary>The files of the original, by their present names.</summary>
+    /// <summary>The files of the original disk, by their current names.</summary>
     private readonly Dictionary<string, Loan> _loans = names.ToDictionary(static name => name, static name => new Loan(name), StringComparer.Ordinal);
 
     public long FreeBytes => own.FreeBytes;
 
-    /// <summary>The name of the original file that has this file's bytes; null: the file is new, or has been written to.</summary>
+    /// <summary>Returns the name of the original file that has this file's bytes, or null if the file is new or has been written to.</summary>
     public string? OriginalOf(string name) => _loans.GetValueOrDefault(name) is { Length: null } loan ? loan.Original : null;
 
     public IDiskFile Create(string name) => _loans.ContainsKey(name) ? throw new IOException($"The file {name} already exists.") : own.Create(name);
@@ -48,18 +48,18 @@ internal sealed class OverlayDisk(IDisk original, IEnumerable<string> names, IDi
 
     public void Dispose()
     {
-        // Both disks stay the caller's.
+        // The caller owns both disks.
     }
 
-    /// <summary>What the handles of one original file share.</summary>
+    /// <summary>The state that the handles of one original file share.</summary>
     private sealed class Loan(string original)
     {
         public string Original => original;
 
-        /// <summary>The oldest first.</summary>
+        /// <summary>The writes to the file, oldest first.</summary>
         public List<(long Offset, byte[] Bytes)> Writes { get; } = [];
 
-        /// <summary>Null: the file has not been changed.</summary>
+        /// <summary>The file's current length, or null if the file has not been changed.</summary>
         public long? Length { get; set; }
     }
 
@@ -89,7 +89,7 @@ internal sealed class OverlayDisk(IDisk original, IEnumerable<string> names, IDi
 
         public void SetLength(long length)
         {
-            // What is cut reads as zeros if the file grows again.
+            // The truncated part must read as zeros if the file grows again.
             if (length < Length) Write(length, new byte[Length - length]);
             loan.Length = length;
         }

@@ -3,15 +3,15 @@ using Microsoft.Win32.SafeHandles;
 namespace DEngine.Storage.Disk;
 
 /// <summary>
-/// Files and directories that only the user of the process may look into, for they hold every value, and under durable names (Z9). On Windows the
-/// directory's own rights decide.
+/// Creates files and directories that only the user of the process can access, because they contain every value, and makes their names durable (Z9). On
+/// Windows, the directory's own permissions apply.
 /// </summary>
 internal static class PrivateFiles
 {
     private const UnixFileMode OfFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const UnixFileMode OfDirectory = OfFile | UnixFileMode.UserExecute;
 
-    /// <summary>0600, whatever the umask says. A file system that keeps no such modes is left as it is.</summary>
+    /// <summary>Sets a file's mode to 0600, regardless of the umask. It does nothing on a file system without such modes.</summary>
     public static void Restrict(SafeFileHandle file)
     {
         if (OperatingSystem.IsWindows()) return;
@@ -21,15 +21,15 @@ internal static class PrivateFiles
         }
         catch (Exception refused) when (refused is UnauthorizedAccessException || (refused is IOException io && DiskErrors.IsUnsupported(io)))
         {
-            // A file system without permissions, such as FAT or a network share: the options of its mount decide which users may read it.
+            // On a file system without permissions, such as FAT or a network share, the mount options determine which users may read the file.
         }
     }
 
     /// <summary>
-    /// Makes a directory and those of its parents that are missing, 0700 each, and makes the names of all of them durable; of those that were there too, as far
-    /// as that can be had: the process that made them may have ended before.
+    /// Creates a directory and any missing parents with mode 0700, and makes all their names durable. It also does that for existing directories where
+    /// possible, because the process that created them may have exited before it did so.
     /// </summary>
-    /// <exception cref="IOException">A directory cannot be made, or the device failed.</exception>
+    /// <exception cref="IOException">A directory cannot be created, or the device failed.</exception>
     public static void MakeDirectory(string path)
     {
         if (Path.GetDirectoryName(path) is not { } parent) return;
@@ -47,7 +47,7 @@ internal static class PrivateFiles
         }
         catch (IOException error) when (!isNew && !DiskErrors.IsDeviceFault(error))
         {
-            // A parent that this process may not open, or that is on a read-only device: nothing was made there.
+            // This process may not open the parent, or the parent is on a read-only device, so nothing was created there.
         }
     }
 }

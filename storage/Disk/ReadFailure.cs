@@ -2,10 +2,10 @@ using DEngine.Core.Persistence;
 
 namespace DEngine.Storage.Disk;
 
-/// <summary>Tells a read that the system has refused from damage. Only a file that is missing, or bytes that were read and are wrong, are damage.</summary>
+/// <summary>Distinguishes a read error from corruption. Only a missing file, or bytes that were read and are wrong, count as corruption.</summary>
 internal static class ReadFailure
 {
-    /// <summary>For the exception filter of code that only opens and reads.</summary>
+    /// <summary>Returns true for a read error. It is meant for the exception filters of code that only opens and reads files.</summary>
     public static bool Is(Exception error) => error is UnauthorizedAccessException or (IOException and not (FileNotFoundException or StorageDamagedException));
 
     public static StorageDamagedException Of(string file, Exception error) =>

@@ -38,7 +38,7 @@ public sealed class RealDisk : IDisk
     /// <summary>Gets the full path of the directory.</summary>
     public string DirectoryPath => _directory;
 
-    /// <summary>Gets the files that root makes here; null: they stay with the user of the process.</summary>
+    /// <summary>Gets the owner that is given the files which root creates here, or null if they stay with the user of the process.</summary>
     internal FileOwner? Owner { get; }
 
     /// <summary>Makes subsequent calls wait instead of failing when no file descriptor is available (EMFILE or ENFILE).</summary>
@@ -147,7 +147,7 @@ public sealed class RealDisk : IDisk
         string path = PathOf(name);
         try
         {
-            // FileShare.Delete: Windows renames and deletes open files only with it.
+            // Windows can rename and delete an open file only if it was opened with FileShare.Delete.
             const FileShare share = FileShare.ReadWrite | FileShare.Delete;
             SafeFileHandle handle = null!;
             WithDescriptor(() => handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, share, FileOptions.None));

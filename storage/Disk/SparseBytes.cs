@@ -1,6 +1,8 @@
 namespace DEngine.Storage.Disk;
 
-/// <summary>Bytes of a file in memory. What was never written, or only with zeros, takes no memory.</summary>
+/// <summary>
+/// Holds the bytes of a file in memory. Chunks that were never written, or that were entirely cleared with <see cref="Zero"/>, take no memory.
+/// </summary>
 internal sealed class SparseBytes
 {
     private const int ChunkBits = 12;

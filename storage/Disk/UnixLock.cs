@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace DEngine.Storage.Disk;
 
-/// <summary>flock, which .NET calls only when it likes to.</summary>
+/// <summary>Calls flock directly, because .NET does not always do so.</summary>
 internal static partial class UnixLock
 {
     private const int Shared = 1; // LOCK_SH, the same number on Linux and macOS, like the next three
@@ -18,7 +18,7 @@ internal static partial class UnixLock
     private const int CloseOnExecLinux = 0x80000; // O_CLOEXEC: a program that this process starts must not keep a lock
     private const int CloseOnExecMacOs = 0x1000000;
 
-    /// <summary>Asks for a lock on an open file and does not wait for it. It ends with <see cref="Close"/>, or with the process.</summary>
+    /// <summary>Tries to lock an open file without waiting. The lock is released by <see cref="Close"/>, or when the process exits.</summary>
     public static LockAnswer TryTake(SafeFileHandle file, bool isShared)
     {
         while (FLock(file, (isShared ? Shared : Exclusive) | NonBlocking) != 0)
@@ -32,8 +32,8 @@ internal static partial class UnixLock
     }
 
     /// <summary>
-    /// Gives a file's lock up, and closes it. Closing alone is not enough: a child that another thread is starting has a copy of the descriptor until it
-    /// runs its program, and the lock lasts as long as any copy.
+    /// Releases a file's lock, and closes the file. Closing alone is not enough, because a child process that another thread is starting has a copy of the
+    /// descriptor until it calls exec, and the lock lasts as long as any copy.
     /// </summary>
     public static void Close(SafeFileHandle? file)
     {
@@ -41,10 +41,10 @@ internal static partial class UnixLock
         file?.Dispose();
     }
 
-    /// <summary>Why the last call failed, in the system's words.</summary>
+    /// <summary>Returns the system's error message for the last call that failed.</summary>
     public static string LastError() => Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError());
 
-    /// <summary>Opens a file and asks for no lock, as .NET would. Invalid: it cannot be opened.</summary>
+    /// <summary>Opens a file without taking the lock that .NET would take. The handle is invalid if the file cannot be opened.</summary>
     public static SafeFileHandle OpenToRead(string path, out bool isMissing)
     {
         int descriptor = Open(path, OperatingSystem.IsMacOS() ? CloseOnExecMacOs : CloseOnExecLinux);
@@ -59,14 +59,14 @@ internal static partial class UnixLock
     private static partial int Open(string path, int flags);
 }
 
-/// <summary>What came of asking for a lock.</summary>
+/// <summary>The result of an attempt to take a lock.</summary>
 internal enum LockAnswer
 {
     Taken,
 
-    /// <summary>Another process has it.</summary>
+    /// <summary>Another process holds the lock.</summary>
     Held,
 
-    /// <summary>There are no locks on this file system.</summary>
+    /// <summary>The file system does not support locks.</summary>
     Refused,
 }

@@ -5,7 +5,8 @@ using Microsoft.Win32.SafeHandles;
 namespace DEngine.Storage.Disk;
 
 /// <summary>
-/// What .NET does not offer: a sync that reports its failure, of a directory too, and of a file's data without its times; and to have a file read from the device.
+/// Provides operations that .NET lacks: a sync that reports its failure, a sync of a directory, a sync of a file's data without its timestamps, and a way to
+/// have a file read from the device again.
 /// </summary>
 internal static partial class UnixSync
 {
@@ -25,16 +26,16 @@ internal static partial class UnixSync
         Whole(directory, path);
     }
 
-    /// <summary>
-    /// Makes a file's bytes durable, and its length. On Linux not the modification time, which would cost a journal commit every time.
-    /// </summary>
+    /// <summary>Makes a file's bytes and length durable. On Linux it skips the modification time, which would cost a journal commit every time.</summary>
     public static void Data(SafeFileHandle file, string path)
     {
         if (!OperatingSystem.IsLinux()) Whole(file, path);
         else if (!Succeeds(FDataSync, file)) throw Failed("fdatasync", path);
     }
 
-    /// <summary>posix_fadvise(POSIX_FADV_DONTNEED): pages of the file that are on the device leave memory. Only advice: what it answers says nothing.</summary>
+    /// <summary>
+    /// Calls posix_fadvise(POSIX_FADV_DONTNEED), which evicts the file's clean pages from memory. It is only advice, so its result is ignored.
+    /// </summary>
     [SupportedOSPlatform("linux")]
     public static void DropCache(SafeFileHandle file) => _ = Environment.Is64BitProcess || RuntimeInformation.RuntimeIdentifier.Contains("musl", StringComparison.Ordinal)
         ? Advise(file, 0, 0, AdviceDontNeed)
@@ -44,7 +45,8 @@ internal static partial class UnixSync
     {
         if (OperatingSystem.IsMacOS())
         {
-            // There fsync leaves the drive's cache unflushed. It is used only on a file system without the full sync, never after a failed one (BUGS D12).
+            // On macOS, fsync does not flush the drive's cache. It is used only on a file system without the full sync, and never after a failed full sync
+            // (BUGS D12).
             if (Succeeds(static handle => Control(handle, FullSyncMacOs), file)) return;
             if (Marshal.GetLastPInvokeError() is not (InvalidMacOs or NoSuchControlMacOs or NotSupportedMacOs)) throw Failed("F_FULLFSYNC", path);
         }
@@ -71,14 +73,14 @@ internal static partial class UnixSync
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static partial int FSync(SafeFileHandle file);
 
-    /// <summary>Only for commands without an argument: Apple's processors pass a variadic one in another way.</summary>
+    /// <summary>Calls fcntl. Use it only for commands without an argument, because Apple's processors pass variadic arguments differently.</summary>
     [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
     private static partial int Control(SafeFileHandle file, int command);
 
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     private static partial int Advise(SafeFileHandle file, long offset, long length, int advice);
 
-    /// <summary>For glibc with 32 bits, where the other takes short offsets.</summary>
+    /// <summary>The variant for 32-bit glibc, where <see cref="Advise"/> takes 32-bit offsets.</summary>
     [LibraryImport("libc", EntryPoint = "posix_fadvise64")]
     private static partial int AdviseLong(SafeFileHandle file, long offset, long length, int advice);
 

@@ -3,11 +3,13 @@ using System.Runtime.Versioning;
 
 namespace DEngine.Storage.Disk;
 
-/// <summary>Asks Windows about the volume of a directory. The framework knows only drive letters: no share, and no volume that is mounted in a folder.</summary>
+/// <summary>
+/// Queries Windows about the volume of a directory. The framework supports only drive letters, and neither shares nor volumes that are mounted in a folder.
+/// </summary>
 [SupportedOSPlatform("windows")]
 internal static partial class WindowsVolume
 {
-    /// <summary>What the user of the process may still write there.</summary>
+    /// <summary>Returns the number of bytes that the user of the process may still write to the directory's volume.</summary>
     public static long FreeBytes(string directory)
     {
         // The name of a share must end with a separator.

@@ -6,12 +6,14 @@ using DEngine.Storage.Pages;
 namespace DEngine.Storage.Directories;
 
 /// <summary>
-/// Replaces the files of a stopped node, all or nothing. While the directory holds neither the old files nor the new ones, it has a durable mark: a file
-/// such as <c>unfinished-restore</c>. No node starts on a marked directory, and the same command finishes the work. One thread at a time.
+/// Atomically replaces the files of a stopped node. While the directory holds neither the old files nor the new ones, it has a durable marker file, such as
+/// <c>unfinished-restore</c>. No node starts on a marked directory, and running the same command again finishes the work. Only one thread may use it at a time.
 /// </summary>
 internal sealed class DirectoryChange : IDisposable
 {
-    /// <summary>A recover writes its snapshot and its mark under these names first. Without the mark they mean nothing.</summary>
+    /// <summary>
+    /// The recover command first writes its snapshot and its marker under these names. They have no effect until the marker gets its final name.
+    /// </summary>
     private const string StagedPrefix = "recovered-", StagedMark = "recovered.mark";
 
     private readonly IDisk _disk;
@@ -20,15 +22,15 @@ internal sealed class DirectoryChange : IDisposable
 
     private DirectoryChange(IDisk disk, bool wasUnfinished) => (_disk, _wasUnfinished) = (disk, wasUnfinished);
 
-    /// <summary>What a file is called in the directory that a recover writes to the disk of <see cref="BeginRecover"/>.</summary>
+    /// <summary>Returns the name in the directory of a file that the recover command writes to the disk provided by <see cref="BeginRecover"/>.</summary>
     public static string StagedNameOf(string name) => StagedPrefix + name;
 
-    /// <summary>The command that was interrupted in this directory; null: none. Changes nothing.</summary>
+    /// <summary>Returns the command that was interrupted in this directory, or null if there is none. It changes nothing.</summary>
     public static ChangeKind? FindUnfinished(IDisk disk)
     {
         foreach (ChangeKind kind in (ReadOnlySpan<ChangeKind>)[ChangeKind.Reset, ChangeKind.Recover, ChangeKind.Restore])
         {
-            // Release 0.3.0 knows no marks. If it has run here since, the directory holds a node's data, which another restore must not delete.
+            // Release 0.3.0 ignores markers. If it has run here since, the directory holds a node's data, which another restore must not delete.
             if (disk.Exists(MarkOf(kind)) && !(kind == ChangeKind.Restore && disk.Exists("identity"))) return kind;
         }
 
@@ -36,7 +38,7 @@ internal sealed class DirectoryChange : IDisposable
         return files.Length > 0 && files.All(NodeFiles.IsRestoreLeftover) ? ChangeKind.Restore : null;
     }
 
-    /// <summary>Says what has happened to a directory with an unfinished change, and what to type.</summary>
+    /// <summary>Describes what has happened to a directory with an unfinished change, and which command to run.</summary>
     public static string Describe(ChangeKind unfinished, string directory) => unfinished switch
     {
         ChangeKind.Restore => $"A restore into {directory} did not finish, so the directory does not contain a complete backup. Run 'dengine snapshot restore' "
@@ -46,10 +48,13 @@ internal sealed class DirectoryChange : IDisposable
         _ => throw new ArgumentOutOfRangeException(nameof(unfinished)),
     };
 
-    /// <summary>Marks the directory. The caller writes the snapshot into it and calls <see cref="Commit"/>; disposal without that removes the snapshot.</summary>
-    /// <param name="disk">Has no files of a node, other than those of an unfinished restore.</param>
-    /// <param name="directory">What people call the disk.</param>
-    /// <exception cref="IOException">The directory holds a node's data, and is unchanged; or the device failed.</exception>
+    /// <summary>
+    /// Marks the directory. The caller then writes the snapshot into it and calls <see cref="Commit"/>. Disposing of the change without a commit removes the
+    /// snapshot.
+    /// </summary>
+    /// <param name="disk">The disk, which must have no files of a node, other than those of an unfinished restore.</param>
+    /// <param name="directory">The name of the disk in messages.</param>
+    /// <exception cref="IOException">The directory holds a node's data and was left unchanged, or the device failed.</exception>
     public static DirectoryChange BeginRestore(IDisk disk, string directory)
     {
         ChangeKind? unfinished = FindUnfinished(disk);
@@ -77,9 +82,11 @@ internal sealed class DirectoryChange : IDisposable
         }
     }
 
-    /// <summary>Puts one snapshot in the place of the node's files. Until that snapshot is durable, those files are not touched.</summary>
-    /// <param name="disk">Has no unfinished change.</param>
-    /// <param name="write">Writes the snapshot and its pages durably to the disk that it is given. Returns a note, which <see cref="FinishRecover"/> hands back.</param>
+    /// <summary>Begins to replace the node's files with one snapshot. The node's files are not touched until that snapshot is durable.</summary>
+    /// <param name="disk">The disk, which must have no unfinished change.</param>
+    /// <param name="write">
+    /// Writes the snapshot and its pages durably to the disk that it is given. It returns a note, which <see cref="FinishRecover"/> returns later.
+    /// </param>
     public static void BeginRecover(IDisk disk, Func<IDisk, string> write)
     {
         try
@@ -104,8 +111,8 @@ internal sealed class DirectoryChange : IDisposable
     }
 
     /// <summary>Completes what <see cref="BeginRecover"/> has begun, in this process or an earlier one.</summary>
-    /// <param name="disk">Has the mark of a recover.</param>
-    /// <param name="moveAway">Takes these files of the old node out of the directory, durably.</param>
+    /// <param name="disk">The disk, which must have the marker of the recover command.</param>
+    /// <param name="moveAway">Durably moves the given files of the old node out of the directory.</param>
     /// <returns>The note.</returns>
     public static string FinishRecover(IDisk disk, Action<IReadOnlyList<string>> moveAway)
     {
@@ -118,7 +125,8 @@ internal sealed class DirectoryChange : IDisposable
 
         disk.SyncDirectory();
 
-        // The new snapshot gets its name only when all old files have left, and its pages get theirs after it. So if it has its name, no old file is here.
+        // The new snapshot gets its name only after all old files have been moved, and its pages get theirs after that. So if the snapshot has its name, no old
+        // file is left.
         using var staged = new StagedFiles(disk, StagedPrefix);
         if (staged.List().FirstOrDefault(NodeFiles.IsWholeSnapshot) is { } snapshot)
         {
@@ -140,7 +148,7 @@ internal sealed class DirectoryChange : IDisposable
         string mark = MarkOf(ChangeKind.Reset);
         string[] otherMarks = [.. new[] { MarkOf(ChangeKind.Restore), MarkOf(ChangeKind.Recover) }.Where(disk.Exists)];
 
-        // A file that has to go becomes the mark, because a full volume may refuse a new one.
+        // A file that has to be deleted anyway becomes the marker, because a full volume may not allow a new file.
         if (!disk.Exists(mark) && otherMarks.Concat(FilesOfNode(disk)).FirstOrDefault() is { } first) disk.Rename(first, mark);
         disk.SyncDirectory();
         DeleteFilesOfNode(disk);
@@ -149,7 +157,7 @@ internal sealed class DirectoryChange : IDisposable
         Unmark(disk, ChangeKind.Reset);
     }
 
-    /// <summary>Frees the room that a recover has taken before it was interrupted. After its mark is set, the staged snapshot is needed and stays.</summary>
+    /// <summary>Frees the space that an interrupted recover command has used. Once its marker is set, the staged snapshot is needed and is kept.</summary>
     public static void DeleteStaged(IDisk disk)
     {
         if (disk.Exists(MarkOf(ChangeKind.Recover))) return;
@@ -159,15 +167,17 @@ internal sealed class DirectoryChange : IDisposable
         }
     }
 
-    /// <summary>The restored snapshot is durable: a node may start on it.</summary>
+    /// <summary>Removes the marker, so that a node may start on the restored snapshot, which must be durable.</summary>
     public void Commit()
     {
-        // From here on the mark may be gone, and deleting the snapshot could leave half of it unmarked.
+        // From here on the marker may be gone, and deleting the snapshot could leave half of it in an unmarked directory.
         _isCommitted = true;
         Unmark(_disk, ChangeKind.Restore);
     }
 
-    /// <summary>Takes a failed restore back. The mark of an earlier, interrupted one stays, for the directory still lacks the data that was meant for it.</summary>
+    /// <summary>
+    /// Rolls back a failed restore. The marker of an earlier, interrupted restore stays, because the directory still lacks the data that was meant for it.
+    /// </summary>
     public void Dispose()
     {
         if (_isCommitted) return;
@@ -194,7 +204,9 @@ internal sealed class DirectoryChange : IDisposable
         foreach (string name in FilesOfNode(disk)) disk.Delete(name);
     }
 
-    /// <summary>All other names are durable first: a power loss may keep any of the changes since the last sync.</summary>
+    /// <summary>
+    /// Durably removes a marker. All other names are made durable first, because a power loss may keep any subset of the changes since the last sync.
+    /// </summary>
     private static void Unmark(IDisk disk, ChangeKind kind)
     {
         disk.SyncDirectory();

@@ -4,19 +4,21 @@ using DEngine.Storage.Wal;
 
 namespace DEngine.Storage.Directories;
 
-/// <summary>Tells a node's files from those that an operator keeps beside them, such as identity.pem or snapshot-monday.snap.</summary>
+/// <summary>Distinguishes a node's files from those that an operator keeps next to them, such as identity.pem or snapshot-monday.snap.</summary>
 internal static class NodeFiles
 {
     private const int NumberDigits = 16;
 
-    /// <summary>Whether a node or a restore of any release makes a file of this name.</summary>
+    /// <summary>Whether a node or a restore of any release creates a file with this name.</summary>
     public static bool Includes(string name) =>
         name is "identity" or "identity.new" or "identity.again" or "identity.own-log" or "identity.own-log-used" or "log-was-taken-away" or LossNote.Name
         || IsRestoreLeftover(name) || IsNumbered(name, "wal-") || IsNumbered(name, "snapshot-") || Pages.PageName.IsScratch(name)
         || name.StartsWith(HardStateFile.Name, StringComparison.Ordinal) || name.StartsWith("faster-log.", StringComparison.Ordinal)
         || name.StartsWith(StagedFiles.Prefix, StringComparison.Ordinal);
 
-    /// <summary>Release 0.3.0 and earlier ones did not mark a restore, so only these files show that one was interrupted.</summary>
+    /// <summary>
+    /// Whether a file was left by an interrupted restore. Releases up to 0.3.0 did not mark a restore, so only these files show that one was interrupted.
+    /// </summary>
     public static bool IsRestoreLeftover(string name) => name is SnapshotName.New or "values.scratch" || SnapshotName.IsPart(name);
 
     public static bool IsWholeSnapshot(string name) => SnapshotName.TryParse(name, out _) || SnapshotName.TryParseAgain(name, out _);

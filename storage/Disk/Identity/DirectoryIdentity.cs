@@ -7,12 +7,12 @@ using DEngine.Storage.Disk;
 namespace DEngine.Storage.Identity;
 
 /// <summary>
-/// The file that says whose a data directory is, which directory it is, and in which of its lives (Z8). Two copies, so that a damaged sector does not make
-/// a node a stranger. An identity stands for the log beside it: where the log is gone, so is the identity, and another one is drawn (Z4).
+/// Manages the file that records a data directory's owner, its identity, and its current incarnation (Z8). The file has two copies, so that one corrupted
+/// sector does not turn a member into an unknown node. An identity stands for the log next to it: if the log is gone, a new random identity is generated (Z4).
 /// </summary>
 /// <remarks>
-/// The copies of a file that is there are written in place, one when the other is durable: a start needs no room on a full disk, and whichever copy is
-/// lost to a crash, the other one is whole. A life counts from when both are durable; nothing is said to another node before.
+/// The copies in an existing file are overwritten in place, the second only after the first is durable. So startup needs no free disk space, and if a crash
+/// destroys one copy, the other is intact. An incarnation counts only once both copies are durable, and nothing is sent to another node before then.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class DirectoryIdentity
@@ -23,23 +23,24 @@ public static class DirectoryIdentity
     private const string UnfinishedName = "identity.new";
     private const string AgainName = "identity.again";
 
-    /// <summary>Whether a file with this name says whose the directory is; one that has not got its name yet says nothing.</summary>
+    /// <summary>Whether a file with this name records the directory's owner. A file that still has its temporary name does not.</summary>
     internal static bool IsNameOf(string file) => file is FileName or AgainName;
 
-    /// <summary>Begins another life of a directory, durably. Once at a start, before anything else in the directory is used.</summary>
+    /// <summary>Durably begins a new incarnation of a directory. Call it once at startup, before anything else in the directory is used.</summary>
     /// <param name="disk">The directory.</param>
     /// <param name="owner">The node that is about to use it.</param>
     /// <param name="hasLog">Whether there is any part of a log in the directory.</param>
-    /// <param name="draw">A random number for a new identity.</param>
-    /// <param name="nonce">A random number for the life that begins.</param>
+    /// <param name="draw">Generates a random number for a new identity.</param>
+    /// <param name="nonce">A random number for the new incarnation.</param>
     /// <param name="isOnlyVoter">
-    /// Among other voters a node that has lost its log is a stranger, and waits to be replaced. This one would form a new cluster, so it is refused.
+    /// Whether the node is the only voter. A node that has lost its log normally counts as a non-member and waits to be replaced. The only voter would form a
+    /// new cluster instead, so it is rejected.
     /// </param>
-    /// <exception cref="WrongDirectoryException">It belongs to another node or cluster. Nothing has been changed.</exception>
+    /// <exception cref="WrongDirectoryException">The directory belongs to another node or cluster. Nothing has been changed.</exception>
     /// <exception cref="StorageDamagedException">
-    /// There is a log, and the file is missing or unreadable; or the only voter has had a log, and none is there. Nothing has been changed.
+    /// There is a log and the identity file is missing or unreadable, or the only voter had a log and it is gone. Nothing has been changed.
     /// </exception>
-    /// <exception cref="DiskFullException">No room for a new file; nothing is left of it.</exception>
+    /// <exception cref="DiskFullException">There is no space for a new file. No partial file is left.</exception>
     /// <exception cref="IOException">The device failed.</exception>
     public static DirectoryLife Begin(IDisk disk, DirectoryOwner owner, bool hasLog, Func<ulong> draw, uint nonce, bool isOnlyVoter = false)
     {
@@ -77,11 +78,13 @@ public static class DirectoryIdentity
     }
 
     /// <summary>
-    /// The log knows of the life that has begun, durably. From now on a log that does not is an older one, put beside this file. Once at a start, when the log
-    /// has been opened and before anything is said to another node.
+    /// Records that the log durably contains the new incarnation. From now on, a log without it is a stale copy that was placed next to this file. Call it once
+    /// at startup, after the log has been opened and before anything is sent to another node.
     /// </summary>
     /// <param name="disk">The directory.</param>
-    /// <param name="protectsMs">For so many milliseconds after it has heard from a leader the node votes for no other one in this life.</param>
+    /// <param name="protectsMs">
+    /// The time in milliseconds after hearing from a leader during which the node, in this incarnation, votes for no other candidate.
+    /// </param>
     /// <exception cref="IOException">The device failed.</exception>
     public static void OnLogOpened(IDisk disk, uint protectsMs = 0)
     {
@@ -91,7 +94,7 @@ public static class DirectoryIdentity
             Overwrite(disk, record with { InLog = record.Incarnation.Starts, ProtectsMs = protectsMs }, found.Copy);
     }
 
-    /// <summary>Keeps what the node knows of logins for its next start, durably.</summary>
+    /// <summary>Durably stores what the node knows about authentication, for its next startup.</summary>
     /// <exception cref="IOException">The device failed.</exception>
     internal static void Remember(IDisk disk, LoginRule logins)
     {
@@ -99,11 +102,17 @@ public static class DirectoryIdentity
         if (found.Record is { } record && record.Logins != logins) Overwrite(disk, record with { Logins = logins }, found.Copy);
     }
 
-    /// <summary>Whose the log beside the file must be, and the life that it must know of; default: not known. Changes nothing.</summary>
+    /// <summary>
+    /// Reads the record without changing anything, or returns the default if there is none. It gives the identity that the log next to the file must have, and
+    /// the incarnation that the log must contain.
+    /// </summary>
     internal static IdentityRecord Peek(IDisk disk) =>
         disk.List().FirstOrDefault(IsNameOf) is { } name ? Read(disk, name, hasLog: true).Record.GetValueOrDefault() : default;
 
-    /// <summary>The newer copy. Two of different directories: a start without a log was interrupted, and a log beside them is of neither for certain.</summary>
+    /// <summary>
+    /// Reads the newer copy. If the copies have different identities, a startup without a log was interrupted, and a log next to them cannot be attributed to
+    /// either with certainty.
+    /// </summary>
     private static Found Read(IDisk disk, string name, bool hasLog)
     {
         using IDiskFile file = disk.Open(name);
@@ -118,14 +127,14 @@ public static class DirectoryIdentity
         return one.Incarnation.Starts < two.Incarnation.Starts ? new Found(two, Copy: 1, IsDamaged: false) : new Found(one, Copy: 0, IsDamaged: false);
     }
 
-    /// <summary>The copy that was read is written last: it is whole until the other one is.</summary>
+    /// <summary>Overwrites both copies. The copy that was read is written last, so that it stays intact until the other one is complete.</summary>
     private static void Overwrite(IDisk disk, in IdentityRecord record, int readCopy)
     {
         Span<byte> bytes = stackalloc byte[IdentityRecord.Bytes];
         record.Write(bytes);
         using IDiskFile file = disk.Open(FileName);
 
-        // An earlier process may have ended before it synced the copy that was read: it is to be on the device before the other one is touched.
+        // An earlier process may have exited before it synced the copy that was read. That copy must be durable before the other one is touched.
         file.Sync();
         foreach (int copy in (ReadOnlySpan<int>)[1 - readCopy, readCopy])
         {
@@ -134,14 +143,16 @@ public static class DirectoryIdentity
         }
     }
 
-    /// <summary>A directory sync that failed under an earlier process leaves a name that is seen and is not on the device.</summary>
+    /// <summary>
+    /// Renames the file and renames it back. A directory sync that failed in an earlier process can leave a name that is visible but not on the device.
+    /// </summary>
     private static void NameAgain(IDisk disk)
     {
         disk.Rename(FileName, AgainName);
         disk.Rename(AgainName, FileName);
     }
 
-    /// <summary>Under another name first: a file of this name is whole.</summary>
+    /// <summary>Creates the file under a temporary name and then renames it, so that a file with the final name is always complete.</summary>
     private static void Create(IDisk disk, in IdentityRecord record)
     {
         if (disk.Exists(UnfinishedName)) disk.Delete(UnfinishedName);
@@ -178,8 +189,8 @@ public static class DirectoryIdentity
         + "log. The directory is corrupted, or is a partial copy of another one. Nothing has been changed. Restore the file or the whole directory if you can. "
         + $"{ResetAdvice.Text}");
 
-    /// <param name="Record">Null: neither copy can be believed.</param>
-    /// <param name="Copy">The copy that it comes from.</param>
-    /// <param name="IsDamaged">A copy could not be believed.</param>
+    /// <param name="Record">The record, or null if neither copy can be trusted.</param>
+    /// <param name="Copy">The copy that the record comes from.</param>
+    /// <param name="IsDamaged">Whether a copy could not be trusted.</param>
     private readonly record struct Found(IdentityRecord? Record, int Copy, bool IsDamaged);
 }

@@ -25,6 +25,6 @@ public readonly record struct DirectoryLife(
     /// </summary>
     public DirectoryStamp Stamp => new(Directory, Incarnation with { Level = FeatureLevel.Newest }, HistoryId.None, Past, ProtectsMs: ProtectedMs) { Logins = Logins };
 
-    /// <summary>What the lives before have known of logins.</summary>
+    /// <summary>What earlier incarnations knew about authentication.</summary>
     internal LoginRule Logins { get; init; }
 }

@@ -7,17 +7,22 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Storage.Identity;
 
-/// <summary>One copy of what the file <see cref="DirectoryIdentity.FileName"/> says. Little-endian, with a checksum over all of it (docs/internals/wal-format.md).</summary>
+/// <summary>
+/// One copy of the contents of the file <see cref="DirectoryIdentity.FileName"/>. It is little-endian, with a checksum over the entire record
+/// (docs/internals/wal-format.md).
+/// </summary>
 /// <param name="Owner">The node that the directory belongs to.</param>
-/// <param name="Identity">Which directory it is.</param>
-/// <param name="Incarnation">Its newest life.</param>
-/// <param name="Past">The lives before.</param>
-/// <param name="InLog">The newest life that the log knows of too, by its number; 0: of none, or an earlier version wrote it.</param>
+/// <param name="Identity">The directory's unique identity.</param>
+/// <param name="Incarnation">The directory's newest incarnation.</param>
+/// <param name="Past">The earlier incarnations.</param>
+/// <param name="InLog">
+/// The number of the newest incarnation that the log also contains, or 0 if it contains none or an earlier version wrote this record.
+/// </param>
 /// <param name="ProtectsMs">See <see cref="DirectoryLife.ProtectedMs"/>.</param>
 internal readonly record struct IdentityRecord(
     DirectoryOwner Owner, NodeIdentity Identity, Incarnation Incarnation, PastLives Past, uint InLog = 0, uint ProtectsMs = 0)
 {
-    /// <summary>A copy has a sector of its own.</summary>
+    /// <summary>The size of a copy. Each copy has a sector of its own.</summary>
     public const int Bytes = 512;
 
     private const ulong Magic = 0x3244_4949_474E_4544; // "DENGIID2"
@@ -33,7 +38,7 @@ internal readonly record struct IdentityRecord(
     private const int ProtectsOffset = InLogOffset - sizeof(uint);
     private const int LoginsOffset = ProtectsOffset - LoginRule.Bytes;
 
-    /// <summary>Zeros in the record of an earlier version, which says nothing.</summary>
+    /// <summary>What the node knows about authentication. An earlier version's record has zeros here, which carry no information.</summary>
     public LoginRule Logins { get; init; }
 
     public void Write(Span<byte> target)
@@ -54,7 +59,7 @@ internal readonly record struct IdentityRecord(
         BinaryPrimitives.WriteUInt32LittleEndian(target[ChecksumOffset..], Crc32C.Compute(target[..ChecksumOffset]));
     }
 
-    /// <summary>Null: damaged, or no such record.</summary>
+    /// <summary>Parses a record, or returns null if the bytes are corrupted or are not a record.</summary>
     public static IdentityRecord? TryRead(ReadOnlySpan<byte> bytes)
     {
         if (BinaryPrimitives.ReadUInt64LittleEndian(bytes) != Magic) return null;

@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace DEngine.Storage.Identity;
 
-/// <summary>A data directory belongs to another node or another cluster. Nothing in it has been used or changed (Z8).</summary>
+/// <summary>Thrown when a data directory belongs to another node or another cluster. Nothing in it has been used or changed (Z8).</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WrongDirectoryException : IOException
 {
@@ -12,6 +12,6 @@ public sealed class WrongDirectoryException : IOException
     /// <summary>The node that the directory belongs to.</summary>
     public DirectoryOwner Found { get; }
 
-    /// <summary>The node that was to use it.</summary>
+    /// <summary>The node that tried to use the directory.</summary>
     public DirectoryOwner Expected { get; }
 }
