@@ -3,12 +3,12 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Storage.Faster.Device;
 
-/// <summary>How the files of a <see cref="DiskDevice"/>'s segments are called.</summary>
+/// <summary>Names the segment files of a <see cref="DiskDevice"/>.</summary>
 internal static class DeviceFile
 {
     public static string Of(string prefix, int segment) => string.Create(CultureInfo.InvariantCulture, $"{prefix}{segment:x8}.seg");
 
-    /// <summary>Segments of a prefix that are there, ascending.</summary>
+    /// <summary>Returns the existing segments with a prefix, in ascending order.</summary>
     public static List<int> List(IDisk disk, string prefix)
     {
         var found = new List<int>();

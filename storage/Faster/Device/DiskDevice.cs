@@ -5,22 +5,23 @@ using FASTER.core;
 namespace DEngine.Storage.Faster.Device;
 
 /// <summary>
-/// FASTER's device over an <see cref="IDisk"/>: every segment is a file. Does what it is asked at once, on the thread that asks, and calls back before it
-/// returns; FASTER allows that, and it leaves no request under way that a caller does not wait for. Syncs nothing by itself.
+/// A FASTER device on an <see cref="IDisk"/>, in which every segment is a file. It executes each request synchronously on the calling thread, and invokes the
+/// callback before it returns. FASTER allows that, and it ensures that no request is in progress without a caller waiting for it. The device never syncs on its
+/// own.
 /// </summary>
 /// <remarks>
-/// An error is kept, and its owner looks for it after each use of FASTER. FASTER is not told: after a failed write it frees no page and waits for one for ever,
-/// and it does not carry a failed read back to every caller. A read that fails gives zeros, and so does one behind a file's end: FASTER reads whole sectors.
-/// Several threads may read and write at once where the disk's files allow it, as those of a <see cref="RealDisk"/> do.
+/// The device stores an error, and its owner checks for it after each use of FASTER. FASTER is not notified, because after a failed write it frees no page and
+/// waits for one forever, and it does not report a failed read to every caller. A failed read returns zeros. So does a read past the end of a file, because
+/// FASTER reads entire sectors. Several threads may read and write concurrently if the disk's files allow it, as those of a <see cref="RealDisk"/> do.
 /// </remarks>
-/// <param name="disk">Holds the files. Stays the caller's.</param>
-/// <param name="prefix">How their names begin.</param>
-/// <param name="firstSegment">None before it exists.</param>
-/// <param name="removal">What decides when a file goes.</param>
+/// <param name="disk">The disk that holds the files. The caller still owns it.</param>
+/// <param name="prefix">The prefix of the file names.</param>
+/// <param name="firstSegment">The first segment. No earlier segment exists.</param>
+/// <param name="removal">Determines when a file is deleted.</param>
 internal sealed class DiskDevice(IDisk disk, string prefix, int firstSegment, DeviceRemoval removal)
     : StorageDeviceBase(prefix, SectorBytes, Devices.CAPACITY_UNSPECIFIED)
 {
-    /// <summary>What FASTER writes at least, and may write again with more behind what is there.</summary>
+    /// <summary>The smallest unit that FASTER writes. It may write a sector again, with more data after the existing data.</summary>
     public const uint SectorBytes = 512;
 
     private readonly Lock _gate = new();
@@ -31,7 +32,7 @@ internal sealed class DiskDevice(IDisk disk, string prefix, int firstSegment, De
     private volatile Exception? _failure;
     private volatile bool _isClosed;
 
-    /// <summary>Throws the first error there was, again.</summary>
+    /// <summary>Rethrows the first error, if there was one.</summary>
     public void ThrowIfFailed()
     {
         if (_failure is { } failure) ExceptionDispatchInfo.Throw(failure);
@@ -48,13 +49,13 @@ internal sealed class DiskDevice(IDisk disk, string prefix, int firstSegment, De
         _isDirectoryUnsynced = false;
     }
 
-    /// <summary>Deletes the files of all segments before one. To be called when whatever says that they are not needed is durable.</summary>
+    /// <summary>Deletes the files of all segments before the given one. Call it only when the record that they are no longer needed is durable.</summary>
     public void DeleteBefore(int segment)
     {
         for (; _firstSegment < segment; _firstSegment++) Delete(_firstSegment);
     }
 
-    /// <summary>Reads and writes nothing from here on, and keeps no error: what FASTER asks for while it is taken down is answered and forgotten.</summary>
+    /// <summary>Stops all reads and writes, and the recording of errors. Requests that FASTER makes while it shuts down are completed without effect.</summary>
     public void Close() => _isClosed = true;
 
     public override unsafe void WriteAsync(
@@ -77,14 +78,14 @@ internal sealed class DiskDevice(IDisk disk, string prefix, int firstSegment, De
         callback(0, readLength, context);
     }
 
-    /// <summary>FASTER has let go of a segment: no thread reads it any more.</summary>
+    /// <summary>Called when FASTER has released a segment, which no thread reads any longer.</summary>
     public override void RemoveSegmentAsync(int segment, AsyncCallback callback, IAsyncResult result)
     {
         if (removal == DeviceRemoval.WhenAsked) Guard(() => Delete(segment));
         callback(result);
     }
 
-    /// <summary>FASTER asks in order to let a store on other media grow; nothing here needs to know.</summary>
+    /// <summary>Returns the segment size. FASTER asks in order to grow a store on other media, and nothing here needs the real size.</summary>
     public override long GetFileSize(int segment) => SegmentSize;
 
     public override void Dispose()
@@ -106,7 +107,7 @@ internal sealed class DiskDevice(IDisk disk, string prefix, int firstSegment, De
         }
         catch (Exception error)
         {
-            // Whatever it is must not unwind through FASTER, which would be left half way; the end of a simulated process included.
+            // No exception may unwind through FASTER, which would be left in an inconsistent state. That includes the exception that ends a simulated process.
             _failure = error;
         }
     }
@@ -150,12 +151,12 @@ internal sealed class DiskDevice(IDisk disk, string prefix, int firstSegment, De
     }
 }
 
-/// <summary>What decides when a segment's file goes.</summary>
+/// <summary>Determines when a segment's file is deleted.</summary>
 internal enum DeviceRemoval
 {
-    /// <summary>FASTER: there is nothing to be kept over the end of the process.</summary>
+    /// <summary>The file is deleted when FASTER asks for it, because nothing has to outlive the process.</summary>
     WhenAsked,
 
-    /// <summary>The owner, by <see cref="DiskDevice.DeleteBefore"/>, when it is durable that the file is not needed.</summary>
+    /// <summary>The owner deletes the file with <see cref="DiskDevice.DeleteBefore"/>, once it has durably recorded that the file is not needed.</summary>
     ByOwner,
 }

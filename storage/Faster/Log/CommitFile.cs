@@ -5,12 +5,13 @@ using DEngine.Storage.Disk;
 namespace DEngine.Storage.Faster.Log;
 
 /// <summary>
-/// The file that says up to where a <see cref="FasterLogStorage"/> is durable. Commits take turns in two places, so that the one before stays whole while the
-/// next is written; each is there twice, some pages apart, so that a single unreadable page loses none. A name is given to a file with a durable commit only.
+/// The file that records how much of a <see cref="FasterLogStorage"/> is durable. Commits alternate between two locations, so that the previous commit stays
+/// intact while the next is written. Each commit is stored twice, some pages apart, so that a single unreadable page loses none. The file gets its name only
+/// when it contains a durable commit.
 /// </summary>
 /// <remarks>
-/// Of the two copies of a commit one is whole on the device at any time, wherever a write ended. So a commit of which neither can be read has been damaged, and
-/// it may have been the newest: the one before it knows nothing of the votes and entries that were acknowledged with it (D10).
+/// One of the two copies of a commit is intact on the device at any time, wherever a write was interrupted. So if neither copy can be read, the commit is
+/// corrupted. It may have been the newest, and the previous commit lacks the votes and entries that were acknowledged with it (D10).
 /// </remarks>
 internal sealed class CommitFile : IDisposable
 {
@@ -27,9 +28,9 @@ internal sealed class CommitFile : IDisposable
     private readonly byte[] _sector = new byte[FasterCommit.Bytes];
     private readonly uint _unreadable;
 
-    /// <param name="file">Its own from now on.</param>
-    /// <param name="newest">What it says.</param>
-    /// <param name="unreadable">A bit for each place in which no commit can be read.</param>
+    /// <param name="file">The file, which this object now owns.</param>
+    /// <param name="newest">The newest commit in the file.</param>
+    /// <param name="unreadable">One bit for each location in which no commit can be read.</param>
     private CommitFile(IDiskFile file, FasterCommit newest, uint unreadable = 0)
     {
         _file = file;
@@ -40,19 +41,19 @@ internal sealed class CommitFile : IDisposable
     /// <summary>The newest durable commit.</summary>
     public FasterCommit Newest { get; private set; }
 
-    /// <summary>Copies that could not be read; <see cref="Renew"/> writes them anew.</summary>
+    /// <summary>The number of copies that could not be read. <see cref="Renew"/> rewrites them.</summary>
     public int Repairs => BitOperations.PopCount(_unreadable);
 
     public static bool IsIn(IDisk disk) => disk.Exists(Name) || disk.Exists(AgainName);
 
-    /// <summary>Makes the file with its first commit; durable on return.</summary>
+    /// <summary>Creates the file with its first commit, which is durable on return.</summary>
     public static CommitFile Create(IDisk disk, FasterCommit first)
     {
         disk.Delete(NewName);
         var file = new CommitFile(disk.Create(NewName), first);
         try
         {
-            // In both places, so that at most one is ever without a commit: the one that a crash fell on.
+            // Write to both locations, so that at most one is ever without a commit: the one that was being written during a crash.
             file.Put(first, turn: (first.Sequence + 1) % Turns);
             file.Write(first);
             disk.Rename(NewName, Name);
@@ -66,7 +67,7 @@ internal sealed class CommitFile : IDisposable
         }
     }
 
-    /// <summary>Opens the file that is there, changing nothing.</summary>
+    /// <summary>Opens the existing file without changing it.</summary>
     /// <exception cref="StorageDamagedException">A commit in it cannot be read, and may have been the newest.</exception>
     public static CommitFile Open(IDisk disk)
     {
@@ -81,15 +82,15 @@ internal sealed class CommitFile : IDisposable
             else if (newest is null || commit.Sequence > newest.Sequence) newest = commit;
         }
 
-        // The copies of a commit are as many places apart as there are turns.
+        // The two copies of a commit are Turns positions apart.
         if (newest is not null && (unreadable & unreadable >> Turns) == 0) return new CommitFile(file, newest, unreadable);
         file.Dispose();
         throw FasterLogDamage.Commit(Name);
     }
 
     /// <summary>
-    /// Makes what was found durable, whatever the process before this one had come to: a sync of its that failed leaves pages and names that can be seen, count
-    /// as clean and are not on the device. Only writing and naming anew makes the next sync tell the truth.
+    /// Makes the commit that was found durable, regardless of how far the previous process got. If that process's sync failed, it left pages and names that are
+    /// visible and count as clean, but are not on the device. Only writing and renaming them again makes the next sync reliable.
     /// </summary>
     public void Renew(IDisk disk, FasterCommit found)
     {
@@ -105,7 +106,10 @@ internal sealed class CommitFile : IDisposable
         disk.SyncDirectory();
     }
 
-    /// <summary>One copy after the other, and first the one that cannot be read: what is on the device of the other one is not known before a sync.</summary>
+    /// <summary>
+    /// Writes and syncs the two copies one after the other, starting with an unreadable one, because the state of the other copy on the device is unknown
+    /// before a sync.
+    /// </summary>
     private void WriteApart(FasterCommit commit)
     {
         int turn = (int)(commit.Sequence % Turns);
@@ -120,8 +124,8 @@ internal sealed class CommitFile : IDisposable
         Newest = commit;
     }
 
-    /// <summary>Writes a commit; durable on return.</summary>
-    /// <exception cref="IOException">The device failed: which commit will be found is not known.</exception>
+    /// <summary>Writes a commit, which is durable on return.</summary>
+    /// <exception cref="IOException">The device failed, so it is unknown which commit will be found.</exception>
     public void Write(FasterCommit commit)
     {
         Put(commit, commit.Sequence % Turns);

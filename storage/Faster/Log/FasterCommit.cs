@@ -9,11 +9,12 @@ using FASTER.core;
 namespace DEngine.Storage.Faster.Log;
 
 /// <summary>
-/// Everything that one sync of a <see cref="FasterLogStorage"/> vouches for: what FasterLog needs to find its records again, and what is not in them.
+/// Everything that one sync of a <see cref="FasterLogStorage"/> makes durable: what FasterLog needs to find its records again, and the state that is not in
+/// those records.
 /// </summary>
 internal sealed record FasterCommit
 {
-    /// <summary>Bytes of a commit on disk: one sector, written whole or not at all.</summary>
+    /// <summary>The size of a commit on disk: one sector, which is written completely or not at all.</summary>
     public const int Bytes = 512;
 
     private const ulong Magic = 0x3154_494D_4D4F_4345; // "ECOMMIT1", little-endian
@@ -22,7 +23,7 @@ internal sealed record FasterCommit
     private const int OwnerOffset = LifeOffset - sizeof(ulong);
     private const int DroppedOffset = OwnerOffset - sizeof(long);
 
-    /// <summary>Counts up by one from 1.</summary>
+    /// <summary>The commit's sequence number, which starts at 1 and increases by one.</summary>
     public required long Sequence { get; init; }
 
     public required HardState HardState { get; init; }
@@ -30,24 +31,25 @@ internal sealed record FasterCommit
     /// <summary>Why the node is recovering.</summary>
     public RecoveryReason Recovery { get; init; }
 
-    /// <summary>The life of the directory in which it was written, by its number; 0: not known.</summary>
+    /// <summary>The number of the directory's incarnation in which the commit was written, or 0 if it is unknown.</summary>
     public uint Life { get; init; }
 
-    /// <summary>The data directory that the log belongs to; none: not known, as an earlier version wrote it.</summary>
+    /// <summary>The data directory that the log belongs to, or none if an earlier version wrote the commit.</summary>
     public NodeIdentity Owner { get; init; }
 
     /// <summary>Which entries the log holds.</summary>
     public required LogExtent Extent { get; init; }
 
-    /// <summary><see cref="DroppedPrefix.Before"/>; 0 too where an earlier version wrote it.</summary>
+    /// <summary>The value of <see cref="DroppedPrefix.Before"/>. It is also 0 if an earlier version wrote the commit.</summary>
     public long DroppedBefore { get; init; }
 
     /// <summary>
-    /// The same, as far as the entries say it where an earlier version has not written it down: a log begins behind the first index only behind a snapshot.
+    /// The dropped prefix. If an earlier version did not record it, it is derived from the entries, because a log begins after index 1 only if it follows a
+    /// snapshot.
     /// </summary>
     public DroppedPrefix Dropped => new(Extent.First > 1 ? Math.Max(DroppedBefore, Extent.First) : DroppedBefore);
 
-    /// <summary>Which entries it held just before the first record that is needed.</summary>
+    /// <summary>Which entries the log held just before the first record that is needed.</summary>
     public required LogExtent ExtentBefore { get; init; }
 
     /// <summary>Checksum of the record before the first one that is needed.</summary>
@@ -56,13 +58,13 @@ internal sealed record FasterCommit
     /// <summary>Checksum of the last record.</summary>
     public required uint Chain { get; init; }
 
-    /// <summary>Bytes of a page and of a segment, by which addresses are divided.</summary>
+    /// <summary>The sizes of a page and of a segment in bytes, by which addresses are divided.</summary>
     public required (int Page, int Segment) Sizes { get; init; }
 
-    /// <summary>Where the records are, in FasterLog's format; empty: there has never been one.</summary>
+    /// <summary>The location of the records in FasterLog's format, or empty if there has never been a record.</summary>
     public required byte[] Metadata { get; init; }
 
-    /// <summary>Where FasterLog's records begin and end, and its number for the commit; zeros when there are none.</summary>
+    /// <summary>Returns where FasterLog's records begin and end, and its number for the commit, or zeros if there are no records.</summary>
     public (long Begin, long Until, long Number) Addresses()
     {
         if (Metadata.Length == 0) return default;
@@ -96,7 +98,7 @@ internal sealed record FasterCommit
         BinaryPrimitives.WriteUInt32LittleEndian(target[8..], Crc32C.Compute(target[12..Bytes]));
     }
 
-    /// <summary>Reads a commit; null when it is none, or a torn one.</summary>
+    /// <summary>Reads a commit, or returns null if the bytes are not a commit or are a torn one.</summary>
     public static FasterCommit? Read(ReadOnlySpan<byte> source)
     {
         if (BinaryPrimitives.ReadUInt64LittleEndian(source) != Magic) return null;

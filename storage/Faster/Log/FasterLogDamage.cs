@@ -2,7 +2,9 @@ using DEngine.Core.Persistence;
 
 namespace DEngine.Storage.Faster.Log;
 
-/// <summary>Words for what a <see cref="FasterLogStorage"/> refuses to open: where, what, and what to do (D5).</summary>
+/// <summary>
+/// Creates the exceptions for a log that <see cref="FasterLogStorage"/> cannot open. Each says where the problem is, what it is, and what to do (D5).
+/// </summary>
 internal static class FasterLogDamage
 {
     private const string Advice =

@@ -41,7 +41,7 @@ public sealed record FasterLogOptions
     /// <inheritdoc cref="WriteAheadLogOptions.KeepEntry"/>
     internal Func<Entry, Entry>? KeepEntry { get; init; }
 
-    /// <summary>All pages in memory together, in bytes.</summary>
+    /// <summary>The total size of the pages in memory, in bytes.</summary>
     internal long MemoryBytes => (long)PageBytes * PagesInMemory;
 
     internal void Check()

@@ -5,8 +5,8 @@ using DEngine.Storage.Faster.Device;
 namespace DEngine.Storage.Faster.Log;
 
 /// <summary>
-/// Reads FasterLog's records as they lie in its files, one page at a time: a length (i32), so many bytes, fill up to a multiple of four; a length of zero:
-/// nothing more on this page. FasterLog's own scan is not used because it waits for ever where a length is damaged.
+/// Reads FasterLog's records directly from its files, one page at a time. A record is a length (i32), that many bytes, and padding to a multiple of four. A
+/// length of zero means that the page has no more records. FasterLog's own scan is not used, because it hangs if a length is corrupted.
 /// </summary>
 internal sealed class FasterLogPages : IDisposable
 {
@@ -34,7 +34,9 @@ internal sealed class FasterLogPages : IDisposable
     /// <summary>Where the record that was read last begins, or where reading has ended.</summary>
     public long Address { get; private set; }
 
-    /// <summary>The next record; false at the end, or where there is none that could be one: the caller knows what should have come.</summary>
+    /// <summary>
+    /// Reads the next record. Returns false at the end, or if the next bytes cannot be a record. The caller knows which records should have followed.
+    /// </summary>
     public bool TryRead(out ReadOnlySpan<byte> record)
     {
         record = default;

@@ -47,7 +47,8 @@ public sealed partial class FasterLogStorage
     }
 
     /// <summary>
-    /// Refuses what belongs to another directory, before anything is changed (Z8). The records are chained to the commit, so it speaks for them.
+    /// Rejects a log that belongs to another directory, before anything is changed (Z8). The records are chained to the commit, so checking the commit covers
+    /// them too.
     /// </summary>
     private void CheckOwner(FasterCommit commit)
     {
@@ -69,7 +70,7 @@ public sealed partial class FasterLogStorage
         Metadata = [],
     };
 
-    /// <summary>FASTER takes a file that is missing or short for one full of zeros.</summary>
+    /// <summary>Checks that the segment files exist and are long enough, because FASTER treats a missing or short file as full of zeros.</summary>
     private void CheckFiles(FasterCommit commit)
     {
         (long begin, long until, _) = commit.Addresses();
@@ -127,7 +128,7 @@ public sealed partial class FasterLogStorage
             DroppedBefore = _dropped.Before,
         });
 
-        // What a process wrote and never committed, or committed not to need and had no time to delete.
+        // Delete the segments that a process wrote and never committed, or committed as unneeded and had no time to delete.
         (long begin, long until, _) = commit.Addresses();
         foreach (int segment in DeviceFile.List(_disk, Prefix))
         {

@@ -23,7 +23,7 @@ public sealed partial class FasterLogStorage : ILogStorage
 {
     private const string Prefix = "faster-log.";
 
-    /// <summary>The most that a record takes beside its payload: its header, and FasterLog's length and alignment.</summary>
+    /// <summary>The most that a record takes in addition to its payload: its header, and FasterLog's length and alignment.</summary>
     private const int OverheadBytes = FasterRecord.HeaderBytes + 8;
 
     private readonly IDisk _disk;
@@ -123,7 +123,9 @@ public sealed partial class FasterLogStorage : ILogStorage
         throw new IOException("The log has failed or is closed, and writes since its last fsync are lost. Reopen the data directory.");
     }
 
-    /// <summary>Nothing may be believed of a log that was left half way, whatever the reason.</summary>
+    /// <summary>
+    /// Runs an action, and leaves the log unusable if it throws for any reason, because a half-finished operation leaves a state that cannot be trusted.
+    /// </summary>
     private void Guarded(Action action)
     {
         _isUsable = false;
@@ -133,7 +135,7 @@ public sealed partial class FasterLogStorage : ILogStorage
         }
         catch (DiskFullException error)
         {
-            // Room that was there when the batch was taken is denied later: like any failed write it leaves unknown what there is.
+            // Space that was available when the batch was accepted has been denied later. As with any failed write, the contents are now unknown.
             throw new IOException("The log could not be written: the disk is full.", error);
         }
         catch (FasterException error)
@@ -144,8 +146,8 @@ public sealed partial class FasterLogStorage : ILogStorage
     }
 
     /// <summary>
-    /// Refuses a batch while the device might not take everything that memory may hold of it: once in FasterLog, a record cannot be taken back. Asks the device
-    /// every few MiB only. A batch that adds no record is always taken: dropping a prefix is what makes room.
+    /// Rejects a batch if the device might not have space for it and everything else that may be in memory, because a record cannot be withdrawn once it is in
+    /// FasterLog. It queries the device only every few MiB. A batch that adds no record is always accepted, because dropping a prefix is what frees space.
     /// </summary>
     private void EnsureRoom(long bytes)
     {
@@ -160,7 +162,7 @@ public sealed partial class FasterLogStorage : ILogStorage
         _room -= bytes;
     }
 
-    /// <summary>The most that a batch takes, with the ends of pages that it leaves empty.</summary>
+    /// <summary>Returns the most space that a batch takes, including the ends of pages that it leaves empty.</summary>
     private long Measure(PersistBatch batch)
     {
         long bytes = OverheadBytes;
@@ -180,13 +182,13 @@ public sealed partial class FasterLogStorage : ILogStorage
             _extent.Truncate(from);
             _dropped.Cut(batch.RestartsBehind);
             TruncatePlaces(from);
-            // With an entry to take its place, the suffix goes by that entry's own record.
+            // If an entry replaces the suffix, that entry's own record implies the truncation.
             if (isNews && batch.EntryCount == 0) Enqueue(log, new FasterRecord(FasterRecordKind.Truncate, default, 0, from, 0), default);
         }
         foreach (ref readonly Entry entry in batch.Entries) Enqueue(log, entry);
     }
 
-    /// <summary>Before anything is changed.</summary>
+    /// <summary>Validates a batch before anything is changed.</summary>
     private void Check(PersistBatch batch)
     {
         LogExtent extent = _extent;
@@ -235,7 +237,7 @@ public sealed partial class FasterLogStorage : ILogStorage
         return address;
     }
 
-    /// <summary>Forgets a prefix at once; its room is given back with the next sync.</summary>
+    /// <summary>Drops a prefix immediately. Its space is freed by the next sync.</summary>
     private void Drop(FasterLog log, long index)
     {
         _dropped.Drop(index);
@@ -271,7 +273,8 @@ public sealed partial class FasterLogStorage : ILogStorage
         _device!.ThrowIfFailed();
         Invariant.Holds(log.FlushedUntilAddress >= log.TailAddress, "FasterLog has written all its records", log.FlushedUntilAddress, log.TailAddress);
 
-        // The order of these three is what an acknowledgement rests on: records, then the commit that speaks of them, then the files that it no longer needs.
+        // An acknowledgment depends on the order of these three steps: sync the records, write the commit that covers them, and then delete the files that it
+        // no longer needs.
         _device.Sync();
         FasterCommit commit = MakeCommit(log);
         _commits!.Write(commit);

@@ -4,41 +4,44 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Faster.Log;
 
-/// <summary>What a record of a <see cref="FasterLogStorage"/> says. On disk: never renumber.</summary>
+/// <summary>The kind of a record in a <see cref="FasterLogStorage"/>. These values are stored on disk, so never renumber them.</summary>
 internal enum FasterRecordKind : byte
 {
-    /// <summary>The entry at this index; it and everything behind it that was there before is superseded.</summary>
+    /// <summary>The entry at this index. It supersedes any earlier entry at this index and all entries after that.</summary>
     Entry = 1,
 
-    /// <summary>The entry at this index, the first of a log that begins anew.</summary>
+    /// <summary>The entry at this index, which is the first of a log that starts again from scratch.</summary>
     Restart = 2,
 
     /// <summary>Every entry from this index on is superseded.</summary>
     Truncate = 3,
 
-    /// <summary>The next bytes of the payload of the record before.</summary>
+    /// <summary>The next bytes of the previous record's payload.</summary>
     Continuation = 4,
 }
 
 /// <summary>
-/// The first bytes of a record (docs/internals/wal-format.md): CRC-32C over all of it, running on from the record before, so that a record in the wrong place or of another
-/// time is not believed. Little-endian.
+/// The header of a record (docs/internals/wal-format.md), in little-endian order. Its CRC-32C covers the entire record and continues from the previous record's
+/// checksum, so that a misplaced or stale record is rejected.
 /// </summary>
-/// <param name="Kind">What it says.</param>
-/// <param name="EntryKind">Of an entry.</param>
+/// <param name="Kind">The kind of record.</param>
+/// <param name="EntryKind">The entry's kind, if the record holds an entry.</param>
 /// <param name="PayloadBytes">
-/// Of an entry: the whole payload, of which this record holds the beginning. Of a continuation: what it and its successors hold.
+/// For an entry, the size of the entire payload, of which this record holds the beginning. For a continuation, the size of the part that it and its successors
+/// hold.
 /// </param>
-/// <param name="Index">Of an entry or a truncation.</param>
-/// <param name="Term">Of an entry.</param>
-/// <param name="Stamp">Of an entry.</param>
+/// <param name="Index">The index of the entry or the truncation.</param>
+/// <param name="Term">The entry's term.</param>
+/// <param name="Stamp">The entry's stamp.</param>
 internal readonly record struct FasterRecord(FasterRecordKind Kind, EntryKind EntryKind, int PayloadBytes, long Index, long Term, EntryStamp Stamp = default)
 {
     public const int HeaderBytes = 36;
 
     private const int ChecksumBytes = sizeof(uint);
 
-    /// <summary>Writes header and payload, which lies behind the header already, and gives the checksum on which the next record's runs on.</summary>
+    /// <summary>
+    /// Writes the header in front of the payload, which must already be in place. Returns the checksum, from which the next record's checksum continues.
+    /// </summary>
     public uint Seal(Span<byte> record, uint chain)
     {
         record[4] = (byte)Kind;
@@ -54,7 +57,7 @@ internal readonly record struct FasterRecord(FasterRecordKind Kind, EntryKind En
         return checksum;
     }
 
-    /// <summary>Reads a record; false when it is not the one that follows.</summary>
+    /// <summary>Reads a record. Returns false if it is not the next record in the checksum chain.</summary>
     public static bool TryRead(ReadOnlySpan<byte> record, uint chain, out FasterRecord read, out uint checksum)
     {
         read = default;

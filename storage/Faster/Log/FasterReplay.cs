@@ -5,15 +5,15 @@ using DEngine.Storage.Wal;
 
 namespace DEngine.Storage.Faster.Log;
 
-/// <summary>Where the record of a live entry is.</summary>
-/// <param name="Address">FasterLog's.</param>
+/// <summary>The location of a live entry's record.</summary>
+/// <param name="Address">The address in FasterLog.</param>
 /// <param name="ChainBefore">Checksum of the record before it.</param>
 internal readonly record struct EntryPlace(long Address, uint ChainBefore);
 
 /// <summary>
-/// Reads the records of a commit back and lets each supersede what it supersedes. Believes only what proves itself, down to the last record of the commit.
+/// Replays the records of a commit, so that later records supersede earlier ones. It verifies every record, up to the last one of the commit.
 /// </summary>
-/// <param name="commit">Says which records count.</param>
+/// <param name="commit">The commit, which determines which records count.</param>
 /// <param name="keepEntry">See <see cref="FasterLogOptions.KeepEntry"/>.</param>
 internal sealed class FasterReplay(FasterCommit commit, Func<Entry, Entry>? keepEntry)
 {
@@ -27,10 +27,10 @@ internal sealed class FasterReplay(FasterCommit commit, Func<Entry, Entry>? keep
     /// <summary>Surviving entries, in order of index, without gaps.</summary>
     public IReadOnlyList<Entry> Entries => _entries;
 
-    /// <summary>Where each of them is.</summary>
+    /// <summary>The location of each surviving entry.</summary>
     public IReadOnlyList<EntryPlace> Places => _places;
 
-    /// <param name="pages">Of the commit.</param>
+    /// <param name="pages">The pages of the commit.</param>
     /// <exception cref="StorageDamagedException">A record is missing or is not what was written.</exception>
     public void Run(FasterLogPages pages)
     {
@@ -72,7 +72,7 @@ internal sealed class FasterReplay(FasterCommit commit, Func<Entry, Entry>? keep
         if (keepEntry is not null && _missing == 0 && record.Kind != FasterRecordKind.Truncate) _entries[^1] = keepEntry(_entries[^1]);
     }
 
-    /// <summary>The payload is filled in by this record and its continuations.</summary>
+    /// <summary>Adds an entry, whose payload is then filled in by this record and its continuations.</summary>
     private void Begin(in FasterRecord record, long address)
     {
         _payload = record.PayloadBytes == 0 ? [] : GC.AllocateUninitializedArray<byte>(record.PayloadBytes);

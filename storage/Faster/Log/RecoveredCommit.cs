@@ -3,14 +3,14 @@ using FASTER.core;
 namespace DEngine.Storage.Faster.Log;
 
 /// <summary>
-/// Gives FasterLog the last commit at the start. Keeps none of FasterLog's own: they come on the thread pool, whenever that has time, so
-/// <see cref="FasterLogStorage.Sync"/> makes them itself.
+/// Gives FasterLog the last commit at startup. It stores none of FasterLog's own commits, because they run on the thread pool whenever it has time.
+/// <see cref="FasterLogStorage.Sync"/> writes the commits itself instead.
 /// </summary>
 internal sealed class RecoveredCommit(byte[] recovered, long number) : ILogCommitManager
 {
     public void Commit(long beginAddress, long untilAddress, byte[] commitMetadata, long commitNum, bool forceWriteMetadata)
     {
-        // Not waited for.
+        // Nothing waits for FasterLog's own commits.
     }
 
     public byte[] GetCommitMetadata(long commitNum) => recovered;
@@ -19,21 +19,21 @@ internal sealed class RecoveredCommit(byte[] recovered, long number) : ILogCommi
 
     public void RemoveCommit(long commitNum)
     {
-        // The commit file has room for two; the older gives way by itself.
+        // The commit file holds two commits, and the older one is overwritten automatically.
     }
 
     public void RemoveAllCommits()
     {
-        // As above.
+        // The commit file overwrites old commits automatically.
     }
 
     public void OnRecovery(long commitNum)
     {
-        // As above.
+        // The commit file overwrites old commits automatically.
     }
 
     public void Dispose()
     {
-        // Nothing is held.
+        // There is nothing to release.
     }
 }

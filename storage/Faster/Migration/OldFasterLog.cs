@@ -9,9 +9,9 @@ using DEngine.Storage.Migration;
 
 namespace DEngine.Storage.Faster.Migration;
 
-/// <summary>Reads a FASTER log of release 0.1.0-preview. Its commit file and pages are today's; its records have no stamp.</summary>
+/// <summary>Reads a FASTER log of release 0.1.0-preview. Its commit file and pages have the current format, but its records have no stamp.</summary>
 /// <param name="disk">The directory.</param>
-/// <param name="options">Of the new log.</param>
+/// <param name="options">The options of the new log.</param>
 internal sealed class OldFasterLog(IDisk disk, FasterLogOptions options) : IOldLog
 {
     private const int HeaderBytes = 28;

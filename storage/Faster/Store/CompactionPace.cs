@@ -1,8 +1,8 @@
 namespace DEngine.Storage.Faster.KeyValue;
 
 /// <summary>
-/// Keeps the writer from outrunning a compaction, or the files would have no bound (S3): beyond a lead, it adds one byte for two that have been compacted. So
-/// it waits for a few pages at a time, however large the files are.
+/// Keeps the writer from outrunning a compaction, because the files could otherwise grow without limit (S3). After an initial lead, the writer may add one byte
+/// for every two that have been compacted. So it waits for only a few pages at a time, however large the files are.
 /// </summary>
 internal sealed class CompactionPace(long leadBytes)
 {
@@ -10,7 +10,7 @@ internal sealed class CompactionPace(long leadBytes)
     private long _credit;
     private volatile bool _isRunning;
 
-    /// <summary>The writer. False: a compaction is under way already.</summary>
+    /// <summary>Called by the writer to begin a compaction. Returns false if one is already in progress.</summary>
     public bool TryBegin()
     {
         if (_isRunning) return false;
@@ -18,7 +18,7 @@ internal sealed class CompactionPace(long leadBytes)
         return true;
     }
 
-    /// <summary>The writer; it waits here.</summary>
+    /// <summary>Called by the writer after it has written bytes. Blocks while the writer is too far ahead of the compaction.</summary>
     public void OnWritten(long bytes)
     {
         if (!_isRunning) return;

@@ -2,17 +2,19 @@ using System.ComponentModel;
 
 namespace DEngine.Storage.Faster.KeyValue;
 
-/// <summary>How a <see cref="FasterKeyValueStore"/> uses memory and files. May differ from one start to the next.</summary>
+/// <summary>Configures how a <see cref="FasterKeyValueStore"/> uses memory and files. The options may change from one startup to the next.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FasterKeyValueOptions
 {
     /// <summary>
-    /// Memory for values, in bytes: a power of two, 4 pages to 1 TiB; while a snapshot is taken in, as much again. Beside it the order of keys is in memory
-    /// (docs/operating/storage.md has the bytes per key). Default 256 MiB.
+    /// The memory for values, in bytes: a power of two from 4 pages to 1 TiB. The default is 256 MiB. Twice as much is used while a snapshot is being loaded.
+    /// In addition, the ordered keys are kept in memory (see docs/operating/storage.md for the bytes per key).
     /// </summary>
     public long MemoryBytes { get; init; } = 256L << 20;
 
-    /// <summary>What is written at a time, in bytes: a power of two, 4 KiB to 64 MiB. Larger values are kept in several records. Default 1 MiB.</summary>
+    /// <summary>
+    /// The size of one write, in bytes: a power of two from 4 KiB to 64 MiB. The default is 1 MiB. Larger values are stored in several records.
+    /// </summary>
     public int PageBytes { get; init; } = 1 << 20;
 
     /// <summary>Size of a file, in bytes: a power of two, one page to 1 GiB. Default 64 MiB.</summary>
@@ -22,7 +24,8 @@ public sealed record FasterKeyValueOptions
     public long IndexBytes { get; init; } = 64L << 20;
 
     /// <summary>
-    /// The files are compacted when they exceed twice the values by so many bytes (docs/operating/storage.md has their bound). 1 and up; default 64 MiB.
+    /// The files are compacted when they exceed twice the size of the values by this many bytes (see docs/operating/storage.md for their maximum size). It must
+    /// be at least 1. The default is 64 MiB.
     /// </summary>
     public long GarbageBytes { get; init; } = 64L << 20;
 

@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Faster.KeyValue;
 
-/// <content>Snapshots: the bytes of <see cref="KeyValueStore"/>'s, so that either restores the other's.</content>
+/// <content>Snapshots have the same format as those of <see cref="KeyValueStore"/>, so that each store can restore the other's.</content>
 public sealed partial class FasterKeyValueStore
 {
     /// <inheritdoc/>

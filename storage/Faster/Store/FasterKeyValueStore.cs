@@ -8,13 +8,14 @@ using DEngine.Storage.Disk;
 namespace DEngine.Storage.Faster.KeyValue;
 
 /// <summary>
-/// The key-value store for more than fits into memory: the same commands, replies, digests and snapshots as <see cref="KeyValueStore"/>, byte for byte, with
-/// the order of keys in memory and the values in FASTER. One thread (the loop) applies and publishes; any thread reads, and may wait for the disk then.
+/// A key-value store for more data than fits into memory. It has the same commands, replies, digests and snapshots as <see cref="KeyValueStore"/>, byte for
+/// byte, and keeps the ordered keys in memory and the values in FASTER. One thread (the event loop) applies and publishes. Any thread may read, and may then
+/// block on the disk.
 /// </summary>
 /// <remarks>
-/// A value is written once, under a number of its own, and stays until neither the newest state nor an open view shows it. So every state is
-/// consistent for as long as it is read, and a snapshot is captured by keeping its state from being tidied up. The files are room to work in, not a copy to
-/// come back to: a start begins with none and takes snapshot and log. Only commands that compare a value that is not in memory wait for the disk.
+/// A value is written once, under a unique number, and stays until neither the newest state nor an open view contains it. So every state is consistent for as
+/// long as it is being read, and a snapshot is captured by keeping its state from being cleaned up. The files are scratch space, not a durable copy: startup
+/// begins without them, and loads the snapshot and the log. A command waits for the disk only if it compares a value that is not in memory.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader, IStore, IStoreHolder, IDisposable
@@ -33,10 +34,12 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
     private volatile bool _isDisposed;
     private int _volumeCount;
 
-    /// <param name="directory">Its own, made where it is not there. Files that an earlier process has left there are deleted.</param>
-    /// <param name="options">Null: the defaults.</param>
+    /// <param name="directory">
+    /// A directory for this store only, which is created if it does not exist. Files that an earlier process left there are deleted.
+    /// </param>
+    /// <param name="options">The options, or null for the defaults.</param>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
-    /// <exception cref="IOException">Another process has the directory, or it cannot be made.</exception>
+    /// <exception cref="IOException">Another process is using the directory, or it cannot be created.</exception>
     public FasterKeyValueStore(string directory, FasterKeyValueOptions? options = null)
     {
         _options = options ?? new FasterKeyValueOptions();
@@ -59,11 +62,11 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
         _released = new ReleasedValues(_views);
     }
 
-    /// <summary>Bytes of values in memory and files, those that have not been tidied away included. The loop's thread.</summary>
+    /// <summary>The bytes of values in memory and in files, including those that have not been cleaned up yet. Read it only on the event loop.</summary>
     public long ValueBytes => _volume.LogBytes;
 
     /// <summary>Deletes the files that a store has left in a directory.</summary>
-    /// <exception cref="IOException">Another process has the directory, or the device failed.</exception>
+    /// <exception cref="IOException">Another process is using the directory, or the device failed.</exception>
     public static void DeleteFiles(string directory)
     {
         using var disk = new RealDisk(directory);
@@ -75,7 +78,7 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
 
     /// <inheritdoc/>
     /// <remarks>See <see cref="KeyValueStore.Apply"/>.</remarks>
-    /// <exception cref="IOException">The device failed or is full: the state can only be rebuilt.</exception>
+    /// <exception cref="IOException">The device failed or is full, so the state has to be rebuilt.</exception>
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => _engine.Apply(context, command, reply);
 
     /// <inheritdoc/>
@@ -104,7 +107,7 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
 
     StoreView IStore.Open(ViewOptions options) => Open(options);
 
-    /// <summary>The volume stays until a restore replaces it, because its memory has a fixed size.</summary>
+    /// <summary>Releases the store's state. The volume stays until a restore replaces it, because its memory has a fixed size.</summary>
     void IStore.Release()
     {
         _engine = _engine.ToReleased(_volume);
@@ -138,8 +141,8 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
     public ulong ComputeDigest() => _engine.ComputeDigest();
 
     /// <summary>
-    /// Closes and deletes the files. Reads under way are waited for, later ones throw <see cref="ObjectDisposedException"/>. Call it when nothing is applied
-    /// any more, and no capture is being written out.
+    /// Closes and deletes the files. It waits for reads in progress, and later reads throw <see cref="ObjectDisposedException"/>. Call it only when no more
+    /// entries are being applied and no capture is being written.
     /// </summary>
     public void Dispose()
     {

@@ -1,8 +1,8 @@
 namespace DEngine.Storage.Faster.KeyValue;
 
 /// <summary>
-/// The thread that compacts and deletes the files of a store, one job after the other. It is there from the start: a process without descriptors cannot start
-/// a thread. Any thread may call.
+/// The thread that compacts and deletes a store's files, one job at a time. It is started up front, because a process that has run out of file descriptors
+/// cannot start a thread. Thread-safe.
 /// </summary>
 internal sealed class Housekeeper : IDisposable
 {
@@ -17,7 +17,7 @@ internal sealed class Housekeeper : IDisposable
         _thread.Start();
     }
 
-    /// <summary>Once the store is closed, the caller does the job itself.</summary>
+    /// <summary>Queues a job. Once the store is closed, the job runs on the calling thread instead.</summary>
     public void Post(Action job)
     {
         lock (_jobs)
@@ -60,7 +60,7 @@ internal sealed class Housekeeper : IDisposable
             }
             catch (Exception error)
             {
-                // Told to the loop with the next command: what FASTER has moved and what not is not known any more.
+                // The loop gets the failure with the next command, because it is no longer known which records FASTER has moved.
                 _failure ??= error;
             }
         }

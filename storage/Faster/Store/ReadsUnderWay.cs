@@ -1,6 +1,8 @@
 namespace DEngine.Storage.Faster.KeyValue;
 
-/// <summary>Lets a volume be closed under its readers: FASTER's memory must not be freed during a read. Any thread.</summary>
+/// <summary>
+/// Counts the reads in progress, so that a volume can be closed while it has readers. FASTER's memory must not be freed during a read. Thread-safe.
+/// </summary>
 internal sealed class ReadsUnderWay
 {
     private readonly object _gate = new();
@@ -25,7 +27,7 @@ internal sealed class ReadsUnderWay
         }
     }
 
-    /// <summary>Refuses further reads, and waits for those under way.</summary>
+    /// <summary>Rejects further reads, and waits for those in progress.</summary>
     public void Close()
     {
         lock (_gate)

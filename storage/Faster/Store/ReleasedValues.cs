@@ -2,23 +2,25 @@ using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Storage.Faster.KeyValue;
 
-/// <summary>Removes from FASTER what the newest state no longer shows, as soon as no open view may read it (K7). The loop's thread.</summary>
+/// <summary>
+/// Removes from FASTER the values that the newest state no longer contains, as soon as no open view can read them (K7). Use it only on the event loop.
+/// </summary>
 internal sealed class ReleasedValues(OpenViews views) : IDisposable
 {
-    /// <summary>So that the end of a long read does not hold up the loop.</summary>
+    /// <summary>Limits the removals per call, so that the end of a long read does not block the loop.</summary>
     private const int RemovalsAtOnceMax = 4096;
 
-    /// <summary>A value counts as so many bytes at least, because its note here takes memory while a view keeps it.</summary>
+    /// <summary>A value counts as at least this many bytes, because its entry in this queue takes memory while a view retains it.</summary>
     private const int ValueBytesMin = 2 << 10;
 
-    /// <summary>Values that are null stand for the whole volume.</summary>
+    /// <summary>The pending removals. A null list of values stands for the entire volume.</summary>
     private readonly Queue<(long LastView, ValueVolume Volume, List<StoredValue>? Values)> _waiting = new();
 
-    /// <summary>After the publish of a state that does not show them.</summary>
+    /// <summary>Schedules the removal of values. Call it after publishing a state that does not contain them.</summary>
     public void Add(ValueVolume volume, List<StoredValue> values) =>
         _waiting.Enqueue((views.Retire(values.Sum(static value => (long)Math.Max(ValueBytesMin, value.Length))), volume, values));
 
-    /// <summary>After the publish of a state with another volume.</summary>
+    /// <summary>Schedules the disposal of a replaced volume. Call it after publishing a state with another volume.</summary>
     public void Add(ValueVolume replaced) => _waiting.Enqueue((views.Retire(replaced.LogBytes), replaced, null));
 
     public void RemoveUnneeded()

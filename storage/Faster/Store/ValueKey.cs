@@ -2,9 +2,9 @@ using FASTER.core;
 
 namespace DEngine.Storage.Faster.KeyValue;
 
-/// <summary>Names a part of a value.</summary>
-/// <param name="Number">Of the value, in its volume.</param>
-/// <param name="Part">From 0.</param>
+/// <summary>Identifies one part of a value.</summary>
+/// <param name="Number">The value's number in its volume.</param>
+/// <param name="Part">The zero-based number of the part.</param>
 internal readonly record struct ValueKey(long Number, long Part);
 
 /// <summary>How FASTER compares <see cref="ValueKey"/>s.</summary>
@@ -15,7 +15,7 @@ internal sealed class ValueKeyComparer : IFasterEqualityComparer<ValueKey>
     public long GetHashCode64(ref ValueKey k) => Utility.GetHashCode(k.Number) ^ (k.Part * 0x1E3779B97F4A7C15);
 }
 
-/// <summary>What FASTER does with values: they are written once, read, and deleted; never changed.</summary>
+/// <summary>FASTER's callbacks for values, which are written once, read and deleted, but never changed.</summary>
 internal sealed class ValueFunctions : FunctionsBase<ValueKey, SpanByte, SpanByte, ValueBytes, Empty>
 {
     public override bool SingleWriter(
@@ -36,11 +36,11 @@ internal sealed class ValueFunctions : FunctionsBase<ValueKey, SpanByte, SpanByt
         SingleReader(ref key, ref input, ref value, ref dst, ref readInfo);
 }
 
-/// <summary>Where a read of FASTER puts a record's bytes.</summary>
+/// <summary>The destination for the bytes of a record that FASTER reads.</summary>
 internal struct ValueBytes
 {
     public byte[]? Buffer;
 
-    /// <summary>Below 0: they do not fit.</summary>
+    /// <summary>The number of bytes, or a negative number if they do not fit.</summary>
     public int Length;
 }

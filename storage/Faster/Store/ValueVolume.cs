@@ -14,21 +14,22 @@ using ValueSession = FASTER.core.ClientSession<
 namespace DEngine.Storage.Faster.KeyValue;
 
 /// <summary>
-/// The long values of one state in a FasterKV of their own, each under its address; gone, files and all, when disposed of. One thread puts and removes; any thread
-/// reads, each call with a session that no other has. The <see cref="Housekeeper"/> writes files anew when most of their bytes have been removed.
+/// Stores the long values of one state in their own FasterKV, keyed by address. Disposing of the volume also deletes its files. One thread puts and removes
+/// values. Any thread may read, and each read uses a session exclusively. The <see cref="Housekeeper"/> rewrites the files when most of their bytes have been
+/// removed.
 /// </summary>
 /// <remarks>
-/// A part of a value: CRC-32C over the rest and the key (u32), bytes. Scratch files have no other protection.
+/// Each part of a value consists of a CRC-32C (u32) over its bytes and its key, followed by the bytes. Scratch files have no other protection.
 /// </remarks>
 internal sealed class ValueVolume : IValueStore, IDisposable
 {
     private const int HeaderBytes = sizeof(uint);
     private const int PagesOfStep = 4;
 
-    /// <summary>The most that a part takes beside its bytes: its header, and FASTER's own header, key, length and alignment.</summary>
+    /// <summary>The most that a part takes in addition to its bytes: its header, and FASTER's own header, key, length and alignment.</summary>
     private const int OverheadBytes = HeaderBytes + 36;
 
-    /// <summary>Far more often than files can be tidied away under one read.</summary>
+    /// <summary>The limit on lookups per read, which is far more than the number of times that files can be compacted away during one read.</summary>
     private const int LooksMax = 100;
 
     private readonly FasterKeyValueOptions _options;
@@ -46,15 +47,15 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     private List<StoredValue>? _released;
     private long _liveBytes;
 
-    /// <summary>A value has been removed since the last compaction began.</summary>
+    /// <summary>Whether a value has been removed since the last compaction began.</summary>
     private bool _hasNewGarbage;
 
     private volatile bool _isDisposed;
 
-    /// <param name="disk">Holds the files; several threads use it at once. Stays the caller's.</param>
-    /// <param name="prefix">How the names of the files begin; nothing else's names do.</param>
-    /// <param name="options">Checked.</param>
-    /// <param name="housekeeper">Stays the caller's.</param>
+    /// <param name="disk">The disk that holds the files. Several threads use it concurrently. The caller still owns it.</param>
+    /// <param name="prefix">The prefix of the file names, which no other file may have.</param>
+    /// <param name="options">The options, which must have been validated.</param>
+    /// <param name="housekeeper">The background thread, which the caller still owns.</param>
     public ValueVolume(IDisk disk, string prefix, FasterKeyValueOptions options, Housekeeper housekeeper)
     {
         _housekeeper = housekeeper;
@@ -77,7 +78,7 @@ internal sealed class ValueVolume : IValueStore, IDisposable
         _writer = NewSession();
     }
 
-    /// <summary>Bytes that the values' records take, in memory and files, removed ones that have not been tidied away included.</summary>
+    /// <summary>The bytes that the values' records take in memory and in files, including removed records that have not been cleaned up yet.</summary>
     public long LogBytes => _store.Log.TailAddress - _store.Log.BeginAddress;
 
     public void OnAdded(long address, in NewRow row)
@@ -105,14 +106,14 @@ internal sealed class ValueVolume : IValueStore, IDisposable
         }
     }
 
-    /// <summary>The values that were dropped since the last call; null: none. The writer's thread only.</summary>
+    /// <summary>Returns the values that were dropped since the last call, or null if there are none. Call it only on the writer's thread.</summary>
     public List<StoredValue>? TakeReleased()
     {
         (List<StoredValue>? released, _released) = (_released, null);
         return released;
     }
 
-    /// <summary>Keeps a value. The writer's thread only.</summary>
+    /// <summary>Stores a value. Call it only on the writer's thread.</summary>
     /// <exception cref="IOException">The device failed or is full.</exception>
     private unsafe void Put(StoredValue stored, ReadOnlySpan<byte> value)
     {
@@ -140,8 +141,8 @@ internal sealed class ValueVolume : IValueStore, IDisposable
         ThrowIfFailed();
     }
 
-    /// <summary>Reads a value into a new array. Any thread.</summary>
-    /// <exception cref="StorageDamagedException">The file holds something else than what was written.</exception>
+    /// <summary>Reads a value into a new array. Thread-safe.</summary>
+    /// <exception cref="StorageDamagedException">The file's contents differ from what was written.</exception>
     /// <exception cref="IOException">The device failed.</exception>
     private byte[] Read(StoredValue stored)
     {
@@ -161,7 +162,7 @@ internal sealed class ValueVolume : IValueStore, IDisposable
         }
     }
 
-    /// <summary>Lets go of a value that will not be read again. The writer's thread only.</summary>
+    /// <summary>Removes a value that will not be read again. Call it only on the writer's thread.</summary>
     public void Remove(StoredValue stored)
     {
         for (int part = 0; part < PartsOf(stored); part++)
@@ -176,7 +177,10 @@ internal sealed class ValueVolume : IValueStore, IDisposable
         CompactIfDue();
     }
 
-    /// <summary>What is removed while a compaction runs needs another one, though no long value may be removed for a long time. The writer's thread only.</summary>
+    /// <summary>
+    /// Starts a compaction if there is enough garbage. Values that are removed during a compaction need another one, even if no further long value is removed
+    /// for a long time. Call it only on the writer's thread.
+    /// </summary>
     public void CompactIfDue()
     {
         if (!_hasNewGarbage || _isDisposed) return;
@@ -188,7 +192,7 @@ internal sealed class ValueVolume : IValueStore, IDisposable
         }
     }
 
-    /// <summary>Does not wait: deleting large files takes longer than the loop may be held up.</summary>
+    /// <summary>Closes the volume in the background, because deleting large files takes longer than the loop may be blocked.</summary>
     public void Dispose()
     {
         _isDisposed = true;
@@ -212,7 +216,7 @@ internal sealed class ValueVolume : IValueStore, IDisposable
 
     private ValueSession NewSession() => _store.For(new ValueFunctions()).NewSession<ValueFunctions>();
 
-    /// <summary>Looks again when the value is not where it was: files may be tidied away between the look-up and the end of the read.</summary>
+    /// <summary>Reads one part, and retries if it is not found, because files may be compacted away between the lookup and the end of the read.</summary>
     private ReadOnlySpan<byte> Read(ValueSession session, ValueKey key, byte[] buffer)
     {
         for (int look = 1; look < LooksMax; look++)
@@ -250,7 +254,7 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     private static uint Checksum(ValueKey key, ReadOnlySpan<byte> bytes) =>
         Crc32C.Compute(bytes[sizeof(uint)..], (uint)key.Number ^ (uint)(key.Part << 20));
 
-    /// <summary>FASTER moves what is still needed of the files behind everything else. Each file goes as soon as it has been passed.</summary>
+    /// <summary>Has FASTER move the live records of the files to the tail of its log. Each file is deleted as soon as the compaction has passed it.</summary>
     private void Compact()
     {
         try
