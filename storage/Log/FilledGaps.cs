@@ -1,18 +1,19 @@
 namespace DEngine.Storage.Wal;
 
 /// <summary>
-/// Which segments leave a log only together: one with a gap, and those up to the one with what has filled it, or at which it was given up. Both are read in
-/// the light of the gap; without it nothing tells whether what is between the two is missing or was given up. Driven by replay and by writing alike.
+/// Tracks the segments that may only be removed from a log together: a segment with a gap, and the following ones up to the segment in which the gap was filled
+/// or abandoned. Those segments can be interpreted only together with the gap: without it, nothing shows whether the entries in between are missing or were
+/// given up. Both replay and writing update it.
 /// </summary>
 internal sealed class FilledGaps
 {
     private readonly List<(long From, long Through)> _filled = [];
     private long _open;
 
-    /// <summary>Something in this segment cannot be read any more, and peers may fill the gap.</summary>
+    /// <summary>Records that a part of this segment can no longer be read, and that peers may fill the gap.</summary>
     public void Open(long sequence) => _open = _open == 0 ? sequence : Math.Min(_open, sequence);
 
-    /// <summary>Entries that were lost are put back by records in this segment.</summary>
+    /// <summary>Records that lost entries are restored by records in this segment.</summary>
     public void Fill(long sequence)
     {
         if (_open == 0) return;
@@ -20,7 +21,7 @@ internal sealed class FilledGaps
         _filled.Add((_open, sequence));
     }
 
-    /// <summary>The recovery has ended with a record in this segment: the log lacks nothing any more.</summary>
+    /// <summary>Records that the recovery has ended with a record in this segment, so that the log is complete again.</summary>
     public void EndRecovery(long sequence)
     {
         Fill(sequence);
@@ -28,15 +29,15 @@ internal sealed class FilledGaps
     }
 
     /// <summary>
-    /// A leader's entries in this segment, or before it, have taken the place of what was behind the gap. A recovery may last longer than the disk has
-    /// room for its log, so later segments do not wait for its end (D7).
+    /// Records that a leader's entries in this segment, or before it, have replaced the entries after the gap. A recovery may last longer than the disk has
+    /// space for its log, so later segments do not wait for its end (D7).
     /// </summary>
     public void GiveUp(long sequence) => EndRecovery(sequence);
 
-    /// <summary>No fill follows.</summary>
+    /// <summary>Records that the open gap will not be filled any further.</summary>
     public void Close() => _open = 0;
 
-    /// <summary>The first segment to be kept, when only those before one are not needed.</summary>
+    /// <summary>Returns the first segment to keep, given the first segment that is needed.</summary>
     public long FirstToKeep(long firstNeeded)
     {
         long first = _open == 0 ? firstNeeded : Math.Min(firstNeeded, _open);
@@ -48,7 +49,7 @@ internal sealed class FilledGaps
         return first;
     }
 
-    /// <summary>The last segment that has to leave for this one to leave.</summary>
+    /// <summary>Returns the last segment that must be removed together with the given one.</summary>
     public long LastToLeave(long sequence)
     {
         long last = sequence;
@@ -60,7 +61,7 @@ internal sealed class FilledGaps
         return last;
     }
 
-    /// <summary>Segments before this one are gone.</summary>
+    /// <summary>Records that the segments before the given one have been removed.</summary>
     public void Drop(long firstNeeded)
     {
         _filled.RemoveAll(filled => filled.Through < firstNeeded);

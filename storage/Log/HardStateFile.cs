@@ -9,26 +9,26 @@ using DEngine.Storage.Wal.Format;
 namespace DEngine.Storage.Wal;
 
 /// <summary>
-/// A second copy of term and vote, in a file of its own: two places, written in turn. It says them where a damaged log cannot, for a vote that is forgotten is
-/// given twice. With it the log's standing, its owner, how far the log is known to be durable, which a log that has lost its end cannot say of itself (D10),
-/// and how far it is known to be committed (D11). One thread: the log's.
+/// A second copy of the term and vote, in a separate file with two slots that are written alternately. It provides them when a corrupted log cannot, because a
+/// node that forgets its vote may vote twice. It also records the log's status, its owner, how far the log is known to be durable, which a log that has lost
+/// its end cannot show by itself (D10), and how far it is known to be committed (D11). Use it only on the log's thread.
 /// </summary>
 /// <remarks>
-/// Of the two places one at most is not synced at any time: what is written before the next sync goes to the same place again. A power loss therefore leaves
-/// one place as it was synced. Each place says everything twice, so a write that ended anywhere within it leaves one of the two as it was, or as it was to be:
-/// a place that cannot be read has been damaged.
+/// At most one of the two slots is unsynced at any time, because all writes before the next sync go to the same slot. A power loss therefore leaves one slot as
+/// it was synced. Each slot contains everything twice, so a write that is interrupted anywhere leaves one half with either the old or the new contents. A slot
+/// that cannot be read is therefore corrupted.
 /// </remarks>
 /// <param name="disk">The directory.</param>
-/// <param name="owner">The directory's identity, written with every copy; none: not known.</param>
-/// <param name="life">The first <see cref="LifeToWrite"/>.</param>
+/// <param name="owner">The directory's identity, which is written with every copy, or none if it is unknown.</param>
+/// <param name="life">The initial value of <see cref="LifeToWrite"/>.</param>
 internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, uint life = 0) : IDisposable
 {
     public const string Name = "hard-state";
 
-    /// <summary>On the way to the name it has already, see <see cref="NameAgain"/>.</summary>
+    /// <summary>The temporary name that the file has during <see cref="NameAgain"/>.</summary>
     public const string AgainName = "hard-state.again";
 
-    /// <summary>Each in a sector of its own.</summary>
+    /// <summary>The size of a slot. Each slot has a sector of its own.</summary>
     public const int SlotBytes = 512;
 
     private const ulong Magic = 0x5453_4844_474E_4544; // "DENGDHST", little-endian
@@ -39,13 +39,13 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     private const int ChecksumOffset = 52;
     private const int UsedBytes = ChecksumOffset + sizeof(uint);
 
-    // In the second half only: a version that does not know the field reads the first one.
+    // These fields are only in the second half, so that a version that does not know them reads the first half.
     private const int CommittedOffset = UsedBytes;
     private const int CommittedChecksumOffset = CommittedOffset + sizeof(long);
     private const int UsedBytesOfSecond = CommittedChecksumOffset + sizeof(uint);
     private const int HalfBytes = SlotBytes / 2;
 
-    /// <summary>What is written next; zeros behind what is used.</summary>
+    /// <summary>The buffer for the next write. Its unused bytes are zeros.</summary>
     private readonly byte[] _place = new byte[SlotBytes];
 
     private IDiskFile? _file;
@@ -54,43 +54,50 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     private bool _isRefused;
     private LogAddress _durableReach;
 
-    /// <summary>Stands for a reach that is unreadable or beyond the log, while an opening writes down what follows from that. No log gets there.</summary>
+    /// <summary>
+    /// A placeholder for a reach that is unreadable or beyond the end of the log, used while the log is being opened and the consequences are recorded. No log
+    /// ever gets to this address.
+    /// </summary>
     public static LogAddress LostReach => new(int.MaxValue, 0);
 
-    /// <summary>What the copy says of the log, or is to say with what is written next.</summary>
+    /// <summary>The log's status as the copy records it, or as the next write will record it.</summary>
     public LogStanding Standing { get; private set; }
 
-    /// <summary>Everything in the log before this address was durable when the copy was written; the default: not known.</summary>
+    /// <summary>Everything in the log before this address was durable when the copy was written. The default value means that this is unknown.</summary>
     public LogAddress Reach { get; private set; }
 
-    /// <summary>Every entry of the log up to this index was committed, and durable here, when the copy was written; 0: not known.</summary>
+    /// <summary>
+    /// Every entry of the log up to this index was committed, and durable on this node, when the copy was written. Zero means that this is unknown.
+    /// </summary>
     public long Committed { get; private set; }
 
     /// <summary>Term and vote that were written last.</summary>
     public HardState Written { get; private set; }
 
-    /// <summary>The newest term and vote that can be read, be there a newer one or not; the default where there is none.</summary>
+    /// <summary>The newest term and vote that can be read, even if newer ones may be unreadable, or the default if there are none.</summary>
     public HardState Newest { get; private set; }
 
-    /// <summary>The directory that wrote it; none: not known.</summary>
+    /// <summary>The directory that wrote the copy, or none if it is unknown.</summary>
     public NodeIdentity Owner { get; private set; }
 
-    /// <summary>The life of the directory in which it was written, by its number; 0: not known.</summary>
+    /// <summary>The number of the directory's incarnation in which the copy was written, or 0 if it is unknown.</summary>
     public uint Life { get; private set; }
 
-    /// <summary>The life that is written with every copy from here on; 0: not known.</summary>
+    /// <summary>The incarnation number that is written with every copy from now on, or 0 if it is unknown.</summary>
     public uint LifeToWrite { get; set; } = life;
 
     /// <summary>
-    /// The file is there with both its places, readable or not. They are made before the log's first segment, so without them part of a directory is gone.
+    /// Whether the file exists with both of its slots, readable or not. They are created before the log's first segment, so if they are missing, a part of the
+    /// directory is gone.
     /// </summary>
     public bool IsThere { get; private set; }
 
-    /// <summary>Whether a file of this name is the copy, or is it between two renames.</summary>
+    /// <summary>Whether a file with this name is the copy, under either its normal or its temporary name.</summary>
     public static bool IsNameOf(string file) => file is Name or AgainName;
 
     /// <summary>
-    /// What was last made durable, or newer; null when there is no copy, or part of it cannot be read and might have been the newer part.
+    /// Returns the term and vote that were last made durable, or newer ones. Returns null if there is no copy, or if a part of it cannot be read and might have
+    /// been the newer part.
     /// </summary>
     public HardState? Read()
     {
@@ -113,29 +120,29 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
             Committed = found.Committed;
         }
 
-        // An opening that has ended between the two places knew term and vote, and nothing has been acted upon since.
+        // If opening the log was interrupted between the two slots, it knew the term and vote, and nothing has been acted on since.
         if (readable == 2 || Reach == LostReach) return Newest;
 
-        // A write that has landed in the other place may be all that is left of a vote (E1).
+        // A write that has landed in the wrong slot may be all that is left of a vote (E1).
         for (int slot = 0; slot < 2; slot++)
         {
             bool isOwn = !TryRead(slots, slot, out Copy misplaced, out _) && misplaced.Owner == (owner.IsNone ? Owner : owner);
             if (isOwn && misplaced.Version > _version) (_version, Newest, Reach) = (misplaced.Version, misplaced.HardState, misplaced.Reach);
         }
 
-        // What cannot be read may have been newer: it may have said that the log lacks more. An opening writes its life into both places.
+        // The unreadable slot may have been newer, and may have recorded that the log lacks more. Opening the log writes its incarnation into both slots.
         (Standing, Committed) = (LogStanding.Unknown, 0);
         return null;
     }
 
-    /// <summary>Whether it names another vote of the same term.</summary>
+    /// <summary>Whether the copy names a different vote in the same term as the log.</summary>
     public bool Contradicts(HardState log) => Newest.Term == log.Term && !Newest.VotedFor.IsNone && !log.VotedFor.IsNone && Newest != log;
 
-    /// <summary>Makes the copy say what the log says, durably; the directory is the caller's to sync.</summary>
+    /// <summary>Opens the file, and durably makes the copy match the log. The caller must sync the directory.</summary>
     /// <param name="hardState">Term and vote.</param>
-    /// <param name="standing">The log's.</param>
-    /// <param name="reach">How far the log is known to be durable, or was once.</param>
-    /// <param name="committed">How far it is known to be committed; 0: not known.</param>
+    /// <param name="standing">The log's status.</param>
+    /// <param name="reach">How far the log is known to be durable, or to have been durable once.</param>
+    /// <param name="committed">How far the log is known to be committed, or 0 if that is unknown.</param>
     public void Open(HardState hardState, LogStanding standing, LogAddress reach, long committed = 0)
     {
         Read();
@@ -159,8 +166,8 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     }
 
     /// <summary>
-    /// Gives the file the name it has: where an earlier process failed to sync the directory the name can be seen, and is not on the device (see
-    /// <see cref="SegmentFiles.NameAgain"/>). Without it the log is refused.
+    /// Renames the file and renames it back. If an earlier process failed to sync the directory, the name is visible but not on the device (see
+    /// <see cref="SegmentFiles.NameAgain"/>). Without this file, the log is rejected.
     /// </summary>
     private void NameAgain()
     {
@@ -169,13 +176,13 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     }
 
     /// <summary>
-    /// Says what is durable in the log: term and vote, how far it goes, and how much of that is committed. Not synced: for an end that goes missing it is
-    /// needed long after the system has written it back. Costs one write of 512 bytes into memory.
+    /// Records what is durable in the log: the term and vote, how far the log reaches, and how much of that is committed. The write is not synced, because it
+    /// is needed to detect a missing end only long after the system has written it back. It costs one 512-byte write to the page cache.
     /// </summary>
-    /// <exception cref="DiskFullException">It says what it said before, or cannot be read in the place that was not synced.</exception>
+    /// <exception cref="DiskFullException">The copy has its previous contents, or its unsynced slot cannot be read.</exception>
     public void Write(HardState hardState, LogAddress reach, long committed = 0)
     {
-        // What has been refused may be there all the same, and would count as the newest: it is overwritten before anything is synced.
+        // A rejected write may have reached the file anyway, and would count as the newest, so it is overwritten before anything is synced.
         if (reach == Reach && hardState == Written && committed == Committed && !_isRefused) return;
         (LogAddress Reach, long Committed) before = (Reach, Committed);
         (Reach, Committed) = (reach, committed);
@@ -190,10 +197,10 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         }
     }
 
-    /// <summary>How many bytes of the open segment are durable beyond what a power loss leaves of <see cref="Reach"/>.</summary>
+    /// <summary>Returns how many bytes of the open segment are durable beyond the <see cref="Reach"/> that would survive a power loss.</summary>
     public long BytesAhead(LogAddress reach) => reach.Packed - _durableReach.Packed;
 
-    /// <summary>Says something else of the log; durable after <see cref="Sync"/>.</summary>
+    /// <summary>Records a new status of the log, which is durable after <see cref="Sync"/>.</summary>
     public void Write(LogStanding standing)
     {
         if (standing == Standing && !_isRefused) return;
@@ -212,7 +219,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
 
     private void Put(HardState hardState)
     {
-        // Never the place that was synced last while the other one is not: by two the place stays the same.
+        // Never write to the slot that was synced last while the other one is unsynced. Adding two keeps the same slot.
         long version = _version + (_isDirty ? 2 : 1);
         Span<byte> bytes = _place;
         BinaryPrimitives.WriteUInt64LittleEndian(bytes, Magic);
@@ -238,14 +245,14 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         _isRefused = true;
         _file!.Write((version & 1) * SlotBytes, bytes);
 
-        // A write that a full disk refuses may tear its slot. The next write then goes to the same slot, so that the other one stays whole.
+        // A write that fails on a full disk may tear its slot. The next write then goes to the same slot, so that the other one stays intact.
         _version = version;
         _isRefused = false;
         _isDirty = true;
         Written = hardState;
     }
 
-    /// <summary>Both places say the same, durably: what one of them said of a log that went further is no longer true.</summary>
+    /// <summary>Durably writes the same contents to both slots, because a slot that describes a longer log would no longer be true.</summary>
     public void WriteBoth(LogAddress reach)
     {
         Reach = reach;
@@ -277,13 +284,13 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     }
 
     /// <summary>
-    /// Reads the copy again and, when any of it is not what was written, writes both places anew, one after the other: it was worthless before. Only what is
-    /// durable is looked at.
+    /// Reads the copy again and, if any part differs from what was written, rewrites both slots one after the other, because the copy was useless in that
+    /// state. Only durable contents are checked.
     /// </summary>
-    /// <returns>It was damaged and is put right, durably.</returns>
+    /// <returns>True if the copy was corrupted and has been durably repaired.</returns>
     public bool Mend()
     {
-        // What a full disk has refused is written again with the batch that it belongs to.
+        // A write that failed on a full disk is repeated with the batch that it belongs to.
         if (_isRefused) return false;
         Sync();
         if (IsAsWritten()) return false;
@@ -303,7 +310,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         }
         catch (IOException)
         {
-            // A read that the system refuses shows no damage. The next pass tries again.
+            // A read error is not evidence of corruption. The next pass tries again.
             return true;
         }
 
@@ -314,8 +321,8 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     }
 
     /// <summary>
-    /// Reads a place: the newer of its halves that prove themselves. Its version says which place it was written to, so a misdirected write makes it
-    /// unreadable. Then <paramref name="copy"/> is what has landed there; it is the default where neither half proves itself.
+    /// Reads a slot, using the newer of its valid halves. The version determines which slot it was written to, so a misdirected write makes the slot
+    /// unreadable. In that case <paramref name="copy"/> is what has landed there. It is the default if neither half is valid.
     /// </summary>
     private static bool TryRead(ReadOnlySpan<byte> slots, int slot, out Copy copy, out bool isWhole)
     {

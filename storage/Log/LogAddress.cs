@@ -2,9 +2,9 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Wal;
 
-/// <summary>A place in the log: which segment, and bytes into its file. Ordered as the log was written.</summary>
+/// <summary>A position in the log: a segment, and a byte offset in its file. Addresses are ordered as the log was written.</summary>
 /// <param name="Sequence">Number of the segment, 1 to 2^31 - 1.</param>
-/// <param name="Offset">Bytes, less than 2^32.</param>
+/// <param name="Offset">The offset in bytes, which is less than 2^32.</param>
 internal readonly record struct LogAddress(long Sequence, long Offset)
 {
     /// <summary>The order-preserving form that is on disk: sequence * 2^32 + offset.</summary>

@@ -3,8 +3,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Wal;
 
 /// <summary>
-/// Which indexes a log holds: First..Last, empty when Last = First - 1, and Last is never lower. The one place that says what truncating, appending and
-/// starting anew mean, for writing and for replay.
+/// The range of indexes that a log holds, First..Last. It is empty when Last = First - 1, and Last is never lower than that. It is the single definition of
+/// truncating, appending and restarting, for both writing and replay.
 /// </summary>
 internal record struct LogExtent(long First, long Last)
 {
@@ -19,14 +19,14 @@ internal record struct LogExtent(long First, long Last)
         First = Math.Min(First, Math.Max(from, 1));
     }
 
-    /// <summary>Adds the entry that follows.</summary>
+    /// <summary>Adds the next entry.</summary>
     public void Append(long index)
     {
         Invariant.Holds(index == Last + 1, "an entry follows the one before it", index, Last);
         Last = index;
     }
 
-    /// <summary>Begins anew at an index that need not follow: what came before is covered by a snapshot.</summary>
+    /// <summary>Restarts an empty log at an index that need not be the next one, because a snapshot covers the entries before it.</summary>
     public void Restart(long index)
     {
         Invariant.Holds(index >= 1, "indexes start at 1");
@@ -35,7 +35,9 @@ internal record struct LogExtent(long First, long Last)
         Last = index;
     }
 
-    /// <summary>Forgets every entry before <paramref name="index"/>: covered by a snapshot. What comes next follows that.</summary>
+    /// <summary>
+    /// Forgets every entry before <paramref name="index"/>, because a snapshot covers them. If the log ended earlier, its next entry is the one at that index.
+    /// </summary>
     public void Drop(long index)
     {
         First = Math.Max(First, index);

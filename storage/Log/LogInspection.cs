@@ -9,7 +9,7 @@ using DEngine.Storage.Wal.Recovery;
 
 namespace DEngine.Storage.Wal;
 
-/// <summary>Told every record that a log's recovery believes, in the order in which they were written.</summary>
+/// <summary>Receives every record that a log's recovery accepts, in the order in which they were written.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public delegate void LoggedRecordReader(in LoggedRecord record);
 
@@ -21,13 +21,13 @@ public sealed record LogInspection
     {
     }
 
-    /// <summary>Segments read, by name, in order.</summary>
+    /// <summary>The names of the segments that were read, in order.</summary>
     public required IReadOnlyList<string> Segments { get; init; }
 
-    /// <summary>Records believed.</summary>
+    /// <summary>The number of records that were accepted.</summary>
     public required long Records { get; init; }
 
-    /// <summary>Index of the first entry that survives; above <see cref="LastIndex"/> when none does.</summary>
+    /// <summary>The index of the first surviving entry, which is above <see cref="LastIndex"/> if there is none.</summary>
     public required long FirstIndex { get; init; }
 
     public required long LastIndex { get; init; }
@@ -37,23 +37,30 @@ public sealed record LogInspection
     /// <summary>Segment and offset at which the records end.</summary>
     public required (string File, long Offset) End { get; init; }
 
-    /// <summary>Bytes behind the end that a crash left: never acknowledged, dropped at the next start.</summary>
+    /// <summary>The bytes that a crash left after the end. They were never acknowledged, and are dropped at the next startup.</summary>
     public required long TornBytes { get; init; }
 
-    /// <summary>What of the log cannot be read any more, or why a start refuses it; empty: nothing. The other properties have what was read.</summary>
+    /// <summary>
+    /// Describes the part of the log that can no longer be read, or why startup rejects the log. It is empty if there is no problem. The other properties
+    /// describe what could be read.
+    /// </summary>
     public required string Damage { get; init; }
 
-    /// <summary>Places in which a bit has turned over, or the like, which the next start puts right.</summary>
+    /// <summary>The number of places with a flipped bit or similar corruption that the next startup repairs.</summary>
     public required int Repairable { get; init; }
 
-    /// <summary>Why the node was recovering, by the log's last word on that. Such a log may lack acknowledged entries although all of it can be read.</summary>
+    /// <summary>
+    /// Why the node was recovering, according to the log's last record on that. Such a log may lack acknowledged entries although all of it can be read.
+    /// </summary>
     public required RecoveryReason Recovery { get; init; }
 
-    /// <summary>Reads a log, in memory for the number of its entries and not for their bytes; blocks. Any thread.</summary>
-    /// <param name="disk">A node's data directory: <see cref="ReadOnlyDisk"/>.</param>
-    /// <param name="onRecord">Told each record; nothing, if only the result is wanted.</param>
+    /// <summary>
+    /// Reads a log, using memory in proportion to the number of its entries and not to their size. This method blocks, and may be called on any thread.
+    /// </summary>
+    /// <param name="disk">A node's data directory, such as a <see cref="ReadOnlyDisk"/>.</param>
+    /// <param name="onRecord">Receives each record, or null if only the result is needed.</param>
     /// <exception cref="FileNotFoundException">There is no log.</exception>
-    /// <exception cref="IOException">It cannot be read, is of a newer format, or a start has a segment between two names.</exception>
+    /// <exception cref="IOException">The log cannot be read or has a newer format, or a startup has left a segment under its temporary name.</exception>
     public static LogInspection Read(IDisk disk, LoggedRecordReader? onRecord = null)
     {
         ArgumentNullException.ThrowIfNull(disk);
@@ -75,7 +82,8 @@ public sealed record LogInspection
         if (sequences.Count == 0) throw new FileNotFoundException("The directory contains no log segments (wal-*.log).");
         using var copy = new HardStateFile(disk);
 
-        // Before the log: the node may be running, and a log only grows. A read that meets a write is no damage.
+        // Read the copy before the log, because the node may be running, and a log only grows. A read that overlaps a write is not corruption, so it is
+        // retried.
         bool isCopyDamaged = (copy.Read() ?? copy.Read()) is null && copy.IsThere;
         var replay = new LogReplay(disk, copy.Reach, new WriteAheadLogOptions()) { OnRecord = onRecord, IsReachInDoubt = isCopyDamaged, KeepsPayloads = false };
         string damage;
@@ -106,7 +114,7 @@ public sealed record LogInspection
         };
     }
 
-    /// <summary>The segments that a start goes by. This takes a replay of its own, for the caller is told each record once.</summary>
+    /// <summary>Returns the segments that startup would use. This needs a separate replay, because the caller must receive each record only once.</summary>
     private static List<long> FindNeeded(IDisk disk, LogAddress reach, List<long> sequences)
     {
         var options = new WriteAheadLogOptions();
@@ -116,7 +124,7 @@ public sealed record LogInspection
         }
         catch (IOException)
         {
-            // The next replay meets it too, and tells the records before it.
+            // The next replay hits the same error, and reports the records before it.
             return sequences;
         }
     }

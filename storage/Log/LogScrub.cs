@@ -7,25 +7,25 @@ using DEngine.Storage.Wal.Recovery;
 namespace DEngine.Storage.Wal;
 
 /// <summary>
-/// Reads the durable part of a log again, segment by segment, some of it at a time. Driven by the log's own thread, so segments come and go between two steps
-/// and never within one. One thread.
+/// Rereads the durable part of a log, segment by segment, in small steps. It runs on the log's own thread, so segments are added and removed only between
+/// steps. Not thread-safe.
 /// </summary>
 /// <param name="disk">The directory.</param>
-/// <param name="options">The log's.</param>
+/// <param name="options">The log's options.</param>
 internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
 {
     private LogAddress _at = new(0, 0);
     private uint _chain;
     private SegmentReader? _reader;
 
-    /// <summary>Begins at the front.</summary>
+    /// <summary>Starts at the beginning of the log.</summary>
     public void Begin() => _at = new LogAddress(0, 0);
 
-    /// <summary>The segment to go on in; false when all have been read.</summary>
-    /// <param name="closed">Segments that are not written to any more, in order.</param>
-    /// <param name="open">Of the one that is written to, what is durable.</param>
-    /// <param name="damaged">Those that are known to be damaged.</param>
-    /// <param name="segment">Found.</param>
+    /// <summary>Finds the segment to continue in. Returns false if all segments have been read.</summary>
+    /// <param name="closed">The segments that are no longer written to, in order.</param>
+    /// <param name="open">The durable part of the segment that is being written to.</param>
+    /// <param name="damaged">The segments that are known to be corrupted.</param>
+    /// <param name="segment">The segment that was found.</param>
     public bool TryFind(List<SegmentSummary> closed, SegmentSummary open, HashSet<long> damaged, out SegmentSummary segment)
     {
         foreach (SegmentSummary candidate in closed)
@@ -38,11 +38,11 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
         return IsAhead(open, damaged);
     }
 
-    /// <summary>Reads on in a segment.</summary>
-    /// <param name="segment">From <see cref="TryFind"/>.</param>
-    /// <param name="isOpen">It is written to: what the system holds of it in memory is needed there.</param>
-    /// <param name="bytesMax">Stops behind the record that reaches it.</param>
-    /// <exception cref="IOException">Something could not be put right.</exception>
+    /// <summary>Continues reading a segment.</summary>
+    /// <param name="segment">The segment that <see cref="TryFind"/> returned.</param>
+    /// <param name="isOpen">Whether the segment is being written to, in which case its cached pages are needed and are not evicted.</param>
+    /// <param name="bytesMax">The step ends after the record that reaches this number of bytes.</param>
+    /// <exception cref="IOException">A repair failed.</exception>
     public ScrubStep Step(SegmentSummary segment, bool isOpen, int bytesMax)
     {
         string name = SegmentName.Of(segment.Sequence);
@@ -95,7 +95,7 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
         {
             long bytes = _at.Offset - from;
 
-            // Beyond any end: the open segment may grow, and the checksum that its next record follows is not known here.
+            // Move beyond any possible end, because the open segment may grow, and the checksum that its next record continues from is not known here.
             _at = LogAddress.At(segment.Sequence, int.MaxValue);
             return new ScrubStep(bytes, EndsPass: false, repaired);
         }
@@ -107,10 +107,10 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
     /// <summary>
     /// Reads records until an offset is reached or the segment ends. Everything here was synced, so nothing can be torn.
     /// </summary>
-    /// <param name="segment">Where.</param>
-    /// <param name="until">The offset.</param>
-    /// <param name="wrong">A byte that has to be put right before it goes on.</param>
-    /// <returns>False: what should be there is not.</returns>
+    /// <param name="segment">The segment to read.</param>
+    /// <param name="until">The offset at which to stop.</param>
+    /// <param name="wrong">A byte that has to be repaired before reading can continue, or null if there is none.</param>
+    /// <returns>False if the data differs from what was written and cannot be repaired.</returns>
     private bool TryRead(SegmentSummary segment, long until, out ByteRepair? wrong)
     {
         wrong = null;
@@ -127,7 +127,7 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
                 return damage == RecordDamage.Bit;
             }
 
-            // What follows a place that is marked as lost is chained to what was there before.
+            // The record after a region that is marked as lost is chained to the records that were there before.
             _chain = record.Kind == RecordKind.Lost ? (uint)record.Term : record.Checksum;
             _at = LogAddress.At(_at.Sequence, _at.Offset + record.Total);
         }
@@ -135,7 +135,9 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
         return true;
     }
 
-    /// <summary>What a header says is known, so whatever has become of it is put right.</summary>
+    /// <summary>
+    /// Checks a segment's header, and returns a description if it was repaired. The header's contents are known, so any corruption can be repaired.
+    /// </summary>
     private string CheckHeader(SegmentHeader header, string name, bool dropsCache)
     {
         Span<byte> expected = stackalloc byte[SegmentHeader.Bytes];

@@ -7,7 +7,7 @@ using DEngine.Storage.Wal.Format;
 
 namespace DEngine.Storage.Wal;
 
-/// <summary>What one record of a log's files says, for human eyes: see docs/internals/wal-format.md.</summary>
+/// <summary>One record of a log's files, for display. See docs/internals/wal-format.md.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct LoggedRecord
 {
@@ -22,38 +22,39 @@ public readonly ref struct LoggedRecord
     /// <summary>Name of the segment.</summary>
     public string File { get; }
 
-    /// <summary>In bytes from the segment's beginning.</summary>
+    /// <summary>The offset in bytes from the beginning of the segment.</summary>
     public long Offset { get; }
 
     /// <summary>Bytes that the record takes, padding included.</summary>
     public long Length => Header.Total;
 
     /// <summary>
-    /// The entry, if it is one: appended, taking the place of one with its index and of all that followed, beginning the log anew, or put back.
+    /// Whether the record is an entry: one that is appended, that replaces the entry at its index and all later ones, that restarts the log, or that fills a
+    /// gap.
     /// </summary>
     public bool IsEntry => Header.Kind is RecordKind.Entry or RecordKind.Restart or RecordKind.Fill;
 
-    /// <summary>An entry that fills a gap: the segments from the gap to this one leave the log only together.</summary>
+    /// <summary>Whether the record is an entry that fills a gap. The segments from the gap to this record are removed from the log only together.</summary>
     public bool IsFill => Header.Kind == RecordKind.Fill;
 
-    /// <summary>Stands for records that could not be read any more.</summary>
+    /// <summary>Whether the record stands for records that could no longer be read.</summary>
     public bool IsLost => Header.Kind == RecordKind.Lost;
 
-    /// <summary>Why the node recovers from then on, as the record says; null: it says nothing of that.</summary>
+    /// <summary>Why the node is recovering from this record on, or null if the record is not about recovery.</summary>
     public RecoveryReason? Recovery => Header.Kind == RecordKind.Life ? (RecoveryReason)Header.Term : null;
 
-    /// <summary>Of an entry.</summary>
+    /// <summary>The entry's position, if the record is an entry.</summary>
     public LogPosition Position => new(Header.Term, Header.Index);
 
-    /// <summary>Of an entry.</summary>
+    /// <summary>The entry's kind, if the record is an entry.</summary>
     public EntryKind EntryKind => Header.EntryKind;
 
-    /// <summary>Of an entry. Valid during the call that gives the record.</summary>
+    /// <summary>The entry's payload, which is valid only during the call that provides the record.</summary>
     public ReadOnlySpan<byte> Payload { get; }
 
     internal RecordHeader Header { get; }
 
-    /// <summary>What it says, unless it is an entry.</summary>
+    /// <summary>Describes the record. Returns an empty string for an ordinary entry.</summary>
     public string Describe() => Header.Kind switch
     {
         RecordKind.HardState => new HardState(Header.Term, new NodeId((uint)Header.Index)).ToString(),

@@ -4,11 +4,12 @@ using DEngine.Storage.Disk;
 namespace DEngine.Storage.Wal;
 
 /// <summary>
-/// Says that the device has failed while acknowledged entries were not synced. The operating system may drop them although the machine runs on, and the boot
-/// id does not tell (D6). It is a file's name and not content: what could not be written of a file may be dropped, but names stay in memory until they are.
+/// A marker that records that the device failed while acknowledged entries were not synced. The operating system may drop those entries although the machine
+/// keeps running, and the boot ID does not reveal that (D6). The marker is a file's name and not its content, because content that could not be written may be
+/// dropped, whereas names stay in memory until they are written.
 /// </summary>
-/// <param name="disk">The log's.</param>
-/// <param name="machine">Has the note until the disk has it; null: there is no such place.</param>
+/// <param name="disk">The log's disk.</param>
+/// <param name="machine">Holds the marker until the disk has it, or null if there is no such place.</param>
 internal sealed class LossNote(IDisk disk, IMachineNote? machine)
 {
     public const string Name = "wal-unsynced-lost";
@@ -17,11 +18,11 @@ internal sealed class LossNote(IDisk disk, IMachineNote? machine)
 
     public void Write()
     {
-        // First: the disk may hang, and the process be killed meanwhile.
+        // Do this first, because the disk may hang, and the process may be killed in the meantime.
         machine?.Write();
         try
         {
-            // Also if it is there: an earlier process may have failed to sync it.
+            // Recreate the file even if it exists, because an earlier process may have failed to sync it.
             disk.Delete(Name);
             disk.Create(Name).Dispose();
             disk.SyncDirectory();
@@ -29,11 +30,11 @@ internal sealed class LossNote(IDisk disk, IMachineNote? machine)
         }
         catch (IOException)
         {
-            // The machine has the note, if there is such a place.
+            // The machine still has the marker, if it has a place for one.
         }
     }
 
-    /// <summary>The log itself says by now what the note said.</summary>
+    /// <summary>Removes the marker, once the log itself records the same information.</summary>
     public void Remove()
     {
         machine?.Remove();
@@ -45,7 +46,7 @@ internal sealed class LossNote(IDisk disk, IMachineNote? machine)
         }
         catch (DiskFullException)
         {
-            // The next start recovers once more.
+            // The next startup will recover again.
         }
     }
 }

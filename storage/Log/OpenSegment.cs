@@ -5,13 +5,14 @@ using DEngine.Storage.Wal.Format;
 namespace DEngine.Storage.Wal;
 
 /// <summary>
-/// The segment that is written to. 0 &lt; End &lt;= ZeroedThrough: what is behind the end has been written once already, with zeros or, in
-/// a recycled file, in its former life, so that a sync has no file size or extent to make durable.
+/// The segment that is being written to. 0 &lt; End &lt;= ZeroedThrough: the space after the end has already been written once, with zeros or by the previous
+/// use of a recycled file, so that a sync has no file size or extent to make durable.
 /// </summary>
 internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end, long zeroedThrough, WriteAheadLogOptions options) : IDisposable
 {
     /// <summary>
-    /// Bytes behind the end that are for notes alone: that entries are not needed, how the node lives. What makes room needs none of its own then (D7).
+    /// The bytes after the end that are reserved for control records, which drop entries or record the node's status. A write that frees space then needs no
+    /// space of its own (D7).
     /// </summary>
     public static readonly int NoteBytes = 16 * (int)RecordHeader.TotalBytes(0);
 
@@ -23,27 +24,28 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
 
     public long Sequence => header.Sequence;
 
-    /// <summary>What its first bytes say.</summary>
+    /// <summary>The segment's header.</summary>
     public SegmentHeader Header => header;
 
     /// <summary>Where the next record goes.</summary>
     public LogAddress End { get; private set; } = LogAddress.At(header.Sequence, end);
 
-    /// <summary>Highest index of an entry in this segment; 0: none.</summary>
+    /// <summary>The highest index of an entry in this segment, or 0 if there is none.</summary>
     public long HighestIndex { get; set; }
 
     /// <summary>The offset at which the log last checked whether to close this segment early for lack of disk space.</summary>
     public long SpaceCheckedAt { get; set; }
 
-    /// <summary>Whether so many bytes belong here; a segment without records takes any number.</summary>
+    /// <summary>Whether this many bytes fit into the segment. A segment without records accepts any number.</summary>
     public bool HasRoomFor(long bytes) => End.Offset + bytes + NoteBytes <= options.SegmentBytes || End.Offset == SegmentHeader.Bytes;
 
-    /// <summary>Whether a note of so many bytes belongs here.</summary>
+    /// <summary>Whether a control record of this many bytes fits into the segment.</summary>
     public bool HasRoomForNote(long bytes) => End.Offset + bytes <= Math.Max(options.SegmentBytes, _zeroedThrough) || End.Offset == SegmentHeader.Bytes;
 
-    /// <summary>Writes records behind the last ones, as one operation.</summary>
-    /// <exception cref="DiskFullException">The end is where it was. What may have been written behind it is gone before anything else is
-    /// written there.</exception>
+    /// <summary>Appends records with a single write.</summary>
+    /// <exception cref="DiskFullException">
+    /// The end is unchanged. Any bytes that were written after it are erased before anything else is written there.
+    /// </exception>
     public void Append(ReadOnlySpan<byte> records, bool isNote = false)
     {
         EraseRefused();
@@ -78,7 +80,9 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
         thread.Begin(SyncFile);
     }
 
-    /// <summary>Comes before every other sync: the system reports a failure to only one of two that overlap (D6).</summary>
+    /// <summary>
+    /// Waits for a background sync. Call it before every other sync, because the system reports a failure to only one of two overlapping syncs (D6).
+    /// </summary>
     public void WaitForSync()
     {
         ISyncThread? thread = _syncing;
@@ -87,8 +91,8 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
     }
 
     /// <summary>
-    /// Overwrites what a refused write may have left behind the end, so that it cannot be taken for part of the log. Synced, because a
-    /// later record in its place may happen to carry on the very chain that the leftovers hang on.
+    /// Overwrites what a rejected write may have left after the end, so that it cannot be mistaken for a part of the log. This is synced, because a later
+    /// record in its place may happen to continue the same checksum chain that the leftovers depend on.
     /// </summary>
     public void EraseRefused()
     {
@@ -96,7 +100,7 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
         WaitForSync();
         WriteZeros(file, End.Offset, _refusedThrough);
 
-        // It syncs the records before it too, so it is final like their own sync (D6).
+        // This also syncs the earlier records, so a failure is final, as for their own sync (D6).
         SyncFile();
         _refusedThrough = 0;
     }
@@ -124,13 +128,13 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
         }
         catch (DiskFullException)
         {
-            // Overwriting needs no room on most file systems. Where it does, the next append tries again, and refuses until it has succeeded.
+            // On most file systems, overwriting needs no space. Where it does, the next append tries again, and fails until that has succeeded.
         }
     }
 
     /// <summary>
-    /// A write that ends inside a block which is not cached waits until the system has read that block. In a recycled file that is nearly every new block, so
-    /// it is first written whole.
+    /// Writes the entire last block first. A write that ends inside an uncached block waits until the system has read that block, and in a recycled file that
+    /// is nearly every new block.
     /// </summary>
     private void ZeroLastBlock(long newEnd)
     {

@@ -8,17 +8,17 @@ using DEngine.Storage.Disk;
 namespace DEngine.Storage;
 
 /// <summary>
-/// A log storage of the host's own, tied to the data directory. The two may lie on different media, so either can be lost alone. A node that kept its identity
-/// and lost its log would vote twice in a term (Z4). Two empty files in the directory let a start notice that.
+/// Ties a custom log storage, which the host provides, to the data directory. The two may be on different media, so either can be lost on its own. A node that
+/// kept its identity and lost its log could vote twice in a term (Z4). Two empty marker files in the directory let startup detect that.
 /// </summary>
-/// <param name="log">Not opened yet; disposed of with this.</param>
+/// <param name="log">The log storage, which must not be open yet. This object disposes of it.</param>
 /// <param name="disk">The data directory.</param>
 internal sealed class OwnLog(ILogStorage log, IDisk disk) : ILogStorage
 {
-    /// <summary>The directory has begun with an empty log of the host's own.</summary>
+    /// <summary>Marks that the directory started with an empty custom log.</summary>
     private const string BegunName = "identity.own-log";
 
-    /// <summary>That log has held a term or an entry. Made before the first of them is acknowledged.</summary>
+    /// <summary>Marks that the custom log has held a term or an entry. It is created before the first of them is acknowledged.</summary>
     private const string UsedName = "identity.own-log-used";
 
     private bool _hasContent;

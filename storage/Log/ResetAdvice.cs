@@ -1,6 +1,9 @@
 namespace DEngine.Storage;
 
-/// <summary>What a refused start advises. The directory may have the only copy of the data, and a node that does not start cannot know.</summary>
+/// <summary>
+/// The advice in the error message of a node that cannot start. The directory may have the only copy of the data, and a node that does not start cannot know
+/// whether it does.
+/// </summary>
 internal static class ResetAdvice
 {
     public const string Text =

@@ -5,21 +5,21 @@ using DEngine.Storage.Wal.Format;
 
 namespace DEngine.Storage.Wal;
 
-/// <summary>Makes, drops and recycles the files of segments. A name is given only to what is complete and synced.</summary>
+/// <summary>Creates, drops and recycles segment files. A file gets its final name only when it is complete and synced.</summary>
 internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
 {
     private readonly Queue<string> _spares = [];
 
-    /// <summary>Dropped, and still there under their names.</summary>
+    /// <summary>The segments that were dropped but still exist under their names.</summary>
     private readonly SortedSet<long> _stranded = [];
 
-    /// <summary>Segments wait to be used again.</summary>
+    /// <summary>Whether any dropped segments are waiting to be reused.</summary>
     public bool HasSpares => _spares.Count > 0;
 
-    /// <summary>So little room is left that none is kept for later use.</summary>
+    /// <summary>Whether so little disk space is left that no segment is kept for reuse.</summary>
     public bool IsRoomShort => disk.FreeBytes < 4L * options.SegmentBytes;
 
-    /// <summary>Numbers of the segments that are there, ascending.</summary>
+    /// <summary>Returns the numbers of the existing segments, in ascending order.</summary>
     public List<long> List()
     {
         var found = new List<long>();
@@ -31,7 +31,7 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
         return found;
     }
 
-    /// <summary>Whose segments these are, as far as their headers can be read.</summary>
+    /// <summary>Returns the owner of each segment whose header can be read.</summary>
     public IEnumerable<(string File, NodeIdentity Owner)> Owners()
     {
         byte[] block = new byte[SegmentHeader.Bytes];
@@ -44,7 +44,7 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
         }
     }
 
-    /// <summary>Gives segments back their names that a process was giving them again when it ended.</summary>
+    /// <summary>Restores the names of segments whose <see cref="NameAgain"/> was interrupted by the end of a process.</summary>
     public void FinishNaming()
     {
         foreach (string name in disk.List())
@@ -55,8 +55,8 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
     }
 
     /// <summary>
-    /// Gives a segment the name it has. A directory sync that failed under an earlier process leaves a name that can be seen, counts as clean and is not on
-    /// the device; only naming the file again makes the next sync tell the truth.
+    /// Renames a segment and renames it back. A directory sync that failed in an earlier process leaves a name that is visible and counts as clean, but is not
+    /// on the device. Only renaming the file makes the next sync reliable.
     /// </summary>
     public void NameAgain(long sequence)
     {
@@ -64,8 +64,8 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
         disk.Rename(SegmentName.Again(sequence), SegmentName.Of(sequence));
     }
 
-    /// <summary>Makes a segment, durable in content and name when this returns.</summary>
-    /// <exception cref="DiskFullException">There is no such segment, nor anything in its way.</exception>
+    /// <summary>Creates a segment, whose contents are durable on return. Its name is durable after <see cref="SyncDirectory"/>.</summary>
+    /// <exception cref="DiskFullException">The segment was not created, and nothing is left that would block a retry.</exception>
     public OpenSegment Create(SegmentHeader header)
     {
         string name = _spares.TryPeek(out string? spare) ? spare : SegmentName.New(header.Sequence);
@@ -90,7 +90,7 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
     }
 
     /// <summary>
-    /// Makes the creations and renames so far durable. A failure leaves unknown which names there are, so it is final, "full" included.
+    /// Makes all previous creations and renames durable. After a failure it is unknown which names exist, so every failure is final, even a full disk.
     /// </summary>
     public void SyncDirectory()
     {
@@ -105,10 +105,11 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
     }
 
     /// <summary>
-    /// Takes the first segments out of the log, which has it in writing already that they are not needed; durable on return. The last of them goes first:
-    /// what a crash leaves of the others does not join the log then, and is not read as its beginning. Where room is short, theirs is given back.
+    /// Durably removes the first segments of the log, which must already record that they are not needed. The last of them is removed first, so that any others
+    /// that a crash leaves do not connect to the log, and are not read as its beginning. If disk space is short, the files are deleted instead of being kept
+    /// for reuse.
     /// </summary>
-    /// <param name="sequences">Ascending; those that follow stay.</param>
+    /// <param name="sequences">The segments to drop, in ascending order. Later segments stay.</param>
     public void Drop(ReadOnlySpan<long> sequences)
     {
         for (int i = sequences.Length - 1; i >= 0; i--)
@@ -133,14 +134,14 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
         }
         catch (DiskFullException)
         {
-            // A directory that has no room for a name: the file stays until its room is asked for, or the next opening removes it.
+            // The directory has no space for a new name. The file stays until its space is requested, or until the log is next opened.
             _stranded.Add(sequence);
             return;
         }
         _spares.Enqueue(spare);
     }
 
-    /// <summary>Deletes dropped segments that a full directory has kept; in the order of <see cref="Drop(ReadOnlySpan{long})"/>.</summary>
+    /// <summary>Deletes the dropped segments that stayed because the directory was full, in the same order as <see cref="Drop(ReadOnlySpan{long})"/>.</summary>
     public void DeleteStranded()
     {
         while (_stranded.Count > 0)
@@ -151,7 +152,7 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
             }
             catch (DiskFullException)
             {
-                // It is tried again as long as room is short.
+                // This is retried for as long as disk space is short.
                 return;
             }
 
@@ -160,14 +161,16 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
         }
     }
 
-    /// <summary>Gives back the room of what waits to be used again.</summary>
+    /// <summary>Frees the space of the segments that are waiting to be reused.</summary>
     public void DeleteSpares()
     {
         while (_spares.TryDequeue(out string? spare)) disk.Delete(spare);
         SyncDirectory();
     }
 
-    /// <summary>Removes what earlier processes left half made or half dropped; in the order of <see cref="Drop(ReadOnlySpan{long})"/>.</summary>
+    /// <summary>
+    /// Removes the files that earlier processes left half created or half dropped, in the same order as <see cref="Drop(ReadOnlySpan{long})"/>.
+    /// </summary>
     public void RemoveLeftovers(long firstNeeded)
     {
         foreach (string name in disk.List())
@@ -183,7 +186,7 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
         }
     }
 
-    /// <returns>Up to where the file has zeros.</returns>
+    /// <returns>The offset up to which the file is filled with zeros.</returns>
     private long WriteFirstZeros(IDiskFile file)
     {
         long zeroedThrough = Math.Min(options.SegmentBytes, (long)SegmentHeader.Bytes + options.ZeroAheadBytes);

@@ -3,12 +3,12 @@ using DEngine.Core.Persistence;
 namespace DEngine.Storage.Wal;
 
 /// <content>
-/// A sync on another thread. It vouches only for what was written before it began: later records, and the commit index that came with them, may or may not be
-/// durable with it.
+/// A sync on another thread. It covers only what was written before it began. Later records, and the commit index that came with them, may or may not be
+/// durable when it ends.
 /// </content>
 public sealed partial class WriteAheadLog : IBackgroundSync
 {
-    /// <summary>What the sync under way covers; null: there is none, or a sync on this thread has covered more.</summary>
+    /// <summary>What the sync in progress covers, or null if there is none or a sync on this thread has covered more.</summary>
     private (LogAddress End, long Committed)? _background;
 
     void IBackgroundSync.BeginSync(ISyncThread thread)

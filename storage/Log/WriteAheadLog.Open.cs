@@ -30,13 +30,13 @@ public sealed partial class WriteAheadLog
         LogReplay replay = ReadNeeded(sequences, copy, snapshot);
         bool isNew = replay.RecordCount == 0 && replay.End.Sequence == 1 && !replay.MayLackEnd;
 
-        // The copy is there, durably, before the first segment is: without it, a log that looks empty may have had a vote.
+        // The copy of the term and vote is durable before the first segment exists. Without the copy, a log that looks empty may have had a vote.
         if (!_hardStates.IsThere && !_options.IsForReading) throw LogDamage.CopyGone();
         HardState hardState = Newer(replay, copy);
         bool isMissed = replay.IsDamaged && !(replay.IsWhole && LackedNothing(replay, orUnsynced: true));
         LogLife life = replay.Life.Next(_options, isMissed || replay.MayLackEnd, _lossNote.IsThere);
 
-        // Only the copy shows that this is the log of an earlier life, so it keeps that life until the log says it (Z8).
+        // Only the copy shows that this log is from an earlier incarnation, so the copy keeps that incarnation until the log itself records the fact (Z8).
         bool isOlder = _hardStates.Life > 0 && _hardStates.Life < _options.LifeKnown;
         if (isOlder) (life, _hardStates.LifeToWrite) = (life with { Recovery = RecoveryReason.Superseded }, _hardStates.Life);
         LogStanding standing = StandingOf(replay, life);
@@ -56,18 +56,18 @@ public sealed partial class WriteAheadLog
         _isUsable = true;
         if (replay.Entries.IsEmpty && replay.DroppedBefore <= snapshot.Index + 1) _restartsAt = replay.DroppedBefore;
 
-        // A later start does not believe the vote in a guessed header.
+        // A later startup does not trust the vote in a guessed header.
         bool isVoteNews = !replay.IsHardStateCertain || hardState != replay.HardState || replay.LostHeaders.Count > 0;
         bool isNews = life != replay.Life || replay.IsDamaged != isMissed || replay.CoveredBefore > 0 || replay.IsTailLost
             || replay.Lost.Count + replay.LostHeaders.Count > 0;
         long firstSegment = replay.Segments[0].Sequence > replay.FirstNeeded ? replay.Segments[0].Sequence : 0;
 
-        // The records behind the damage no longer count. The log has to record that, because the damaged segment may be deleted before them.
+        // The records after the corruption no longer count. The log has to record that, because the corrupted segment may be deleted before them.
         bool isCut = isMissed && !IsFillable(standing);
         if (isNews || isVoteNews || firstSegment > 0)
             Begin(life, isVoteNews ? hardState : null, replay.CoveredBefore, Math.Max(firstSegment, replay.CoveredBefore > 0 ? replay.FirstNeeded : 0), isCut);
 
-        // What can be read behind a gap may be the last copy: it stays until a leader's entries have taken its place.
+        // The readable entries after a gap may be the last copy, so they stay until a leader's entries have replaced them.
         if (replay.Pieces.Count == 0) _gaps.GiveUp(Usable().Sequence);
         SyncOpening(isCopyOutdated: replay.MayLackEnd || isOlder);
         WriteHeaders(replay.LostHeaders);
@@ -83,14 +83,16 @@ public sealed partial class WriteAheadLog
         };
     }
 
-    /// <summary>The notes of this opening become durable, and from then on the copy says what is.</summary>
-    /// <param name="isCopyOutdated">It has kept a reach or a life only until the log says what follows from that.</param>
+    /// <summary>
+    /// Makes the control records that were written while opening the log durable. From then on, the copy of the term and vote describes the actual state.
+    /// </summary>
+    /// <param name="isCopyOutdated">Whether the copy has kept an old reach or incarnation only until the log recorded its consequences.</param>
     private void SyncOpening(bool isCopyOutdated)
     {
         (_isReachWithheld, _hardStates.LifeToWrite) = (false, _options.Life);
         Sync();
 
-        // Without the record of this life nothing would tell that entries may be acknowledged before they are synced.
+        // Without this incarnation's record, nothing would show that entries may be acknowledged before they are synced.
         if (_life.AcknowledgesUnsynced) TellReach(mustSync: true);
         if (isCopyOutdated) _hardStates.WriteBoth(_syncedThrough);
     }
@@ -106,7 +108,7 @@ public sealed partial class WriteAheadLog
         LogReplay NewReplay() => new(_disk, _hardStates.Reach, _options) { IsReachInDoubt = copy is null && _hardStates.IsThere, Snapshot = snapshot };
     }
 
-    /// <summary>A directory in which there is no log.</summary>
+    /// <summary>Creates a new log in a directory that has none.</summary>
     private LogRecovery Begin()
     {
         if (_hardStates.Newest.Term > 0 || _hardStates.Reach != default) throw LogDamage.Gone(_hardStates.Newest);
@@ -123,7 +125,7 @@ public sealed partial class WriteAheadLog
         return new LogRecovery(default, LogPosition.Origin, IsNew: true, TornBytes: 0);
     }
 
-    /// <summary>Refuses what belongs to another directory, before anything is changed (Z8).</summary>
+    /// <summary>Rejects files that belong to another directory, before anything is changed (Z8).</summary>
     private void CheckOwner()
     {
         if (_options.Owner.IsNone) return;
@@ -133,11 +135,9 @@ public sealed partial class WriteAheadLog
         }
     }
 
-    /// <summary>
-    /// Term and vote, by the log or by their copy, whichever is newer (E1): whatever has become of the other one.
-    /// </summary>
-    /// <param name="replay">The log.</param>
-    /// <param name="copy">Null: part of it cannot be read.</param>
+    /// <summary>Returns the term and vote from the log or from their copy, whichever is newer, regardless of what has happened to the other (E1).</summary>
+    /// <param name="replay">The replay of the log.</param>
+    /// <param name="copy">The copy's term and vote, or null if a part of the copy cannot be read.</param>
     private HardState Newer(LogReplay replay, HardState? copy)
     {
         if (!replay.IsHardStateCertain && copy is null && !_options.IsForReading) throw LogDamage.HardState(replay.Damages[0]);
@@ -147,7 +147,8 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>
-    /// How far the log is known to be committed, by the copy: its word counts only for the very log that it was written beside. 0: not known (D11).
+    /// Returns how far the log is known to be committed according to the copy, or 0 if that is unknown (D11). The copy is trusted only for the exact log that
+    /// it was written with.
     /// </summary>
     private long CommittedIn(LogReplay replay, LogLife life)
     {
@@ -158,7 +159,8 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>
-    /// What the log lacks in the life that begins. Only where it lacked nothing before, by the word of log and copy, does it lack no more than a gap (Y5).
+    /// Returns what the log lacks in the new incarnation. It lacks no more than a gap only if, according to both the log and the copy, it lacked nothing before
+    /// (Y5).
     /// </summary>
     private LogStanding StandingOf(LogReplay replay, LogLife life)
     {
@@ -167,18 +169,20 @@ public sealed partial class WriteAheadLog
         return life.AcknowledgesUnsynced ? LogStanding.MayBeFilledInMemory : LogStanding.MayBeFilled;
     }
 
-    /// <summary>By the word of log and copy nothing is missing but what damage has taken.</summary>
-    /// <param name="replay">The log.</param>
-    /// <param name="orUnsynced">Or entries at its end that power has taken before they were synced: the life that begins says so by itself.</param>
+    /// <summary>Returns true if, according to both the log and the copy, nothing is missing except what corruption has destroyed.</summary>
+    /// <param name="replay">The replay of the log.</param>
+    /// <param name="orUnsynced">
+    /// Whether to also allow for unsynced entries at the end that were lost in a power failure. The new incarnation records that loss separately.
+    /// </param>
     private bool LackedNothing(LogReplay replay, bool orUnsynced) => (_hardStates.Standing, replay.Life.Recovery) switch
     {
         (LogStanding.Whole, RecoveryReason.None) => true,
 
-        // An opening that ended between the copy and the log, or a gap that has been filled.
+        // Either opening the log was interrupted between writing the copy and writing the log, or the gap has been filled.
         (LogStanding.MayBeFilled, RecoveryReason.None) => true,
         (LogStanding.MayBeFilled, RecoveryReason.Damaged) => true,
 
-        // Every write of a process outlives it, but not its machine. No run of a machine comes again, so none has come between.
+        // A process's writes survive the process, but not a reboot. A boot ID never recurs, so an equal ID means that there was no reboot in between.
         (LogStanding.WholeInMemory, RecoveryReason.None) => IsInMemory(replay.Life, orUnsynced),
         (LogStanding.MayBeFilledInMemory, RecoveryReason.None) => IsInMemory(replay.Life, orUnsynced),
         (LogStanding.MayBeFilledInMemory, RecoveryReason.Damaged) => IsInMemory(replay.Life, orUnsynced),
@@ -208,20 +212,20 @@ public sealed partial class WriteAheadLog
         _segment = new OpenSegment(file, replay.Segments[^1].Header, end.Offset, file.Length, _options);
         _segment.HighestIndex = replay.Segments[^1].HighestIndex;
 
-        // Entries behind a gap that may be filled are beyond the log's end, and needed.
+        // Entries after a gap that may still be filled are beyond the log's end, but are needed.
         if (!IsFillable(standing)) ForgetFrom(_segment, _extent.Last + 1);
         Repair(replay);
         Rewrite(file, replay.SyncedThrough, end);
         Cut(file, end.Offset);
-        // What is reported from here on is vouched for, so it has to be durable, whatever the process before this one had synced.
+        // Whatever is reported from here on is relied on, so it has to be durable, regardless of what the previous process synced.
         SyncFound(file);
         _files.NameAgain(end.Sequence);
         _files.RemoveLeftovers(replay.FirstNeeded);
         _files.SyncDirectory();
         _syncedThrough = end;
 
-        // The log is durable to where the copy says it is, and only now. Of a log that may lack its end the copy says so until the log says it itself:
-        // not by the old address, which a new segment or the first note of this opening may pass (D10).
+        // Only now is the log durable up to the address that the copy records. If the log may lack its end, the copy records that until the log does. It cannot
+        // keep the old address for this, because a new segment or the first control record written while opening may pass it (D10).
         _hardStates.Open(hardState, standing, replay.MayLackEnd ? HardStateFile.LostReach : end, _committed);
         _files.SyncDirectory();
     }
@@ -239,7 +243,7 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>
-    /// Marks what cannot be read as lost, so that what is damaged later is told from it. By now it is written down that the node is recovering.
+    /// Marks the unreadable regions as lost, so that later corruption can be distinguished from them. By now, the log records that the node is recovering.
     /// </summary>
     private void MarkLost(IReadOnlyList<LostPlace> places, LogAddress end)
     {
@@ -255,7 +259,7 @@ public sealed partial class WriteAheadLog
         }
     }
 
-    /// <summary>Writes the bytes as they were in which a bit has turned over, and headers that could be made anew, and syncs each.</summary>
+    /// <summary>Rewrites the bytes that have a flipped bit and the headers that could be rebuilt, and syncs each of them.</summary>
     private void Repair(LogReplay replay)
     {
         WriteHeaders(replay.Headers);
@@ -280,8 +284,8 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>
-    /// Writes again what no record says has been synced. A sync that failed under the process before this one leaves pages that read well,
-    /// count as clean and are not on the device; only writing them makes the next sync tell the truth.
+    /// Rewrites the bytes that no record shows as synced. A sync that failed in the previous process leaves pages that are readable and count as clean, but are
+    /// not on the device. Only rewriting them makes the next sync reliable.
     /// </summary>
     private void Rewrite(IDiskFile file, LogAddress syncedThrough, LogAddress end)
     {
@@ -296,8 +300,8 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>
-    /// Nothing but zeros behind the end, before anything is appended: a record there that still proves itself could otherwise be reached
-    /// again by the chain, when the entry before it happens to be written again (BUGS D7).
+    /// Zeroes everything after the end, before anything is appended. A valid record there could otherwise rejoin the checksum chain if the entry before it
+    /// happens to be written again (BUGS D7).
     /// </summary>
     private void Cut(IDiskFile file, long end)
     {

@@ -6,15 +6,18 @@ using DEngine.Storage.Wal.Recovery;
 namespace DEngine.Storage.Wal;
 
 /// <content>
-/// Damage that is found while the node runs. What a checksum can name is put right; what it cannot is in the node's memory still, so the segment is closed, and
-/// leaves with the entries in it as soon as a snapshot has them (Y4). Until then a start would find the damage, and treat it as such.
+/// Handles corruption that is found while the node runs. Whatever a checksum can locate is repaired. Anything else is still in the node's memory, so the
+/// segment is closed, and is dropped with its entries as soon as a snapshot covers them (Y4). Until then, a restart would find the corruption and treat it as
+/// such.
 /// </content>
 public sealed partial class WriteAheadLog
 {
     private readonly HashSet<long> _damaged = [];
     private readonly LogScrub _scrub;
 
-    /// <summary>The index behind the snapshot for which the log has been emptied; 0: it has entries, or rests on none that is known to be there.</summary>
+    /// <summary>
+    /// The index after the snapshot for which the log was emptied, or 0 if the log has entries or is not based on a snapshot that is known to exist.
+    /// </summary>
     private long _restartsAt;
 
     /// <inheritdoc/>
@@ -23,7 +26,7 @@ public sealed partial class WriteAheadLog
         OpenSegment open = Usable();
         try
         {
-            // A repair syncs.
+            // A repair syncs, so wait for a background sync first.
             open.WaitForSync();
             bool isAhead = _scrub.TryFind(_closed, Durable(open), _damaged, out SegmentSummary segment);
             ScrubStep step = isAhead ? _scrub.Step(segment, segment.Sequence == open.Sequence, bytesMax) : EndPass();
@@ -32,7 +35,7 @@ public sealed partial class WriteAheadLog
         }
         catch (DiskFullException)
         {
-            // No room even to overwrite: what is wrong is found again in the next pass.
+            // There is no space even to overwrite. The next pass finds the corruption again.
             return new ScrubStep(bytesMax, EndsPass: false);
         }
         catch (IOException)
@@ -42,7 +45,7 @@ public sealed partial class WriteAheadLog
         }
     }
 
-    /// <summary>Of the segment that is written to: what has been synced, which never changes any more.</summary>
+    /// <summary>Returns the synced part of the segment that is being written to, which never changes again.</summary>
     private SegmentSummary Durable(OpenSegment open)
     {
         long end = _syncedThrough.Sequence == open.Sequence ? _syncedThrough.Offset : SegmentHeader.Bytes;
@@ -64,25 +67,25 @@ public sealed partial class WriteAheadLog
         }
         catch (DiskFullException)
         {
-            // Tried again with the next piece.
+            // The next step retries this.
             return 0;
         }
     }
 
-    /// <summary>It is damaged, or has to go before one that is.</summary>
+    /// <summary>Whether a segment is corrupted, or has to be dropped for a corrupted segment to be dropped.</summary>
     private bool IsToLeave(SegmentSummary segment) => _damaged.Count > 0 && segment.Sequence <= _gaps.LastToLeave(_damaged.Max());
 
     /// <summary>
-    /// The highest index that keeps a segment in the log. Entries that have been superseded, and that the log may never reach again, do not keep a damaged one:
-    /// what follows replays without them.
+    /// Returns the highest index that keeps a segment in the log. Superseded entries, whose indexes the log may never reach again, do not keep a corrupted
+    /// segment, because the later segments replay without them.
     /// </summary>
     private long HighestNeeded(SegmentSummary segment) => IsToLeave(segment) ? Math.Min(segment.HighestIndex, _extent.Last) : segment.HighestIndex;
 
     /// <summary>
-    /// Closes a damaged segment, so that nothing more comes into it, and drops it when its entries are not needed. A crash anywhere finds either the segment,
-    /// damaged, or the durable note that it is not needed.
+    /// Closes a corrupted segment, so that nothing more is written to it, and drops it when its entries are not needed. After a crash at any point, startup
+    /// finds either the corrupted segment or a durable record that it is not needed.
     /// </summary>
-    /// <returns>The last entry that has to leave the log before it can be dropped; 0: none, or it has been said.</returns>
+    /// <returns>The last entry that has to leave the log before the segment can be dropped, or 0 if there is none or it has already been reported.</returns>
     private long Isolate(bool isNews)
     {
         if (_damaged.Count == 0) return 0;
@@ -96,7 +99,8 @@ public sealed partial class WriteAheadLog
 
         if (highest >= _extent.First) return isNews ? highest : 0;
 
-        // A damaged segment may have to wait for a gap to be filled. It may be the one that says that the log rests on a snapshot: then the drop says so (K2).
+        // A corrupted segment may have to wait for a gap to be filled. It may also be the segment that records that the log is based on a snapshot, in which
+        // case the drop records that instead (K2).
         if (CountDroppable(open, _extent.First) > 0) DropSegments(open, Math.Max(_extent.First, _restartsAt));
         return 0;
     }

@@ -22,7 +22,9 @@ namespace DEngine.Storage.Wal;
 /// </remarks>
 public sealed partial class WriteAheadLog : ILogStorage
 {
-    /// <summary>So much of a log is durable at most before the word of it is, in the copy of term and vote: one sync more for each such piece.</summary>
+    /// <summary>
+    /// The most bytes of the log that may be durable before the copy of the term and vote durably records them. Each such piece costs one additional sync.
+    /// </summary>
     private const long UnsyncedReachBytesMax = 1 << 20;
 
     private readonly IDisk _disk;
@@ -65,7 +67,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     /// <summary>Gets the number of segments in use, including the active segment. The value is 0 before <see cref="Open"/> is called.</summary>
     public int SegmentCount => _segment is null ? 0 : _closed.Count + 1;
 
-    /// <summary>Bytes of the last write, and of the memory that is kept after it.</summary>
+    /// <summary>The size of the last write, and of the buffer that is kept after it.</summary>
     internal (int Used, int Kept) BufferBytes => (_buffer.Length, _buffer.Capacity);
 
     /// <inheritdoc/>
@@ -74,7 +76,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     /// <inheritdoc/>
     public void GiveBack()
     {
-        // A log that has failed or is closed leaves its directory alone (D6).
+        // A log that has failed or is closed does not touch its directory (D6).
         if (!_isUsable) return;
         DropHeldBack();
         try
@@ -99,7 +101,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         }
         catch (DiskFullException) when (_files.HasSpares)
         {
-            // What waits to be used again takes room that is needed now.
+            // The spare segments take space that is needed now.
             try
             {
                 _files.DeleteSpares();
@@ -133,7 +135,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         {
             long bytes = Measure(batch);
 
-            // A cut without anything in its place makes room, like a drop; and a start on a full disk has to be able to say that it recovers.
+            // A truncation without new entries frees space, like a drop. And a node that starts on a full disk has to be able to record that it is recovering.
             bool isNote = batch is { EntryCount: 0, Fills.Count: 0 } and ({ TruncateFrom: not null } or { Recovery: > RecoveryReason.None });
             if (isNote ? !segment.HasRoomForNote(bytes) : !segment.HasRoomFor(bytes) || ShouldCloseForSpace(segment)) segment = Rotate(segment);
             LeaveStandingFor(batch);
@@ -150,7 +152,7 @@ public sealed partial class WriteAheadLog : ILogStorage
             if (batch.EntryCount > 0) segment.HighestIndex = Math.Max(segment.HighestIndex, batch.Entries[^1].Index);
             if (batch.Fills.Count > 0) segment.HighestIndex = Math.Max(segment.HighestIndex, batch.Fills[^1].Index);
 
-            // Told after the next sync, and not before: until then something else may be there (D11).
+            // The commit index is recorded only after the next sync, because until then the disk may hold different entries (D11).
             _committed = Math.Max(_committed, batch.Committed);
         }
         catch (IOException error) when (error is not DiskFullException)
@@ -198,7 +200,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         DropSegments(segment, index);
     }
 
-    /// <summary>Writes down that entries before an index are not needed, and gives back the segments that hold no others (S3).</summary>
+    /// <summary>Records that the entries before an index are not needed, and frees the segments that hold no other entries (S3).</summary>
     private void DropSegments(OpenSegment segment, long index)
     {
         try
@@ -212,7 +214,7 @@ public sealed partial class WriteAheadLog : ILogStorage
             _buffer.Append(RecordKind.Drop, index, firstNeeded);
             Append(segment, isNote: true);
             _extent.Drop(index);
-            // Without the record a missing segment is damage, so it has to be durable before the first one goes.
+            // Without the record, a missing segment counts as corruption, so the record has to be durable before the first segment is removed.
             SyncSegment(segment);
             _files.Drop([.. _closed.GetRange(0, dropped).Select(closed => closed.Sequence)]);
             _closed.RemoveRange(0, dropped);
@@ -228,8 +230,9 @@ public sealed partial class WriteAheadLog : ILogStorage
     }
 
     /// <summary>
-    /// Segments from a gap on leave only together with the one in which it was closed. Where that is still written to and none of them has anything that is
-    /// needed, it is closed early: a log that is refused commands for want of their room would never fill it (D7).
+    /// Drops the segments that a gap holds back. Segments from a gap onward are dropped only together with the segment in which the gap was closed. If that one
+    /// is still being written to and none of them has a needed entry, it is closed early, because a log that rejects commands for lack of their space would
+    /// never fill it (D7).
     /// </summary>
     private void DropHeldBack()
     {
@@ -246,7 +249,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         }
         catch (DiskFullException)
         {
-            // No room for its successor after all, or for the note: it is tried again as long as room is short.
+            // There was no space for the next segment or for the record after all. This is retried for as long as disk space is short.
         }
         catch (IOException)
         {
@@ -262,7 +265,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         return _files.HasSpares || _disk.FreeBytes >= Math.Min(_options.SegmentBytes, (long)SegmentHeader.Bytes + _options.ZeroAheadBytes);
     }
 
-    /// <summary>How many of the closed segments hold nothing that is needed when entries before an index are not.</summary>
+    /// <summary>Returns the number of closed segments that can be dropped if the entries before an index are not needed.</summary>
     private int CountDroppable(OpenSegment open, long index)
     {
         int count = 0;
@@ -273,8 +276,8 @@ public sealed partial class WriteAheadLog : ILogStorage
     }
 
     /// <summary>
-    /// Whether the segment that is written to has become long, and has nothing that is needed: on a small volume it may be most of the log. It goes where its
-    /// successor finds room beside it.
+    /// Whether the segment that is being written to has grown large and has no needed entries. On a small volume it may be most of the log. It is dropped if
+    /// there is space to create the next segment first.
     /// </summary>
     private bool IsDead(OpenSegment segment, long index)
     {
@@ -287,7 +290,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     {
         Sync();
 
-        // The record that says so also bears witness that everything before it had been synced, the last group included.
+        // This record also proves that everything before it had been synced, including the last group.
         Begin(_life with { BootId = 0 }, _hardState);
         Sync();
         TellReach(mustSync: true);
@@ -303,8 +306,8 @@ public sealed partial class WriteAheadLog : ILogStorage
     }
 
     /// <summary>
-    /// The device has failed, so this log is of no use any more. If acknowledged entries were not synced, the next start has to know: the system may have
-    /// dropped them (D6).
+    /// Marks the log as unusable after a device failure. If acknowledged entries were not synced, it leaves a marker for the next startup, because the system
+    /// may have dropped them (D6).
     /// </summary>
     private void Fail()
     {
@@ -322,14 +325,18 @@ public sealed partial class WriteAheadLog : ILogStorage
     }
 
     /// <summary>
-    /// Writes down how the node lives from here on, and then, when the log does not say it any more, its term and vote; not synced yet. In this order: a crash
-    /// may leave only the first of the two, and that one says that the node is recovering.
+    /// Appends, without syncing, the node's new <see cref="LogLife"/>, and then its term and vote if the log no longer has them. The order matters: a crash may
+    /// leave only the first of the two, and that one records that the node is recovering.
     /// </summary>
-    /// <param name="life">How it lives.</param>
-    /// <param name="hardState">Null: the log says it.</param>
-    /// <param name="coveredBefore">Entries before this index are not missed, though some were lost: a snapshot has them. 0: none are.</param>
-    /// <param name="firstSegment">Earlier ones are not missed, though the note that they may go is lost; 0: the log has that note, or needs none.</param>
-    /// <param name="isCut">The log ends where it ends now, whatever is behind a damaged place.</param>
+    /// <param name="life">The node's durability mode and recovery reason from now on.</param>
+    /// <param name="hardState">The term and vote, or null if the log already has them.</param>
+    /// <param name="coveredBefore">
+    /// The entries before this index do not count as missing, although some were lost, because a snapshot has them. It is 0 if there are no such entries.
+    /// </param>
+    /// <param name="firstSegment">
+    /// Earlier segments do not count as missing, although the record that allows their removal is lost. It is 0 if the log has that record or needs none.
+    /// </param>
+    /// <param name="isCut">Whether to truncate the log at its current end, regardless of what follows a corrupted region.</param>
     private void Begin(LogLife life, HardState? hardState, long coveredBefore = 0, long firstSegment = 0, bool isCut = false)
     {
         OpenSegment segment = Usable();
@@ -355,9 +362,9 @@ public sealed partial class WriteAheadLog : ILogStorage
     }
 
     /// <summary>
-    /// Writes down beside the log what is durable in it: term and vote, how far it goes, so that an end that goes missing is missed (D10), and how far it is
-    /// committed (D11). Only after the log's own sync: a copy that is ahead of the log proves that the log has lost something. A new term or vote is durable
-    /// here too before it is acted upon (D4).
+    /// Records in the copy what is durable in the log: the term and vote, how far the log reaches, so that a missing end is detected (D10), and how far it is
+    /// committed (D11). Call it only after the log's own sync, because a copy that is ahead of the log proves that the log has lost data. A new term or vote is
+    /// durable in the copy too before it is acted on (D4).
     /// </summary>
     private void TellReach(bool mustSync, long committedMax = long.MaxValue)
     {
@@ -369,7 +376,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         }
         catch (DiskFullException error)
         {
-            // How far the log goes can be said with a later sync. A vote leaves after this one.
+            // The log's reach can be recorded by a later sync, but a vote is sent right after this one.
             if (isVoteNews) throw new IOException("The file that keeps a copy of the Raft term and vote could not be written: the disk is full.", error);
             return;
         }
@@ -377,7 +384,10 @@ public sealed partial class WriteAheadLog : ILogStorage
         if (mustSync || isVoteNews || _hardStates.BytesAhead(_syncedThrough) >= UnsyncedReachBytesMax) _hardStates.Sync();
     }
 
-    /// <summary>Durable with a later sync; until then the copy says less than it could.</summary>
+    /// <summary>
+    /// Records in the copy that the log is complete, unless the node is recovering. This becomes durable with a later sync, and until then the copy only claims
+    /// less than it could.
+    /// </summary>
     private void TellWhole()
     {
         if (_life.Recovery != RecoveryReason.None) return;
@@ -387,13 +397,13 @@ public sealed partial class WriteAheadLog : ILogStorage
         }
         catch (DiskFullException)
         {
-            // Said with a later sync.
+            // A later sync records it.
         }
     }
 
     /// <summary>
-    /// What a leader gives takes the place of what is behind a gap, and a recovery that begins knows more than the log: from here on peers cannot fill it. That
-    /// has to be durable first.
+    /// Durably marks the log as incomplete before a batch after which peers can no longer fill it. That is the case if a leader's entries replace those after a
+    /// gap, or if a recovery begins, which is based on more than the log shows.
     /// </summary>
     private void LeaveStandingFor(PersistBatch batch)
     {
@@ -411,7 +421,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         _hardStates.Write(LogStanding.Incomplete);
         _hardStates.Sync();
 
-        // What is behind the gap has been given up, and keeps no segment.
+        // The entries after the gap have been given up, and no longer keep any segment.
         ForgetFrom(Usable(), _extent.Last + 1);
     }
 
@@ -439,7 +449,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     private OpenSegment Rotate(OpenSegment segment)
     {
         segment.EraseRefused();
-        // A segment is complete and durable before its successor can be seen: recovery relies on it to tell damage from a torn tail (D8).
+        // A segment is complete and durable before its successor becomes visible. Recovery relies on this to distinguish corruption from a torn tail (D8).
         SyncSegment(segment);
         OpenSegment next = _files.Create(
             new SegmentHeader(segment.Sequence + 1, _extent.Last + 1, _hardState, _chain, segment.End.Offset, _life, IsRecycled: false, _options.Owner));
@@ -449,12 +459,12 @@ public sealed partial class WriteAheadLog : ILogStorage
         _files.SyncDirectory();
         _syncedThrough = next.End;
 
-        // Nothing in the segments before it says that there is this one.
+        // Nothing in the earlier segments shows that the new one exists, so the copy must record it.
         TellReach(mustSync: true);
         return next;
     }
 
-    /// <summary>What has been cut needs no segment any more; a drop that says so makes the cut durable as well.</summary>
+    /// <summary>Stops truncated entries from keeping their segments. A later drop of those segments also makes the truncation durable.</summary>
     private void ForgetFrom(OpenSegment segment, long index)
     {
         segment.HighestIndex = Math.Min(segment.HighestIndex, index - 1);
@@ -487,7 +497,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         if (batch.TruncateFrom is { } from)
         {
             extent.Truncate(from);
-            // With an entry to take its place, the suffix goes by that entry's own record: there is no state in between to crash in.
+            // If an entry replaces the suffix, that entry's own record implies the truncation, so a crash cannot leave a state in between.
             if (entries.IsEmpty) _buffer.Append(RecordKind.Truncate, from, batch.RestartsBehind);
         }
         foreach (ref readonly Entry entry in entries)
@@ -504,7 +514,7 @@ public sealed partial class WriteAheadLog : ILogStorage
             }
             _buffer.Append(kind, entry);
         }
-        // Last: a crash in between does not end a recovery. One that begins has a batch of its own before any cut.
+        // This record comes last, so that a crash before it does not end a recovery. The start of a recovery has its own batch, before any truncation.
         if (batch.Recovery is { } reason) _buffer.Append(RecordKind.Life, _life.BootId, (long)reason);
         return extent;
     }

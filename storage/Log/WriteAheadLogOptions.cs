@@ -84,10 +84,13 @@ public sealed record WriteAheadLogOptions
     /// </summary>
     public bool IsForReading { get; init; }
 
-    /// <summary>Gives what the opening keeps and reports in place of each entry that it reads, for a tool that cannot hold all payloads. Null: the entry.</summary>
+    /// <summary>
+    /// Returns what to keep and report in place of each entry that is read while the log is opened, for a tool that cannot hold all payloads in memory. If it
+    /// is null, the entry itself is kept.
+    /// </summary>
     internal Func<Entry, Entry>? KeepEntry { get; init; }
 
-    /// <summary>The most memory that is kept from one write to the next: twice what one write has, unless a single entry is larger.</summary>
+    /// <summary>The most buffer memory that is kept from one write to the next. It is twice the size of one write, unless a single entry is larger.</summary>
     internal long KeptBytesMax { get; init; } = 32 << 20;
 
     /// <summary>The most that is read of a segment at a time, unless a record is longer.</summary>
@@ -99,7 +102,7 @@ public sealed record WriteAheadLogOptions
     /// </summary>
     internal int SegmentBytesOnLowDisk { get; init; }
 
-    /// <summary>Of the file system.</summary>
+    /// <summary>The block size of the file system.</summary>
     internal int BlockBytes { get; init; } = 4 << 10;
 
     internal void Check()

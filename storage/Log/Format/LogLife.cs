@@ -3,20 +3,20 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Storage.Wal.Format;
 
 /// <summary>
-/// What an opening of the log must know of the life before it: whether entries were acknowledged that only the memory of a machine had, and of which run of
-/// that machine. The log of a node that has never lived otherwise than disk-first says nothing about it.
+/// What the log must know about the previous incarnation when it is opened: whether entries were acknowledged while they were only in a machine's memory, and
+/// during which boot of that machine. The log of a node that has only ever run disk-first does not record this.
 /// </summary>
-/// <param name="BootId">Names one run of the machine; 0: everything acknowledged is synced.</param>
+/// <param name="BootId">Identifies one boot of the machine, or is 0 if every acknowledged entry is synced.</param>
 /// <param name="Recovery">Why the node was recovering.</param>
 internal readonly record struct LogLife(long BootId, RecoveryReason Recovery)
 {
-    /// <summary>Entries are acknowledged before they are synced.</summary>
+    /// <summary>Whether entries are acknowledged before they are synced.</summary>
     public bool AcknowledgesUnsynced => BootId != 0;
 
-    /// <summary>The life that begins with an opening.</summary>
-    /// <param name="options">How the node is to live.</param>
-    /// <param name="isDamaged">Part of the log cannot be read.</param>
-    /// <param name="hasFailed">The device failed while entries were not synced.</param>
+    /// <summary>Returns the value for the incarnation that begins when the log is opened.</summary>
+    /// <param name="options">The options of the new incarnation.</param>
+    /// <param name="isDamaged">Whether a part of the log cannot be read.</param>
+    /// <param name="hasFailed">Whether the device failed while entries were not synced.</param>
     public LogLife Next(WriteAheadLogOptions options, bool isDamaged, bool hasFailed)
     {
         bool isLost = AcknowledgesUnsynced && (BootId != options.BootId || hasFailed);

@@ -1,26 +1,30 @@
 namespace DEngine.Storage.Wal.Format;
 
 /// <summary>
-/// Whether a log that is read back has everything that its node has ever acknowledged. Kept with the copy of term and vote: the log itself cannot say it where
-/// it is damaged. The copy says "whole" later than the log does, and anything else earlier. The numbers are on disk: never renumber.
+/// Whether a log that is read back has everything that its node has ever acknowledged. It is stored with the copy of the term and vote, because a corrupted log
+/// cannot show this itself. The copy records <see cref="Whole"/> after the log does, and any other status before the log does. These values are stored on disk,
+/// so never renumber them.
 /// </summary>
 internal enum LogStanding : byte
 {
-    /// <summary>It is not known: an earlier version wrote the copy.</summary>
+    /// <summary>The status is unknown, because an earlier version wrote the copy.</summary>
     Unknown = 0,
 
-    /// <summary>It has, but for what is damaged.</summary>
+    /// <summary>The log has everything, except for what is corrupted.</summary>
     Whole = 1,
 
-    /// <summary>It has, but for what was damaged when this was written, and peers may give back; nothing has taken the place of what is behind.</summary>
+    /// <summary>
+    /// The log has everything, except for what was corrupted when this status was written, which peers may restore. Nothing has replaced the entries after the
+    /// gap.
+    /// </summary>
     MayBeFilled = 2,
 
-    /// <summary>It may lack more than damage explains: a recovery is under way.</summary>
+    /// <summary>The log may lack more than corruption explains, and a recovery is in progress.</summary>
     Incomplete = 3,
 
-    /// <summary><see cref="Whole"/>, if the machine has not stopped since: acknowledged entries may not be synced.</summary>
+    /// <summary>The same as <see cref="Whole"/> if the machine has not stopped since. Acknowledged entries may not be synced.</summary>
     WholeInMemory = 4,
 
-    /// <summary><see cref="MayBeFilled"/>, if the machine has not stopped since.</summary>
+    /// <summary>The same as <see cref="MayBeFilled"/> if the machine has not stopped since.</summary>
     MayBeFilledInMemory = 5,
 }

@@ -3,29 +3,29 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Wal.Format;
 
-/// <summary>The records of one write, one behind the other, chained. Reused from write to write; an unusually large one is not kept.</summary>
-/// <param name="keptBytesMax">The most that is kept for a write that needs no more.</param>
+/// <summary>Holds the consecutive, checksum-chained records of one write. The buffer is reused for later writes, unless it is unusually large.</summary>
+/// <param name="keptBytesMax">The largest buffer that is kept for a write that needs no more than that.</param>
 internal sealed class RecordBuffer(long keptBytesMax)
 {
     private byte[] _bytes = new byte[4 << 10];
     private LogAddress _start;
     private long _syncedThrough;
 
-    /// <summary>Checksum of the last record so far: what the next one is chained to.</summary>
+    /// <summary>The checksum of the last record so far, to which the next record is chained.</summary>
     public uint Chain { get; private set; }
 
     public int Length { get; private set; }
 
-    /// <summary>Bytes that it takes, used or not.</summary>
+    /// <summary>The size of the buffer, including its unused part.</summary>
     public int Capacity => _bytes.Length;
 
     public ReadOnlySpan<byte> Bytes => _bytes.AsSpan(0, Length);
 
-    /// <summary>Starts over.</summary>
+    /// <summary>Empties the buffer for a new write.</summary>
     /// <param name="start">Where the first record will be.</param>
     /// <param name="chain">Checksum of the record before it.</param>
     /// <param name="syncedThrough">Everything before this address is durable.</param>
-    /// <param name="bytes">What all records together will take.</param>
+    /// <param name="bytes">The total size of the records that will be appended.</param>
     public void Begin(LogAddress start, uint chain, LogAddress syncedThrough, long bytes)
     {
         Invariant.Holds(bytes <= Array.MaxLength, "one write fits one buffer");

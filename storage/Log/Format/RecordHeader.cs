@@ -5,8 +5,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Wal.Format;
 
 /// <summary>
-/// A record as it is on disk (docs/internals/wal-format.md). The checksum covers all of the record but itself, its padding included, and starts from
-/// the record's address: a record is believed only where it was meant to be.
+/// The on-disk header of a record (docs/internals/wal-format.md). The checksum covers the entire record except itself, including the padding. It is seeded with
+/// the record's address, so a record is valid only where it was meant to be written.
 /// </summary>
 internal readonly record struct RecordHeader(
     uint Checksum, uint PreviousChecksum, int PayloadLength, RecordKind Kind, EntryKind EntryKind, long Index, long Term, long SyncedThrough,
@@ -16,7 +16,7 @@ internal readonly record struct RecordHeader(
     public const int Alignment = 8;
     public const int MarkOffset = 14;
 
-    /// <summary>Longest payload: what an array can hold, with room for a header.</summary>
+    /// <summary>The maximum payload size, which is what an array can hold, with space for a header.</summary>
     public const int PayloadBytesMax = 0x7000_0000;
 
     private const int ChecksumBytes = sizeof(uint);
@@ -31,12 +31,11 @@ internal readonly record struct RecordHeader(
     public long Total => TotalBytes(PayloadLength);
 
     /// <summary>
-    /// Two bytes that differ from segment to segment, so that what a recycled file still holds of its former life is told without
-    /// checksums.
+    /// Returns two bytes that differ from segment to segment, so that the old records in a recycled file can be recognized without computing checksums.
     /// </summary>
     public static ushort Mark(long sequence) => (ushort)(0x57A1 ^ sequence);
 
-    /// <summary>Reads a header, unless its fixed parts show that there is none. Its checksum is not looked at.</summary>
+    /// <summary>Reads a header. Returns false if its fixed fields show that the bytes are not a header. The checksum is not verified.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, long sequence, out RecordHeader header)
     {
         header = default;
@@ -58,7 +57,7 @@ internal readonly record struct RecordHeader(
     }
 
     /// <summary>
-    /// Writes a record to the start of <paramref name="target"/>, padding included; the checksum is computed, not taken from here.
+    /// Writes a record to the start of <paramref name="target"/>, including its padding. The checksum is computed, and not taken from this header.
     /// </summary>
     /// <returns>The checksum.</returns>
     public uint Write(Span<byte> target, ReadOnlySpan<byte> payload, LogAddress address)
@@ -81,7 +80,7 @@ internal readonly record struct RecordHeader(
         return checksum;
     }
 
-    /// <summary>What the checksum of these bytes, one whole record, has to be at this address.</summary>
+    /// <summary>Computes the checksum that one complete record must have at this address.</summary>
     public static uint ChecksumOf(ReadOnlySpan<byte> record, LogAddress address)
     {
         Span<byte> packed = stackalloc byte[sizeof(ulong)];

@@ -1,10 +1,10 @@
 namespace DEngine.Storage.Wal.Format;
 
-/// <summary>What a record of the log says. The numbers are on disk: never renumber.</summary>
+/// <summary>The kind of a log record. These values are stored on disk, so never renumber them.</summary>
 internal enum RecordKind : byte
 {
     /// <summary>
-    /// One entry. An index that is there already takes its place and forgets what followed: truncation and new entry in one record.
+    /// One entry. If its index already exists, it replaces that entry and discards the later ones, so that one record is both a truncation and an append.
     /// </summary>
     Entry = 1,
 
@@ -14,18 +14,20 @@ internal enum RecordKind : byte
     /// <summary>Every entry from the index on is forgotten.</summary>
     Truncate = 3,
 
-    /// <summary>One entry that begins the log anew, whatever its index: a snapshot covers what came before.</summary>
+    /// <summary>One entry that restarts the log at any index, because a snapshot covers the entries before it.</summary>
     Restart = 4,
 
-    /// <summary>Entries before the index are not needed any more, nor are segments before the one given.</summary>
+    /// <summary>The entries before the index are no longer needed, nor are the segments before the given one.</summary>
     Drop = 5,
 
-    /// <summary>How the node lives from here on: <see cref="LogLife"/>.</summary>
+    /// <summary>The node's durability mode and recovery reason from this record on. See <see cref="LogLife"/>.</summary>
     Life = 6,
 
-    /// <summary>Records were here that cannot be read any more; the payload covers their place, and the term is what the next record is chained to.</summary>
+    /// <summary>
+    /// Replaces records that can no longer be read. The payload covers their space, and the term field holds the checksum to which the next record is chained.
+    /// </summary>
     Lost = 7,
 
-    /// <summary>One entry that was lost, put back where it was: takes the place of what is there at its index, and forgets nothing that follows.</summary>
+    /// <summary>One lost entry, restored at its index. It replaces the entry at that index, and keeps the later ones.</summary>
     Fill = 8,
 }

@@ -9,18 +9,21 @@ using DEngine.Storage.Disk;
 namespace DEngine.Storage.Wal.Format;
 
 /// <summary>
-/// The first block of a segment (docs/internals/wal-format.md): where the log stood when the segment was made. What came before was durable by then.
+/// The first block of a segment (docs/internals/wal-format.md), which records the state of the log when the segment was created. Everything before it was
+/// durable by then.
 /// </summary>
 /// <param name="Sequence">Number of the segment, from 1.</param>
 /// <param name="NextIndex">Index that the next appended entry would have had.</param>
 /// <param name="HardState">Term and vote.</param>
 /// <param name="PreviousChecksum">Checksum of the last record of the segment before; the first record here is chained to it.</param>
 /// <param name="PreviousEnd">Where the records of the segment before end, in bytes; 0 for the first segment.</param>
-/// <param name="Life">How the node lived when the segment was made.</param>
-/// <param name="Owner">Identity of the directory that the log belongs to; none: not known.</param>
-/// <param name="GuessedAt">It was damaged and has been made anew: of index, term and vote it says what was known then, which may be too little. Where the log
-/// ended then (<see cref="LogAddress.Packed"/>); 0: it was never damaged.</param>
-/// <param name="IsRecycled">The file still holds records of a former life behind what has been written in this one.</param>
+/// <param name="Life">The node's durability mode and recovery reason when the segment was created.</param>
+/// <param name="Owner">The identity of the directory that the log belongs to, or none if it is unknown.</param>
+/// <param name="GuessedAt">
+/// If the header was corrupted and has been rebuilt, the address at which the log ended at that time (<see cref="LogAddress.Packed"/>), and otherwise 0. A
+/// rebuilt header has the index, term and vote that were known then, which may be incomplete.
+/// </param>
+/// <param name="IsRecycled">Whether the file still holds records from its previous use after the records of this segment.</param>
 internal readonly record struct SegmentHeader(
     long Sequence, long NextIndex, HardState HardState, uint PreviousChecksum, long PreviousEnd, LogLife Life, bool IsRecycled,
     NodeIdentity Owner = default, long GuessedAt = 0)
@@ -55,8 +58,8 @@ internal readonly record struct SegmentHeader(
         BinaryPrimitives.WriteUInt32LittleEndian(target[8..], ChecksumOf(target));
     }
 
-    /// <summary>Reads a header whose checksum is right.</summary>
-    /// <exception cref="IOException">It is sound, but of a version that this program does not know.</exception>
+    /// <summary>Reads a header. Returns false if the bytes are not a header with a valid checksum.</summary>
+    /// <exception cref="IOException">The header is intact, but has a version that this release does not support.</exception>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out SegmentHeader header)
     {
         header = default;
@@ -77,15 +80,15 @@ internal readonly record struct SegmentHeader(
             (BinaryPrimitives.ReadUInt32LittleEndian(bytes[56..]) & RecycledFlag) != 0,
             new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(bytes[72..])),
 
-            // Earlier versions did not say where.
+            // Earlier versions did not record the address.
             (BinaryPrimitives.ReadUInt32LittleEndian(bytes[56..]) & GuessFlag) == 0 ? 0 : Math.Max(1, BinaryPrimitives.ReadInt64LittleEndian(bytes[80..])));
         return true;
     }
 
-    /// <summary>Puts a header right in which one bit has turned over.</summary>
-    /// <param name="bytes">The header; put right, if that can be done.</param>
-    /// <param name="header">What it says then.</param>
-    /// <param name="at">The byte that was wrong.</param>
+    /// <summary>Repairs a header that has one flipped bit.</summary>
+    /// <param name="bytes">The header's bytes, which are repaired in place if possible.</param>
+    /// <param name="header">The repaired header.</param>
+    /// <param name="at">The offset of the byte that was wrong.</param>
     public static bool TryRepair(Span<byte> bytes, out SegmentHeader header, out int at)
     {
         header = default;

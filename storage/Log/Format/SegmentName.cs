@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace DEngine.Storage.Wal.Format;
 
-/// <summary>How the log's files are called. Other files in the directory are none of its business.</summary>
+/// <summary>Names the log's files. The log ignores other files in the directory.</summary>
 internal static class SegmentName
 {
     private const string Prefix = "wal-";
@@ -12,23 +12,23 @@ internal static class SegmentName
     private const string AgainSuffix = ".again";
     private const int Digits = 16;
 
-    /// <summary>A segment.</summary>
+    /// <summary>Returns the name of a segment.</summary>
     public static string Of(long sequence) => Name(sequence, LogSuffix);
 
-    /// <summary>A segment that is being made.</summary>
+    /// <summary>Returns the name of a segment that is being created.</summary>
     public static string New(long sequence) => Name(sequence, NewSuffix);
 
-    /// <summary>A dropped segment that waits to be used again.</summary>
+    /// <summary>Returns the name of a dropped segment that is waiting to be reused.</summary>
     public static string Old(long sequence) => Name(sequence, OldSuffix);
 
-    /// <summary>A segment on the way to the name it has already; see <see cref="SegmentFiles.NameAgain"/>.</summary>
+    /// <summary>Returns the temporary name that a segment has during <see cref="SegmentFiles.NameAgain"/>.</summary>
     public static string Again(long sequence) => Name(sequence, AgainSuffix);
 
     public static bool TryParse(string name, out long sequence) => TryParse(name, LogSuffix, out sequence);
 
     public static bool TryParseAgain(string name, out long sequence) => TryParse(name, AgainSuffix, out sequence);
 
-    /// <summary>Left behind by a process that ended; nothing is lost with it.</summary>
+    /// <summary>Whether a file was left behind by an earlier process, and can be deleted without losing data.</summary>
     public static bool IsLeftover(string name) =>
         name.StartsWith(Prefix, StringComparison.Ordinal)
         && (name.EndsWith(NewSuffix, StringComparison.Ordinal)

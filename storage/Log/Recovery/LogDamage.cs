@@ -5,22 +5,24 @@ using DEngine.Storage.Wal.Format;
 
 namespace DEngine.Storage.Wal.Recovery;
 
-/// <summary>Words for what recovery refuses: where, which entries, and what to do (D5).</summary>
+/// <summary>
+/// Creates the messages and exceptions for data that recovery rejects. They say where the problem is, which entries are affected, and what to do (D5).
+/// </summary>
 internal static class LogDamage
 {
     private const string Advice =
         $"Durable data may be lost, so this node must not vote or acknowledge writes with what remains. Its log has not been changed. {ResetAdvice.Text}";
 
-    /// <summary>What cannot be read, in one line.</summary>
+    /// <summary>Describes what cannot be read, in one line.</summary>
     public static string Describe(string file, long offset, long firstIndex, long lastIndex, string witness) =>
         $"{file} is corrupted at offset {offset}: {Range(firstIndex, lastIndex)} cannot be read ({witness})";
 
-    /// <summary>All that a replay could not read, in one line; empty: nothing.</summary>
+    /// <summary>Describes everything that a replay could not read, in one line, or returns an empty string if it read everything.</summary>
     public static string Of(LogReplay replay) => string.Join("; ", replay.IsReachInDoubt
         ? [.. replay.Damages, $"{HardStateFile.Name} is corrupted, so the node cannot verify that the log has lost no entries after index {replay.Extent.Last}"]
         : replay.Damages);
 
-    /// <summary>Term and vote may be among what cannot be read, and their copy cannot be read either.</summary>
+    /// <summary>Reports that the term and vote may be in the unreadable data, and that their copy cannot be read either.</summary>
     public static StorageDamagedException HardState(string damage) =>
         new($"{damage}. The unreadable data may include the term and vote, and their copy in {HardStateFile.Name} cannot be read either, so this node does not "
             + $"know which node it voted for. {Advice}");
@@ -35,22 +37,25 @@ internal static class LogDamage
     public static StorageDamagedException Gone(HardState voted) =>
         new($"All log segments are missing, although {HardStateFile.Name} shows that this node had a log ({voted}). {Advice}");
 
-    /// <summary>A new log under the directory's old identity would count as a member that has promised nothing (Z8).</summary>
+    /// <summary>
+    /// Reports that both the log and its record in the copy are gone. A new log under the directory's old identity would count as a member that has promised
+    /// nothing (Z8).
+    /// </summary>
     public static StorageDamagedException GoneWithCopy() =>
         new($"All log segments are missing, and {HardStateFile.Name} has no record of a log, although the data directory contained one at an earlier startup. "
             + $"{Advice}");
 
-    /// <summary>Nothing else says how far the log went, nor that the node has not voted since.</summary>
+    /// <summary>Reports that the copy of the term and vote is gone. Nothing else shows how far the log reached, or that the node has not voted since.</summary>
     public static StorageDamagedException CopyGone() =>
         new($"The file {HardStateFile.Name} is missing or truncated, although the data directory contains a log. Without this file, the node cannot determine "
             + $"where the log ended, or in which term it last voted. {Advice}");
 
-    /// <summary>The log and the copy cannot both be this node's.</summary>
+    /// <summary>Reports conflicting votes, which show that the log and the copy cannot both be this node's.</summary>
     public static StorageDamagedException TwoVotes(HardState log, HardState copy) =>
         new($"The vote in the log ({log}) conflicts with the vote in {HardStateFile.Name} ({copy}). A node votes only once per term, so one of them comes from "
             + $"another node or another point in time. {Advice}");
 
-    /// <summary>Another directory's log.</summary>
+    /// <summary>Reports that the log belongs to another directory.</summary>
     public static ForeignStorageException Foreign(string file, NodeIdentity found, NodeIdentity owner) =>
         new($"{file} belongs to the data directory with ID {found}, but this directory has ID {owner}. The log has not been changed. Files from two data "
             + $"directories have been mixed: restore the matching files if you can. {ResetAdvice.Text}");
@@ -65,16 +70,16 @@ internal static class LogDamage
     public static StorageDamagedException Missing(string file, long first, long found) =>
         new($"{file} is missing: the log needs the segments from {first} onward, but the first segment found is {found}. {Advice}");
 
-    /// <summary>An older one takes its place, or the node recovers: there is nothing to do about it.</summary>
+    /// <summary>Reports a corrupted snapshot. No action is needed, because an older snapshot takes its place, or the node recovers.</summary>
     public static StorageDamagedException Snapshot(string file, long offset, long lastIndex) =>
         new($"{file} is corrupted at offset {offset}: the snapshot up to entry {lastIndex} cannot be read");
 
-    /// <summary>Found while the node runs: a newer one is about to be written.</summary>
+    /// <summary>Reports corruption in the newest snapshot that is found while the node runs. A newer snapshot is about to be written.</summary>
     public static StorageDamagedException NewestSnapshot(string file, long offset, long lastIndex) =>
         new($"{file} is corrupted at offset {offset}: the newest snapshot, up to entry {lastIndex}, differs from what was written. A new snapshot will be "
             + "written immediately");
 
-    /// <summary>Found while the node runs.</summary>
+    /// <summary>Reports corruption in an older snapshot that is found while the node runs.</summary>
     public static StorageDamagedException OlderSnapshot(string file, long offset, long lastIndex) =>
         new($"{file} is corrupted at offset {offset}: this snapshot, up to entry {lastIndex}, has already been superseded by a newer one, and has been set "
             + "aside");

@@ -5,7 +5,7 @@ using DEngine.Storage.Wal.Format;
 
 namespace DEngine.Storage.Wal.Recovery;
 
-/// <summary>What a replay does about records that cannot be read as they were written.</summary>
+/// <summary>Handles the records that a replay cannot read as they were written.</summary>
 internal sealed partial class LogReplay
 {
     private readonly List<ByteRepair> _repairs = [];
@@ -19,52 +19,62 @@ internal sealed partial class LogReplay
     private bool _isBehindDamage;
     private long _damagedAt;
 
-    /// <summary>Bytes that have to be written as they were, a bit of each having turned over.</summary>
+    /// <summary>The bytes that have a flipped bit, and have to be rewritten with their original values.</summary>
     public IReadOnlyList<ByteRepair> Repairs => _repairs;
 
-    /// <summary>Headers that cannot be read and are to be written anew.</summary>
+    /// <summary>The unreadable headers that could be rebuilt, and have to be rewritten.</summary>
     public IReadOnlyList<SegmentHeader> Headers => _headers;
 
-    /// <summary>Headers that cannot be read, as far as they are known, and guesses with a new date, to be written with <see cref="Lost"/>.</summary>
+    /// <summary>
+    /// The best guesses for unreadable headers, and earlier guesses whose address has been updated. They have to be written together with <see cref="Lost"/>.
+    /// </summary>
     public IReadOnlyList<SegmentHeader> LostHeaders => _lostHeaders;
 
-    /// <summary>Places to be marked as lost, once it is written down that the node is recovering.</summary>
+    /// <summary>The regions to mark as lost, once the log records that the node is recovering.</summary>
     public IReadOnlyList<LostPlace> Lost => _lost;
 
-    /// <summary>What cannot be read any more, place by place, since the log was last as good as any; for people.</summary>
+    /// <summary>Human-readable descriptions of each region that has become unreadable since the log was last complete.</summary>
     public IReadOnlyList<string> Damages => _damages.ConvertAll(damage => damage.Text);
 
-    /// <summary>Part of what was durable once cannot be read, and no later record says that the node lacks nothing.</summary>
+    /// <summary>Whether a part of what was once durable cannot be read, and no later record says that the node lacks nothing.</summary>
     public bool IsDamaged { get; private set; }
 
-    /// <summary>Something could not be read, be it of no account by the end of the log.</summary>
+    /// <summary>Whether anything could not be read, even if it no longer matters by the end of the log.</summary>
     public bool WasDamaged { get; private set; }
 
-    /// <summary>The log ends before what was durable once: how many entries it has lost there is not known.</summary>
+    /// <summary>Whether the log ends before data that was once durable. The number of lost entries is unknown.</summary>
     public bool IsTailLost { get; private set; }
 
-    /// <summary>What cannot be read of the copy may have said that the log went further: a lost end leaves no trace in the log itself (D10).</summary>
+    /// <summary>
+    /// Whether the log may lack its end. A lost end leaves no trace in the log itself, and an unreadable part of the copy may have recorded that the log went
+    /// further (D10).
+    /// </summary>
     public bool MayLackEnd => IsTailLost || IsReachInDoubt;
 
     /// <summary>
-    /// Entries behind the last gap, when nothing that cannot be read can have come after them: what the log ended with. Empty: there is no gap, or where the
-    /// log ended is in doubt.
+    /// The entries after the last gap, if no unreadable data can have followed them, so that they were the end of the log. It is empty if there is no gap, or
+    /// if the end of the log is uncertain.
     /// </summary>
     public ReadOnlySpan<Entry> BehindGaps => _isBehindDamage ? [] : _entries.BehindGaps(_extent.First);
 
-    /// <summary>What else can be read behind the first gap, in pieces without gaps.</summary>
+    /// <summary>The other entries that can be read after the first gap, in contiguous pieces.</summary>
     public IReadOnlyList<IReadOnlyList<Entry>> Pieces => _entries.PiecesBehind(_extent.First);
 
-    /// <summary>What cannot be read is not needed: every entry is there, but for those that the snapshot has.</summary>
+    /// <summary>Whether the unreadable data is not needed, because every entry is present, except for those that the snapshot covers.</summary>
     public bool IsWhole => !IsTailLost && !_isBehindDamage && _entries.IsWhole(_extent.First) && _extent.First <= Snapshot.Index + 1;
 
-    /// <summary>Entries before this index are not there, or not all, and not needed: the snapshot has them. 0: there are none.</summary>
+    /// <summary>
+    /// Some or all entries before this index are missing, but are not needed because the snapshot covers them. It is 0 if there are no such entries.
+    /// </summary>
     public long CoveredBefore { get; private set; }
 
-    /// <summary>Nothing that cannot be read can have been a newer term or vote.</summary>
+    /// <summary>Whether it is certain that no unreadable record held a newer term or vote.</summary>
     public bool IsHardStateCertain { get; private set; } = true;
 
-    /// <summary>The writer may have had another log or life here than the replay has; also behind damage in segments that have been dropped since.</summary>
+    /// <summary>
+    /// Whether the writer may have had a different log, durability mode or recovery reason at this point than the replay has. This also holds after corruption
+    /// in segments that have since been dropped.
+    /// </summary>
     private bool IsInDoubt => IsDamaged || _isBehindDamage;
 
     private SegmentHeader? ReadHeader(long sequence)
@@ -83,7 +93,9 @@ internal sealed partial class LogReplay
         return header;
     }
 
-    /// <summary>A segment begins where the one before it ended; a header that cannot be read is made anew from that.</summary>
+    /// <summary>
+    /// Checks that a segment begins where the previous one ended, and returns its header. An unreadable header is rebuilt from that information.
+    /// </summary>
     private SegmentHeader Join(string name, long sequence, SegmentHeader? header, bool isFirst)
     {
         var follows = new SegmentHeader(sequence, _extent.Last + 1, HardState, Chain, isFirst ? 0 : End.Offset, Life, IsRecycled: true, options.Owner);
@@ -92,7 +104,7 @@ internal sealed partial class LogReplay
             uint? chain = ChainOfFirst(name, sequence);
             if (!isFirst && chain is not null && chain != Chain) throw LogDamage.Header(name, follows.NextIndex);
 
-            // It is believed when the segments before it are gone, so index and life have to be certain too.
+            // A rebuilt header is trusted once the earlier segments are gone, so its index, durability mode and recovery reason have to be certain too.
             bool isVoteCertain = !isFirst && chain is not null && IsHardStateCertain;
             if (isVoteCertain && !IsInDoubt)
             {
@@ -102,7 +114,7 @@ internal sealed partial class LogReplay
 
             ReportLost(sequence, 0, "the segment header is unreadable");
 
-            // The chain shows that no record is missing here, and a header only repeats the last vote before it.
+            // The checksum chain shows that no record is missing here, and a header only repeats the last vote before it.
             IsHardStateCertain = isVoteCertain;
             _damagedAt = long.MaxValue;
             Chain = chain ?? Chain;
@@ -111,19 +123,20 @@ internal sealed partial class LogReplay
             return guess;
         }
 
-        // Behind a place where records are lost the header is the first to say how things stood.
+        // After a region with lost records, the header is the first source for the state of the log, so only its checksum is compared with the replay.
         bool isRight = begins.PreviousChecksum == Chain
             && (IsInDoubt || begins.IsGuess || (begins.NextIndex == follows.NextIndex && begins.HardState == HardState && begins.Life == Life));
         if (!isRight) throw LogDamage.Chain(name, follows.NextIndex);
         if (begins.IsGuess)
         {
-            // What was said before it was made anew does not stand for it.
+            // Records that were written before the header was rebuilt do not account for this corruption.
             _damagedAt = Math.Max(_damagedAt, begins.GuessedAt);
             ReportLost(sequence, 0, "the segment header had to be rebuilt");
             return begins;
         }
 
-        // As if the replay began here, which it does once the segments before are dropped: it must not find a gap then that it has not seen now (D10).
+        // Continue as if the replay began here, which it will once the earlier segments are dropped. It must not find a gap then that it has not seen now
+        // (D10).
         if (!_isStartKnown) (_extent, _isStartKnown) = (new LogExtent(begins.NextIndex, begins.NextIndex - 1), true);
         HardState = begins.HardState;
         IsHardStateCertain = true;
@@ -131,7 +144,7 @@ internal sealed partial class LogReplay
         return begins;
     }
 
-    /// <summary>Headers that are made anew now say where the log ends now.</summary>
+    /// <summary>Records the current end of the log in the headers that are being rebuilt now.</summary>
     private void DateGuesses()
     {
         for (int i = 0; i < _lostHeaders.Count; i++) _lostHeaders[i] = _lostHeaders[i] with { GuessedAt = End.Packed };
@@ -142,7 +155,7 @@ internal sealed partial class LogReplay
         }
     }
 
-    /// <summary>What the first record of a segment is chained to; null: it does not prove itself.</summary>
+    /// <summary>Returns the checksum to which a segment's first record is chained, or null if that record is not valid.</summary>
     private uint? ChainOfFirst(string name, long sequence)
     {
         using IDiskFile file = disk.Open(name);
@@ -152,8 +165,8 @@ internal sealed partial class LogReplay
     }
 
     /// <summary>
-    /// The next record at an address; put right, if a bit of it has turned over; or, if it is lost, the next one that proves itself, to which the
-    /// address moves.
+    /// Reads the record at an address, and repairs it if it has a flipped bit. If the record is lost, it reads the next valid record instead, and moves the
+    /// address there.
     /// </summary>
     private bool TryReadNext(
         SegmentReader reader, ref LogAddress address, SegmentEnd end, bool isRecycled, out RecordHeader record, out ReadOnlySpan<byte> payload)
@@ -163,7 +176,7 @@ internal sealed partial class LogReplay
         _behind = TailScan.Run(reader, address, isRecycled);
         bool wasDurable = !end.IsTail || _behind.IsDamage || (end.IsLast && address.Packed < reach.Packed);
 
-        // A segment that has a successor was synced, even if damage there hides where it ends (D8).
+        // A segment that has a successor was synced, even if corruption in the successor hides where it ends (D8).
         wasDurable |= !end.IsLast && _behind.HasRecords;
         var place = new RecordPlace(address, end.Limit, Chain, !wasDurable && end.IsLast, isRecycled, options.MendBytesMax);
         switch (RecordRepair.Examine(reader, place, out _repaired, out ByteRepair repair))
@@ -182,8 +195,8 @@ internal sealed partial class LogReplay
     }
 
     /// <summary>
-    /// A record at the end that is whole if one flipped bit is put right, and was never acknowledged if it is torn. It is neither believed nor dropped: it
-    /// counts as lost, and a peer that has it gives it back.
+    /// Skips a record at the end that either has one flipped bit, or is torn and was never acknowledged. It is neither accepted nor dropped: it counts as lost,
+    /// and a peer that has it restores it.
     /// </summary>
     private void PassOverDoubtful(ref LogAddress address)
     {
@@ -212,7 +225,7 @@ internal sealed partial class LogReplay
 
         if (!isFound && end.IsLast)
         {
-            // Nothing can be read from here on, so there is no place to be marked: the log ends here, and what is written next says that it has lost something.
+            // Nothing can be read from here on, so there is no region to mark. The log ends here, and the next write records that it has lost data.
             address = bad;
             LoseTail(bad);
             return false;
@@ -234,8 +247,8 @@ internal sealed partial class LogReplay
         : $"{HardStateFile.Name} shows that the log was durable up to offset {reach.Offset} of {SegmentName.Of(reach.Sequence)}";
 
     /// <summary>
-    /// What was durable behind an address is gone: cut off, overwritten, or in segments that are missing. Nothing in the log tells it from a log that never
-    /// went further (D10).
+    /// Records that the durable data after an address is gone, because it was cut off or overwritten, or its segments are missing. Nothing in the log itself
+    /// distinguishes this from a log that never went further (D10).
     /// </summary>
     private void LoseTail(LogAddress from)
     {
@@ -244,8 +257,8 @@ internal sealed partial class LogReplay
     }
 
     /// <summary>
-    /// Marks and guessed headers that say that the log ended somewhere beyond where it ends now, for its end has been lost since: what is written from here on
-    /// would count as older than they are, and the log would never be whole again.
+    /// Schedules the rewriting of lost-region marks and guessed headers that place the log's end beyond its current end, because the end has been lost since.
+    /// Otherwise new records would count as older than those marks, and the log would never be complete again.
     /// </summary>
     private void MarkAgain()
     {
@@ -277,8 +290,8 @@ internal sealed partial class LogReplay
     }
 
     /// <summary>
-    /// Segments before one are not needed, nor is what was lost in them: a snapshot has it, or something later has taken its place (found by a crash between
-    /// the note and the end of the files).
+    /// Forgets the corruption in the segments before the given one. They are not needed, nor is what was lost in them, because a snapshot covers it or later
+    /// records have replaced it. Such segments remain after a crash between the drop record and the deletion of the files.
     /// </summary>
     private void ForgetDamageBefore(long firstNeeded)
     {
@@ -293,7 +306,7 @@ internal sealed partial class LogReplay
         TakeSound();
     }
 
-    /// <summary>Of what cannot be read nothing is missing that the snapshot has.</summary>
+    /// <summary>Drops the entries that the snapshot covers if there is a gap among them, so that they do not count as missing.</summary>
     private void Cover()
     {
         if (!_entries.GoesOnFrom(Snapshot, _extent.First)) return;
@@ -303,7 +316,7 @@ internal sealed partial class LogReplay
         _dropped.Drop(CoveredBefore);
     }
 
-    /// <summary>The log is what precedes the first gap.</summary>
+    /// <summary>Limits the log to the entries before the first gap.</summary>
     private void TakeSound()
     {
         ReadOnlySpan<Entry> sound = Entries;
@@ -311,8 +324,8 @@ internal sealed partial class LogReplay
     }
 
     /// <summary>
-    /// The node has begun another life, or holds again everything that was lost when that was written: what cannot be read and was not marked as lost then has
-    /// been damaged since (Y2).
+    /// Handles a record that the node has begun a new incarnation, or again holds everything that was lost when the record was written. Unreadable data that
+    /// was not marked as lost by then has been corrupted since (Y2).
     /// </summary>
     private void OnLife(LogLife life, LogAddress at)
     {
@@ -320,13 +333,13 @@ internal sealed partial class LogReplay
         if (life.Recovery == RecoveryReason.Damaged) _entries.KeepEmptied();
         if (IsDamaged && life.Recovery == RecoveryReason.Damaged && !BehindGaps.IsEmpty)
         {
-            // The node began that life knowing what is behind the gap. The first entry from a leader takes the place of that; until then peers may fill the
+            // The node began that incarnation knowing the entries after the gap. The first entry from a leader replaces them, and until then peers may fill the
             // gap.
             _entries.BeginLife(_extent.First);
         }
         else if (IsDamaged && at.Packed >= _damagedAt)
         {
-            // From here on the log was what had been given to the node: what precedes the first gap (damage-before-everything.scenario).
+            // From here on, the log consisted of what the node had been given at startup: the entries before the first gap (damage-before-everything.scenario).
             _entries.ForgetBehindGap(_extent.First);
             _entries.BeginLife(_extent.First);
             TakeSound();
@@ -346,16 +359,16 @@ internal sealed partial class LogReplay
 }
 
 /// <summary>Where the records of a segment end.</summary>
-/// <param name="Limit">Records end before it.</param>
-/// <param name="Checksum">That of the last one, where the next segment says it.</param>
-/// <param name="IsAtChecksum">Nothing says where they end but that checksum: the header of the next segment cannot be read.</param>
-/// <param name="IsTail">What is behind the last record may be torn.</param>
-/// <param name="IsLast">It is the last segment, as far as there are any.</param>
+/// <param name="Limit">The offset before which all records end.</param>
+/// <param name="Checksum">The checksum of the last record, if the next segment records it.</param>
+/// <param name="IsAtChecksum">Whether only that checksum shows where the records end, because the next segment's header cannot be read.</param>
+/// <param name="IsTail">Whether the data after the last record may be torn.</param>
+/// <param name="IsLast">Whether this is the last existing segment.</param>
 internal readonly record struct SegmentEnd(long Limit, uint Checksum, bool IsAtChecksum, bool IsTail, bool IsLast);
 
-/// <summary>A place in which no record can be read any more.</summary>
+/// <summary>A region in which no record can be read any longer.</summary>
 /// <param name="Address">Where it begins.</param>
-/// <param name="Bytes">How far it is to the next record that proves itself; the size of a record at least.</param>
+/// <param name="Bytes">The distance to the next valid record, which is at least the size of a record.</param>
 /// <param name="Previous">Checksum of the record before it.</param>
-/// <param name="Next">What the record behind it is chained to.</param>
+/// <param name="Next">The checksum to which the record after the region is chained.</param>
 internal readonly record struct LostPlace(LogAddress Address, int Bytes, uint Previous, uint Next);

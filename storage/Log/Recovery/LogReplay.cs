@@ -9,12 +9,14 @@ using DEngine.Storage.Wal.Format;
 namespace DEngine.Storage.Wal.Recovery;
 
 /// <summary>
-/// Reads a log from its files, changing nothing: what survives, where it ends, and what of it has to be put right. A bit that has turned over is found by its
-/// checksum; what cannot be read at all is passed over, and what the log can no longer vouch for is said.
+/// Reads a log from its files without changing anything, and determines what survives, where it ends, and what has to be repaired. A flipped bit is located by
+/// its checksum. Data that cannot be read at all is skipped, and whatever the log can no longer guarantee is reported.
 /// </summary>
 /// <param name="disk">The directory.</param>
-/// <param name="reach">Everything before this address was durable once, by the word of the copy of term and vote; the default: not known.</param>
-/// <param name="options">Whose log it is, and what may be mended.</param>
+/// <param name="reach">
+/// Everything before this address was once durable, according to the copy of the term and vote. The default value means that this is unknown.
+/// </param>
+/// <param name="options">The options, which give the log's owner and what may be repaired.</param>
 internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAheadLogOptions options)
 {
     private readonly SparseLog _entries = new();
@@ -33,11 +35,11 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
 
     public LogExtent Extent => _extent;
 
-    /// <summary>What has to stay together when segments are dropped.</summary>
+    /// <summary>Tracks the segments that have to be dropped together.</summary>
     public FilledGaps Gaps { get; } = new();
 
     /// <inheritdoc cref="DroppedPrefix.Before"/>
-    /// <remarks>The note of a drop may have been lost: where the first segments are gone, a whole log says it by where it begins (D10).</remarks>
+    /// <remarks>The record of a drop may have been lost. If the first segments are gone, an intact log shows the drop by where it begins (D10).</remarks>
     public long DroppedBefore => IsDamaged || FirstNeeded == 1 ? _dropped.Before : Math.Max(_dropped.Before, _extent.First);
 
     /// <inheritdoc cref="LogRecovery.WholeBeforeCut"/>
@@ -45,10 +47,10 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
 
     public HardState HardState { get; private set; }
 
-    /// <summary>How the node lived that wrote it.</summary>
+    /// <summary>The durability mode and recovery reason of the node that wrote the log.</summary>
     public LogLife Life { get; private set; }
 
-    /// <summary>Checksum of the last record believed.</summary>
+    /// <summary>The checksum of the last accepted record.</summary>
     public uint Chain { get; private set; }
 
     /// <summary>Where the records end, in the last segment.</summary>
@@ -64,23 +66,26 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
 
     public long RecordCount { get; private set; }
 
-    /// <summary>Part of the copy is damaged, and may have said that the log was durable further on: what looks torn at its end may have been a vote.</summary>
+    /// <summary>
+    /// Whether a part of the copy is corrupted, and may have recorded that the log was durable further on. What looks like a torn end of the log may then have
+    /// been a vote.
+    /// </summary>
     public bool IsReachInDoubt { get; init; }
 
-    /// <summary>Where the newest whole snapshot ends; the origin: there is none.</summary>
+    /// <summary>Where the newest intact snapshot ends, or the origin if there is none.</summary>
     public LogPosition Snapshot { get; init; }
 
-    /// <summary>False: the entries are kept without their payloads, for a reader that only judges the log.</summary>
+    /// <summary>Whether entries keep their payloads. It is false for a reader that only checks the log.</summary>
     public bool KeepsPayloads { get; init; } = true;
 
-    /// <summary>Told each record believed, before it is taken in.</summary>
+    /// <summary>Receives each accepted record before it is applied.</summary>
     public LoggedRecordReader? OnRecord { get; init; }
 
     /// <summary>Reads the segments with these numbers (ascending, at least one).</summary>
     /// <exception cref="StorageDamagedException">See <see cref="ILogStorage.Open"/>.</exception>
     public void Run(IReadOnlyList<long> sequences)
     {
-        // What lies before a gap can only be the rest of an interrupted drop, to be confirmed by the record of that drop.
+        // Segments before a gap in the numbering can only be left over from an interrupted drop, which the record of that drop must confirm.
         int first = sequences.Count - 1;
         while (first > 0 && sequences[first - 1] == sequences[first] - 1) first--;
 
@@ -108,8 +113,8 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         MarkAgain();
         DateGuesses();
 
-        // What cannot be read may have been the note that they are not needed, now or at an opening that ended before it had written that note again.
-        // Damage that the node has recovered from explains nothing: the opening that found it wrote the note first.
+        // The unreadable data may have been the record that the missing segments are not needed, either now or in an earlier opening that ended before it
+        // rewrote that record. Corruption that the node has recovered from is no explanation, because the opening that found it wrote the record first.
         bool isNoteLost = IsDamaged || Life.Recovery == RecoveryReason.Damaged;
         if (sequences[first] > FirstNeeded && !isNoteLost) throw LogDamage.Missing(SegmentName.Of(sequences[first] - 1), FirstNeeded, sequences[first]);
         if (!IsDamaged) return;
@@ -123,7 +128,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         SegmentHeader header = Join(name, sequence, found, isFirst);
         using IDiskFile file = disk.Open(name);
         var reader = new SegmentReader(file, options.ReadAheadBytes);
-        // A segment was synced before its successor could be seen, so up to the end that the successor names every record has to be there.
+        // A segment was synced before its successor became visible, so every record must be present up to the end that the successor names.
         var end = new SegmentEnd(
             next?.PreviousEnd ?? reader.Length,
             next?.PreviousChecksum ?? chainOfNext ?? 0,
@@ -148,14 +153,14 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         if (!isLast) return;
         TornBytes = IsTailLost ? 0 : Math.Max(0, _behind.TornEnd - address.Offset);
 
-        // Only the header could say that what stands behind the end is of the file's former life, and no vote.
+        // Only the lost header could show that the data after the end is from the file's previous use, and is not a vote.
         if (IsReachInDoubt && found is null && !IsTailLost && TailScan.Run(reader, address, isRecycled: false).TornEnd > address.Offset) LoseTail(address);
 
-        // A segment that is not full has room behind its last record. Without that room the file was cut, and a vote may be gone.
+        // A segment that is not full has space after its last record. Without that space, the file was truncated, and a vote may be lost.
         long nextEnd = address.Offset + RecordHeader.Bytes;
         if (IsReachInDoubt && !IsTailLost && reader.Length < nextEnd && nextEnd + OpenSegment.NoteBytes <= options.SegmentBytes) LoseTail(address);
 
-        // The header was synced before the segment could be seen, so in a segment without records there is nothing to doubt.
+        // The header was synced before the segment became visible, so everything in a segment without records is known to be synced.
         if (address.Offset == SegmentHeader.Bytes) SyncedThrough = address;
     }
 
@@ -171,7 +176,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
             case RecordKind.Entry:
                 if (!_isBehindDamage && _isStartKnown && (record.Index < 1 || record.Index > _extent.Last + 1))
                 {
-                    // A record that proves itself and cannot be: what was to come before it is missing.
+                    // The record is valid but impossible here, so the records that should precede it are missing.
                     throw LogDamage.Entry(name, address.Offset, _extent.Last + 1, record.Index);
                 }
 
@@ -183,7 +188,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
             case RecordKind.Restart:
                 _isBehindDamage = false;
 
-                // Written to an empty log; which entries it had been emptied of may be in segments that are dropped by now.
+                // This record was written to an empty log. The records that emptied the log may be in segments that have been dropped since.
                 _entries.Clear();
                 Supersede(record.Index);
                 _extent = new LogExtent(record.Index, record.Index - 1);
@@ -210,7 +215,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
             case RecordKind.Lost:
                 Chain = (uint)record.Term;
 
-                // What was said before it was marked does not stand for it.
+                // Records that were written before this region was marked do not account for its corruption.
                 _damagedAt = Math.Max(_damagedAt, record.Index);
                 _marked.Add((new LostPlace(address, (int)record.Total, record.PreviousChecksum, (uint)record.Term), LogAddress.Unpack(record.Index)));
                 ReportLost(address.Sequence, address.Offset, "this data was previously marked as lost");
@@ -228,7 +233,10 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         }
     }
 
-    /// <summary>Entries from an index on that earlier segments hold have been replaced or cut, and keep none of them in the log.</summary>
+    /// <summary>
+    /// Records that the entries from an index onward in earlier segments have been replaced or truncated, so that they no longer keep those segments in the
+    /// log.
+    /// </summary>
     private void Supersede(long from)
     {
         if (from > _highestClosed) return;
@@ -244,7 +252,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
 
     private void Fill(in Entry entry)
     {
-        // A node that had no entry before the gap fills it from its snapshot on: what can be read of earlier entries may have been replaced (Y5).
+        // A node that had no entry before the gap fills it starting from its snapshot. Any readable earlier entries may have been replaced (Y5).
         if (!_entries.ContinuesFills(entry.Index) && _entries.IsSeen && Entries.IsEmpty)
         {
             _entries.Drop(entry.Index);
@@ -273,12 +281,12 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
     }
 }
 
-/// <summary>What has to be known of a segment that is not written to any more.</summary>
-/// <param name="Header">What its first bytes say.</param>
+/// <summary>Summarizes a segment that is no longer written to.</summary>
+/// <param name="Header">The segment's header.</param>
 /// <param name="End">Where its records end, in bytes.</param>
-/// <param name="HighestIndex">Highest index of an entry in it that later segments have not replaced; 0: none.</param>
+/// <param name="HighestIndex">The highest index of an entry in it that later segments have not replaced, or 0 if there is none.</param>
 internal readonly record struct SegmentSummary(SegmentHeader Header, long End, long HighestIndex)
 {
-    /// <summary>Its number.</summary>
+    /// <summary>The segment's number.</summary>
     public long Sequence => Header.Sequence;
 }

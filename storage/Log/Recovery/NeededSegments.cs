@@ -5,17 +5,17 @@ using DEngine.Storage.Wal.Format;
 namespace DEngine.Storage.Wal.Recovery;
 
 /// <summary>
-/// Dropped segments may still be there, and are not counted on (S3). One may seem to follow a damaged place, have lost the record that cuts its entries, or
-/// fill a gap in a segment that is gone.
+/// Determines which segments a replay must read. Dropped segments may still exist, and are not relied on (S3), because such a segment may seem to follow a
+/// corrupted region, may have lost the record that truncates its entries, or may fill a gap in a segment that is gone.
 /// </summary>
 /// <param name="disk">The directory.</param>
-/// <param name="reach">Everything before this address was durable once; the default: not known.</param>
-/// <param name="options">What may be mended.</param>
+/// <param name="reach">Everything before this address was once durable. The default value means that this is unknown.</param>
+/// <param name="options">The options, which determine what may be repaired.</param>
 internal sealed class NeededSegments(IDisk disk, LogAddress reach, WriteAheadLogOptions options)
 {
-    /// <summary>Runs a replay over all segments that are there.</summary>
-    /// <returns>The segments that a new replay has to read instead; null: this one counts.</returns>
-    /// <exception cref="StorageDamagedException">The log is refused, and not for a dropped segment.</exception>
+    /// <summary>Runs a replay over all existing segments.</summary>
+    /// <returns>The segments that a new replay has to read instead, or null if this replay is valid.</returns>
+    /// <exception cref="StorageDamagedException">The log is rejected, and a dropped segment is not the cause.</exception>
     public List<long>? TryAll(LogReplay replay, List<long> sequences)
     {
         long firstNeeded = 0;
@@ -35,7 +35,8 @@ internal sealed class NeededSegments(IDisk disk, LogAddress reach, WriteAheadLog
     }
 
     /// <summary>
-    /// By the last drop in a segment that a replay would believe; 0: there is none. It may have a flipped bit or follow damage, but not an incomplete write.
+    /// Returns the first needed segment according to the last drop record in a segment that a replay would accept, or 0 if there is none. That record may have
+    /// a flipped bit or follow corruption, but may not follow an incomplete write.
     /// </summary>
     private long FindFirstNeeded(long sequence, bool isLast)
     {
@@ -74,7 +75,7 @@ internal sealed class NeededSegments(IDisk disk, LogAddress reach, WriteAheadLog
         return firstNeeded;
     }
 
-    /// <returns>Its offset; the end of the file or beyond, if there is none.</returns>
+    /// <returns>The offset of the next valid record, or an offset at or beyond the end of the file if there is none.</returns>
     private static long FindRecordBehind(SegmentReader reader, LogAddress bad)
     {
         long offset = bad.Offset + RecordHeader.Bytes;

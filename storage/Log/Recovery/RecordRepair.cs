@@ -5,37 +5,37 @@ using DEngine.Storage.Wal.Format;
 
 namespace DEngine.Storage.Wal.Recovery;
 
-/// <summary>A byte of a segment that has to be put right.</summary>
+/// <summary>A byte of a segment that has to be repaired.</summary>
 /// <param name="Sequence">The segment.</param>
-/// <param name="Offset">In bytes from its beginning.</param>
+/// <param name="Offset">The offset in bytes from the beginning of the segment.</param>
 /// <param name="Value">What the byte was when it was written.</param>
 internal readonly record struct ByteRepair(long Sequence, long Offset, byte Value);
 
-/// <summary>A place where a record should be, and what is known of it.</summary>
+/// <summary>A location where a record should be, and what is known about it.</summary>
 /// <param name="Address">Where it begins.</param>
-/// <param name="End">Records end before it.</param>
+/// <param name="End">The offset before which all records end.</param>
 /// <param name="Chain">Checksum of the record before.</param>
-/// <param name="MayBeTorn">Nothing says yet that this place was ever synced.</param>
-/// <param name="IsRecycled">What a torn write leaves in between is not zeros.</param>
-/// <param name="MendBytesMax">The longest record that may be put right.</param>
+/// <param name="MayBeTorn">Whether nothing shows yet that this location was ever synced.</param>
+/// <param name="IsRecycled">Whether the file is recycled, so that the parts that a torn write skips are not zeros.</param>
+/// <param name="MendBytesMax">The size of the longest record that may be repaired.</param>
 internal readonly record struct RecordPlace(LogAddress Address, long End, uint Chain, bool MayBeTorn, bool IsRecycled, int MendBytesMax);
 
-/// <summary>What is known of a record that cannot be read as it is.</summary>
+/// <summary>What is known about a record that cannot be read as it is.</summary>
 internal enum RecordDamage : byte
 {
-    /// <summary>More than a bit is wrong, or there is no record.</summary>
+    /// <summary>More than one bit is wrong, or there is no record.</summary>
     Unknown,
 
-    /// <summary>One bit has turned over, and is known.</summary>
+    /// <summary>One bit has flipped, and its position is known.</summary>
     Bit,
 
-    /// <summary>One bit has turned over; or the record was torn, and what its place held before differs from it as if by a bit.</summary>
+    /// <summary>Either one bit has flipped, or the record was torn and the location's previous contents make it look like a flipped bit.</summary>
     BitOrTorn,
 }
 
 /// <summary>
-/// Puts a record right in which one bit has turned over, wherever it is: its checksum says which. What has been put right must carry on the chain; and where
-/// nothing that follows says that the record was ever whole, a torn write must be out of the question.
+/// Repairs a record with one flipped bit at any position, which its checksum locates. The repaired record must continue the checksum chain. If nothing after it
+/// shows that the record was ever complete, a torn write must also be ruled out.
 /// </summary>
 internal static class RecordRepair
 {
@@ -45,7 +45,9 @@ internal static class RecordRepair
 
     /// <param name="reader">The segment.</param>
     /// <param name="place">Where a record should be.</param>
-    /// <param name="record">The record's bytes, put right; owned by the caller. Where it may be torn, what they would be.</param>
+    /// <param name="record">
+    /// The repaired bytes of the record, which the caller owns. If the record may be torn, they are what the bytes would be after a repair.
+    /// </param>
     /// <param name="repair">The byte to be written.</param>
     public static RecordDamage Examine(SegmentReader reader, in RecordPlace place, out byte[] record, out ByteRepair repair)
     {
@@ -58,7 +60,7 @@ internal static class RecordRepair
         int stated = BinaryPrimitives.ReadInt32LittleEndian(header[LengthOffset..]);
         if (TryLength(reader, place, stated, out record) && FindFlip(record, address) is { } at and >= 0) return Accept(record, place, at, out repair);
 
-        // The length itself: with the right one everything else fits.
+        // The flipped bit may be in the length field. With the correct length, everything else matches.
         for (int bit = 0; bit < 32; bit++)
         {
             if (!TryLength(reader, place, stated ^ (1 << bit), out record)) continue;
@@ -72,12 +74,13 @@ internal static class RecordRepair
         return RecordDamage.Unknown;
     }
 
-    /// <summary>Most places where there is no record are told by the mark, without a look at what follows.</summary>
+    /// <summary>Checks the mark, which rules out most locations without a record before anything more is read.</summary>
     private static bool LooksLikeRecord(ReadOnlySpan<byte> header, long sequence) =>
         BitOperations.PopCount((uint)(BinaryPrimitives.ReadUInt16LittleEndian(header[RecordHeader.MarkOffset..]) ^ RecordHeader.Mark(sequence))) <= 1;
 
     /// <summary>
-    /// The longer a record, the likelier it is that garbage looks like one flipped bit of it: of a long one nothing is believed (D5, docs/internals/repair.md).
+    /// Reads a record with the given payload length, unless it is too long to repair. The longer a record is, the likelier it is that garbage looks like one
+    /// flipped bit (D5, docs/internals/repair.md).
     /// </summary>
     private static bool TryLength(SegmentReader reader, in RecordPlace place, int payloadLength, out byte[] record)
     {
@@ -89,7 +92,7 @@ internal static class RecordRepair
         return record.Length == total;
     }
 
-    /// <summary>Which bit of the record it is; -1: none alone.</summary>
+    /// <summary>Returns the position of the flipped bit in the record, or -1 if no single bit explains the checksum.</summary>
     private static long FindFlip(byte[] record, LogAddress address)
     {
         uint difference = RecordHeader.ChecksumOf(record, address) ^ BinaryPrimitives.ReadUInt32LittleEndian(record);
@@ -114,7 +117,8 @@ internal static class RecordRepair
     }
 
     /// <summary>
-    /// A torn write leaves at least one sector of it as it was before: zeros, or in a recycled file anything. A record within one sector is there or it is not.
+    /// Returns true if the record's part of some sector is all zeros. A torn write leaves at least one sector as it was before: zeros, or anything in a
+    /// recycled file. A record within one sector cannot be torn.
     /// </summary>
     private static bool HasEmptySector(ReadOnlySpan<byte> record, LogAddress address)
     {

@@ -3,10 +3,12 @@ using DEngine.Storage.Wal.Format;
 
 namespace DEngine.Storage.Wal.Recovery;
 
-/// <summary>Reads a segment through a window that moves with what is asked for.</summary>
+/// <summary>Reads a segment through a sliding buffer.</summary>
 /// <param name="file">The segment.</param>
-/// <param name="aheadBytesMax">The window begins at 1/32 of this, and doubles up to it; 32 and up.</param>
-/// <param name="before">A reader that is not used any more, and leaves its window to this one.</param>
+/// <param name="aheadBytesMax">
+/// The largest read-ahead, which must be at least 32. The read-ahead starts at 1/32 of this, and doubles until it reaches it.
+/// </param>
+/// <param name="before">A reader that is no longer used, and whose buffer this reader takes over.</param>
 internal sealed class SegmentReader(IDiskFile file, int aheadBytesMax, SegmentReader? before = null)
 {
     private byte[] _window = before?._window is { } left && left.Length <= aheadBytesMax ? left : [];
@@ -26,7 +28,7 @@ internal sealed class SegmentReader(IDiskFile file, int aheadBytesMax, SegmentRe
     }
 
     /// <summary>
-    /// Reads the record at an address, when a whole one is there, before <paramref name="end"/>, and its checksum is right.
+    /// Reads the record at an address. Returns false unless a complete record is there, ends by <paramref name="end"/>, and has a valid checksum.
     /// </summary>
     public bool TryReadRecord(LogAddress address, long end, out RecordHeader header, out ReadOnlySpan<byte> payload)
     {
@@ -45,7 +47,7 @@ internal sealed class SegmentReader(IDiskFile file, int aheadBytesMax, SegmentRe
         int wanted = (int)Math.Min(available, Math.Max(count, _ahead));
         if (_window.Length < wanted) _window = new byte[wanted];
 
-        // What has been read so far is mostly read to its end.
+        // A segment that has been read this far is usually read to its end.
         _ahead = Math.Min(_ahead * 2, aheadBytesMax);
         _start = offset;
         _count = file.Read(offset, _window.AsSpan(0, wanted));

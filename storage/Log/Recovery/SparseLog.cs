@@ -5,9 +5,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Wal.Recovery;
 
 /// <summary>
-/// The entries that a replay has found so far, in order of index, each with what is known of the one before it. Where records could not be read, entries may be
-/// missing, or there again although others had taken their place: two entries follow each other only where that is certain. What a node is given is the part
-/// before the first gap; the pieces behind it may be of another history, but each is right in itself.
+/// Holds the entries that a replay has found so far, in index order, each with what is known about its predecessor. Where records could not be read, entries
+/// may be missing, or may be present although others had replaced them. So two entries count as consecutive only if that is certain. The node gets the part
+/// before the first gap. The pieces after it may belong to a different history of the log, but each piece is consistent in itself.
 /// </summary>
 internal sealed class SparseLog
 {
@@ -18,28 +18,28 @@ internal sealed class SparseLog
     private readonly List<Entry> _fills = [];
     private readonly List<Entry[]> _aside = [];
 
-    /// <summary>What the log had when it was emptied, until an entry follows.</summary>
+    /// <summary>The entries that the log had when it was emptied. They are kept until another entry is added.</summary>
     private List<Entry[]>? _emptiedOf;
 
-    /// <summary>From here to <see cref="_last"/> the entries are what the log had at this point of the replay.</summary>
+    /// <summary>The entries from this index to <see cref="_last"/> are what the log had at this point of the replay.</summary>
     private long _from = 1;
     private long _last;
     private bool _isFilled;
     private bool _isEndKnown = true;
 
-    /// <summary>Whatever cannot be read now could not be read either when the next record was written.</summary>
+    /// <summary>Whether everything that cannot be read now was already unreadable when the next record was written.</summary>
     public bool IsSeen
     {
         get;
         set
         {
-            // A fill follows what was certain when it was written, and not what a later start has seen (Y5).
+            // A fill follows what was certain when it was written, and not what a later startup has seen (Y5).
             if (value != field) Settle();
             field = value;
         }
     } = true;
 
-    /// <summary>An entry that takes the place of one with its index and of all that followed.</summary>
+    /// <summary>Adds an entry, which replaces any entry at its index and all later ones.</summary>
     public void Add(in Entry entry)
     {
         _emptiedOf = null;
@@ -53,19 +53,21 @@ internal sealed class SparseLog
         _isFilled = false;
     }
 
-    /// <summary>An entry that was lost is put back. Several come in order of index.</summary>
+    /// <summary>Restores an entry that was lost. Several such entries arrive in index order.</summary>
     public void Fill(in Entry entry)
     {
         if (!ContinuesFills(entry.Index)) Settle();
         _fills.Add(entry);
     }
 
-    /// <summary>Whether the last thing that was done was a fill of the index before this one.</summary>
+    /// <summary>Whether the last operation was a fill of the index before this one.</summary>
     public bool ContinuesFills(long index) => _fills.Count > 0 && _fills[^1].Index == index - 1;
 
     /// <summary>Forgets entries from an index on.</summary>
-    /// <param name="from">The first that goes.</param>
-    /// <param name="setsAside">The log is damaged: others may have lost them, and ask for what can still be read here.</param>
+    /// <param name="from">The first index to remove.</param>
+    /// <param name="setsAside">
+    /// Whether to keep the removed entries aside because the log is corrupted. Other nodes may have lost them, and may ask for what can still be read here.
+    /// </param>
     public void Truncate(long from, bool setsAside)
     {
         EndFillBefore(from);
@@ -78,7 +80,7 @@ internal sealed class SparseLog
         else DoubtAll();
     }
 
-    /// <summary>Here is something that cannot be read. It may have changed whatever came before.</summary>
+    /// <summary>Records an unreadable region, which may have changed any earlier entry.</summary>
     public void Doubt()
     {
         Settle();
@@ -86,7 +88,7 @@ internal sealed class SparseLog
         _isEndKnown = false;
     }
 
-    /// <summary>The recovery has ended: what has filled a gap, if anything has, is followed by what is behind it.</summary>
+    /// <summary>Records the end of the recovery. If a gap has been filled, the entries after the gap follow the fill.</summary>
     public void EndFill()
     {
         Settle();
@@ -100,8 +102,8 @@ internal sealed class SparseLog
         _isFilled = false;
     }
 
-    /// <summary>The node has read its log, and goes on with what precedes the first gap.</summary>
-    /// <param name="first">Index of the log's first entry, were it there.</param>
+    /// <summary>Records that the node has read its log, and continues with the entries before the first gap.</summary>
+    /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
     public void BeginLife(long first)
     {
         Settle();
@@ -109,7 +111,7 @@ internal sealed class SparseLog
         else DoubtAll();
     }
 
-    /// <summary>What comes before the index is in a snapshot.</summary>
+    /// <summary>Drops the entries before an index, because a snapshot covers them.</summary>
     public void Drop(long before)
     {
         Settle();
@@ -119,10 +121,10 @@ internal sealed class SparseLog
     }
 
     /// <summary>
-    /// Whether nothing is missed that precedes the end of a snapshot: there is a gap before it, and what is here of what follows it does not contradict it.
+    /// Whether the log can continue from a snapshot: there is a gap before the snapshot's end, and the entries from there on do not contradict the snapshot.
     /// </summary>
-    /// <param name="snapshot">Where it ends.</param>
-    /// <param name="first">Index of the log's first entry, were it there.</param>
+    /// <param name="snapshot">Where the snapshot ends.</param>
+    /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
     public bool GoesOnFrom(LogPosition snapshot, long first)
     {
         Settle();
@@ -133,8 +135,8 @@ internal sealed class SparseLog
         return next.Index > snapshot.Index + 1 || _termsBefore[at] == snapshot.Term || next.Term == snapshot.Term;
     }
 
-    /// <summary>Forgets what is behind the first gap.</summary>
-    /// <param name="first">Index of the log's first entry, were it there.</param>
+    /// <summary>Removes the entries after the first gap from the log, and sets them aside.</summary>
+    /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
     public void ForgetBehindGap(long first)
     {
         Settle();
@@ -143,14 +145,17 @@ internal sealed class SparseLog
         RemoveAt(sound);
     }
 
-    /// <summary>A recovery from damage begins. If the log has just been emptied, its snapshot was lost, and others may need what it had.</summary>
+    /// <summary>
+    /// Called when a recovery from corruption begins. If the log has just been emptied, its snapshot was lost, so its entries are set aside for other nodes
+    /// that may need them.
+    /// </summary>
     public void KeepEmptied()
     {
         _aside.AddRange(_emptiedOf ?? []);
         _emptiedOf = null;
     }
 
-    /// <summary>The log is as good as any again.</summary>
+    /// <summary>Forgets the entries that were set aside, because the log is complete again.</summary>
     public void ForgetPieces() => _aside.Clear();
 
     public void Clear()
@@ -161,31 +166,35 @@ internal sealed class SparseLog
     }
 
     /// <summary>Entries up to the first gap.</summary>
-    /// <param name="first">Index of the log's first entry, were it there.</param>
+    /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
     public ReadOnlySpan<Entry> Sound(long first)
     {
         Settle();
         return CollectionsMarshal.AsSpan(_entries)[..CountSound(first)];
     }
 
-    /// <summary>Entries behind the last gap, in order, without gaps; empty when there is no gap, or when the log's end may be among what is missing.</summary>
-    /// <param name="first">Index of the log's first entry, were it there.</param>
+    /// <summary>
+    /// Returns the contiguous entries after the last gap, in order. The result is empty if there is no gap, or if the log's end may be among the missing data.
+    /// </summary>
+    /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
     public ReadOnlySpan<Entry> BehindGaps(long first)
     {
         Settle();
         return !_isEndKnown || CountSound(first) == _entries.Count ? [] : CollectionsMarshal.AsSpan(_entries)[StartOfPiece(_entries.Count - 1)..];
     }
 
-    /// <summary>There is no gap, and nothing that cannot be read came behind the last entry.</summary>
-    /// <param name="first">Index of the log's first entry, were it there.</param>
+    /// <summary>Returns true if there is no gap, and no unreadable data followed the last entry.</summary>
+    /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
     public bool IsWhole(long first)
     {
         Settle();
         return _isEndKnown && CountSound(first) == _entries.Count;
     }
 
-    /// <summary>What else can be read, in pieces without gaps: what had been set aside, and then what is behind the first gap, in order of index.</summary>
-    /// <param name="first">Index of the log's first entry, were it there.</param>
+    /// <summary>
+    /// Returns the other readable entries in contiguous pieces: first those that were set aside, and then those after the first gap, in index order.
+    /// </summary>
+    /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
     public List<Entry[]> PiecesBehind(long first)
     {
         Settle();
@@ -208,14 +217,14 @@ internal sealed class SparseLog
         return pieces;
     }
 
-    /// <summary>What is written behind the gap shows that the gap has been filled.</summary>
+    /// <summary>Ends a fill if a record is written after the gap, which shows that the gap has been filled.</summary>
     private void EndFillBefore(long index)
     {
         Settle();
         if (_isFilled && index > _last + 1) EndFill();
     }
 
-    /// <summary>Puts all fills in their places at once: behind them there may be a long log.</summary>
+    /// <summary>Inserts all pending fills in one step, because a long log may follow them.</summary>
     private void Settle()
     {
         if (_fills.Count == 0) return;
@@ -236,8 +245,8 @@ internal sealed class SparseLog
     }
 
     /// <summary>
-    /// An entry follows the one that it was written behind. Of one term there is but one log, its leader's, so its entries follow each other wherever they are
-    /// found.
+    /// Whether an entry follows the previous one in the list. An entry follows the entry after which it was written. A term has only one log, its leader's, so
+    /// entries of the same term follow each other wherever they are found.
     /// </summary>
     private bool Follows(int at)
     {
@@ -259,14 +268,14 @@ internal sealed class SparseLog
         return count;
     }
 
-    /// <summary>The entry here is the one that the log had, when the next record was written.</summary>
+    /// <summary>Whether the entry at this index is the one that the log had when the next record was written.</summary>
     private bool IsCertain(long index) => IsSeen || IsInLog(index);
 
     private bool IsInLog(long index) => index >= _from && index <= _last;
 
     private void DoubtAll() => (_from, _last) = (long.MaxValue, 0);
 
-    /// <summary>Where the first entry is that has this index or a higher one.</summary>
+    /// <summary>Returns the position of the first entry with this index or a higher one.</summary>
     private int Find(long index)
     {
         int low = 0;

@@ -3,8 +3,8 @@ using DEngine.Storage.Wal.Format;
 namespace DEngine.Storage.Wal.Recovery;
 
 /// <summary>
-/// Looks at everything behind the first record of the last segment that is not believed, to tell a torn tail from damage: a record
-/// anywhere behind it that proves itself and was written when the bad place was known to be durable is a witness of damage (D5).
+/// Scans everything after the first invalid record of the last segment, to distinguish a torn tail from corruption. Any later valid record that was written
+/// when the invalid location was known to be durable proves corruption (D5).
 /// </summary>
 internal readonly record struct TailScan(bool IsDamage, long WitnessOffset, long HighestIndex, long TornEnd, bool HasRecords)
 {
@@ -13,7 +13,9 @@ internal readonly record struct TailScan(bool IsDamage, long WitnessOffset, long
 
     /// <param name="reader">The last segment.</param>
     /// <param name="bad">Where reading stopped.</param>
-    /// <param name="isRecycled">What is behind may be of the file's former life, and then is neither torn nor a witness.</param>
+    /// <param name="isRecycled">
+    /// Whether the file is recycled, so that later data may be from its previous use, and then is neither torn nor a proof of corruption.
+    /// </param>
     public static TailScan Run(SegmentReader reader, LogAddress bad, bool isRecycled)
     {
         long witness = 0, highest = 0, tornEnd = bad.Offset;
