@@ -13,16 +13,16 @@ using DEngine.Storage.Wal.Format;
 namespace DEngine.Storage.Migration;
 
 /// <summary>
-/// Rewrites a data directory of release 0.1.0-preview in today's formats (docs/internals/wal-format.md): its newest snapshot, the entries behind that, term, vote and identity.
-/// The old files stay untouched until the new ones are durable, and a crash at any step leaves a directory on which the next run succeeds.
+/// Rewrites a data directory of release 0.1.0-preview in the current formats (docs/internals/wal-format.md): its newest snapshot, the entries after it, the
+/// term, the vote and the identity. The old files stay untouched until the new ones are durable, and after a crash at any step the next run succeeds.
 /// </summary>
 internal static class DirectoryMigration
 {
     private const int BatchBytes = 1 << 20;
 
-    /// <summary>Whether the directory is of that release, or its migration is half done. Changes nothing.</summary>
+    /// <summary>Whether the directory is from release 0.1.0-preview, or its migration is unfinished. It changes nothing.</summary>
     /// <param name="disk">The directory.</param>
-    /// <param name="hasLog">False for a directory that was restored from a backup and never started: it has a snapshot and nothing else.</param>
+    /// <param name="hasLog">False for a directory that was restored from a backup and never started, which has only a snapshot.</param>
     public static bool IsDue(IDisk disk, bool hasLog)
     {
         if (new StagedFiles(disk).ReadCommitted() is not null) return true;
@@ -33,13 +33,13 @@ internal static class DirectoryMigration
         return OldSnapshot.TryReadHeader(header[..file.Read(0, header)], out _, out _);
     }
 
-    /// <summary>Migrates a directory for which that <see cref="IsDue"/>. Blocks.</summary>
+    /// <summary>Migrates a directory for which <see cref="IsDue"/> is true. This method blocks.</summary>
     /// <param name="disk">The directory, locked.</param>
-    /// <param name="owner">The node that it belongs to from now on, which that release did not store.</param>
-    /// <param name="log">The directory's log; null: it has none.</param>
-    /// <exception cref="StorageDamagedException">The old files cannot be read whole. They are unchanged.</exception>
-    /// <exception cref="DiskFullException">There is no room for the new files beside the old ones, which are unchanged.</exception>
-    /// <exception cref="WrongDirectoryException">The members know the directory as another node's. It is unchanged.</exception>
+    /// <param name="owner">The node that the directory belongs to from now on, which the old release did not store.</param>
+    /// <param name="log">The directory's log, or null if it has none.</param>
+    /// <exception cref="StorageDamagedException">The old files cannot be read completely. They are unchanged.</exception>
+    /// <exception cref="DiskFullException">There is no space for the new files next to the old ones, which are unchanged.</exception>
+    /// <exception cref="WrongDirectoryException">The membership lists the directory as another node's. It is unchanged.</exception>
     /// <exception cref="IOException">The device failed.</exception>
     public static void Run(IDisk disk, DirectoryOwner owner, IOldLog? log)
     {
@@ -92,7 +92,7 @@ internal static class DirectoryMigration
             snapshot = OldSnapshot.Translate(name, file.Read, content, snapshots).Last;
         }
 
-        // A backup names no members. A node's own snapshot does, and the log that belongs to it may still be put back.
+        // A backup names no members. A node's own snapshot does, and the log that belongs to it may still be restored.
         if (log is null && content.Members is not null) throw new InvalidDataException("it contains a node's snapshot, but the log files are missing");
         if (log is not null)
         {
@@ -132,7 +132,10 @@ internal static class DirectoryMigration
         }
     }
 
-    /// <summary>The owner is stored for good, so a directory that was put in another node's place must not get that node as its owner.</summary>
+    /// <summary>
+    /// Throws if the membership lists the directory as another node's. The owner is stored permanently, so a directory that was put in another node's place
+    /// must not get that node as its owner.
+    /// </summary>
     private static void ThrowIfOfOtherNode(Membership? members, NodeIdentity identity, DirectoryOwner owner)
     {
         if (members is null || identity.IsNone || owner.Node.IsNone) return;
@@ -144,7 +147,10 @@ internal static class DirectoryMigration
         }
     }
 
-    /// <summary>Two copies, 512 bytes apart: magic, u64 identity, CRC-32C. None: neither is there in that format.</summary>
+    /// <summary>
+    /// Reads the old identity file, which has two copies, 512 bytes apart, of a magic number, a u64 identity and a CRC-32C. Returns none if neither copy has
+    /// that format.
+    /// </summary>
     private static NodeIdentity ReadOldIdentity(IDisk disk)
     {
         if (!disk.Exists(DirectoryIdentity.FileName)) return NodeIdentity.None;
@@ -159,7 +165,7 @@ internal static class DirectoryMigration
         return NodeIdentity.None;
     }
 
-    /// <summary>Names sort by index.</summary>
+    /// <summary>Returns the name of the newest snapshot, or null if there is none. The names sort by index.</summary>
     private static string? FindNewestSnapshot(IDisk disk) => disk.List().LastOrDefault(IsWholeSnapshot);
 
     private static bool IsWholeSnapshot(string name) => SnapshotName.TryParse(name, out _) || SnapshotName.TryParseAgain(name, out _);

@@ -11,20 +11,22 @@ namespace DEngine.Storage.Migration;
 internal interface IOldLog
 {
     /// <summary>Reads the records in the order in which they were written. Changes nothing, keeps no entry, and may be called again.</summary>
-    /// <exception cref="InvalidDataException">The log is damaged; the message is a clause for <see cref="DirectoryMigration"/>.</exception>
+    /// <exception cref="InvalidDataException">
+    /// The log is corrupted. The message is a clause that <see cref="DirectoryMigration"/> inserts into its own message.
+    /// </exception>
     OldLogEnd Read(Action<OldChange> onChange);
 
-    /// <summary>Makes a log of the same kind in today's format, not opened yet.</summary>
+    /// <summary>Creates a log of the same kind in the current format, without opening it.</summary>
     ILogStorage CreateSuccessor(IDisk target, NodeIdentity owner);
 }
 
 /// <summary>What one record does to the entries of a log.</summary>
 /// <param name="CutFrom">Entries from this index on are removed.</param>
-/// <param name="Entry">Appended after the cut; null: none.</param>
-/// <param name="IsBehindGap">Lost records precede the entry, and may have replaced the entries before it.</param>
+/// <param name="Entry">The entry that is appended after the truncation, or null if there is none.</param>
+/// <param name="IsBehindGap">Whether lost records precede the entry, and may have replaced the entries before it.</param>
 internal readonly record struct OldChange(long CutFrom, Entry? Entry = null, bool IsBehindGap = false);
 
-/// <summary>What a log holds beside its entries.</summary>
+/// <summary>What a log holds in addition to its entries.</summary>
 /// <param name="HardState">Term and vote.</param>
 /// <param name="Recovery">Why the log may lack entries that the node has acknowledged.</param>
 /// <param name="DroppedBefore">A snapshot has taken the place of the entries before this index.</param>

@@ -11,12 +11,12 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Migration;
 
-/// <summary>Takes a piece of a snapshot in today's format, valid during the call.</summary>
+/// <summary>Receives a piece of a snapshot in the current format. The piece is valid only during the call.</summary>
 internal delegate void PieceWriter(SnapshotSection section, ReadOnlySpan<byte> piece);
 
 /// <summary>
-/// Translates the pieces of a snapshot of release 0.1.0-preview, and then the entries behind it. The result depends on replicated data alone, so nodes that migrate
-/// apart, from snapshots at different indexes, have the same entry at every position.
+/// Converts the pieces of a snapshot of release 0.1.0-preview, and then the entries after it. The result depends only on replicated data, so nodes that migrate
+/// independently, from snapshots at different indexes, have the same entry at every position.
 /// </summary>
 /// <remarks>
 /// The sessions end, because no client of that release can connect to this one. A command that its session admitted becomes a command without a session, and
@@ -27,20 +27,22 @@ internal sealed class OldContent
     private const int MembersHeaderBytes = 3;
     private const int MemberBytes = 13;
 
-    /// <summary>That release named no history, and the nodes cannot agree on a random one before they talk.</summary>
+    /// <summary>
+    /// The lineage of every migrated cluster. The old release had no lineage, and the nodes cannot agree on a random one before they communicate.
+    /// </summary>
     private static readonly HistoryId History = new(0, Applier.MigratedBranch, Applier.MigratedBranch);
 
     private readonly OldSessions _sessions = new();
     private ulong _stateDigest;
     private ulong? _sessionsDigest;
 
-    /// <summary>The newest members so far; null: none were named.</summary>
+    /// <summary>The newest membership so far, or null if there has been none.</summary>
     public Membership? Members { get; private set; }
 
-    /// <summary>The snapshot's last piece has been translated.</summary>
+    /// <summary>Whether the snapshot's last piece has been converted.</summary>
     public bool HasDigest { get; private set; }
 
-    /// <exception cref="InvalidDataException">That release cannot have written the piece.</exception>
+    /// <exception cref="InvalidDataException">The old release cannot have written the piece.</exception>
     public void Translate(SnapshotSection section, ReadOnlySpan<byte> piece, PieceWriter write)
     {
         switch (section)
@@ -71,8 +73,8 @@ internal sealed class OldContent
         }
     }
 
-    /// <param name="entry">The one after the entry before, or after the snapshot.</param>
-    /// <exception cref="InvalidDataException">That release cannot have written the entry.</exception>
+    /// <param name="entry">The next entry, which follows the previous entry or the snapshot.</param>
+    /// <exception cref="InvalidDataException">The old release cannot have written the entry.</exception>
     public Entry Translate(in Entry entry)
     {
         switch (entry.Kind)

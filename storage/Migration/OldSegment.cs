@@ -10,10 +10,10 @@ using DEngine.Storage.Wal.Recovery;
 
 namespace DEngine.Storage.Migration;
 
-/// <summary>A record of log format 1. Index and term mean what they mean today (docs/internals/wal-format.md).</summary>
+/// <summary>A record of log format 1. The index and term have the same meaning as in the current format (docs/internals/wal-format.md).</summary>
 internal readonly record struct OldRecord(long Address, RecordKind Kind, EntryKind EntryKind, long Index, long Term, byte[] Payload);
 
-/// <summary>Reads a segment of log format 1: today's header without owner, and today's records without stamp.</summary>
+/// <summary>Reads a segment of log format 1, which has the current header without an owner, and the current records without a stamp.</summary>
 internal sealed class OldSegment : IDisposable
 {
     private const ulong Magic = 0x314C_4157_474E_4544; // "DENGWAL1"
@@ -75,8 +75,10 @@ internal sealed class OldSegment : IDisposable
         return true;
     }
 
-    /// <summary>What follows the last record of the last segment may be dropped only if it was never acknowledged.</summary>
-    /// <exception cref="InvalidDataException">A later record says that the place had been synced, or the record there is whole but for one bit.</exception>
+    /// <summary>Checks that the data after the last record of the last segment is a torn tail. It may be dropped only if it was never acknowledged.</summary>
+    /// <exception cref="InvalidDataException">
+    /// A later record shows that the location had been synced, or the record there is intact except for one bit.
+    /// </exception>
     public void ThrowUnlessTailIsTorn()
     {
         int length = RecordAt(Offset, out uint difference).Length;
@@ -92,8 +94,8 @@ internal sealed class OldSegment : IDisposable
 
     public void Dispose() => _file.Dispose();
 
-    /// <summary>The bytes of a record with its padding, valid until the next call; empty: none begins there.</summary>
-    /// <param name="offset">In the file.</param>
+    /// <summary>Returns the bytes of a record with its padding, which are valid until the next call, or an empty span if no record begins there.</summary>
+    /// <param name="offset">The offset in the file.</param>
     /// <param name="difference">The stored checksum xor the computed one.</param>
     private ReadOnlySpan<byte> RecordAt(long offset, out uint difference)
     {

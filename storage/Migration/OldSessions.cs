@@ -3,7 +3,10 @@ using DEngine.Protocol.Client;
 
 namespace DEngine.Storage.Migration;
 
-/// <summary>Decides, as release 0.1.0-preview did, which commands of its log are applied and which are repetitions. A session's id was the index that opened it.</summary>
+/// <summary>
+/// Decides, as release 0.1.0-preview did, which commands of its log are applied and which are duplicates. A session's ID was the index of the entry that opened
+/// it.
+/// </summary>
 internal sealed class OldSessions
 {
     private const int SessionsMax = 10_000;
@@ -14,7 +17,7 @@ internal sealed class OldSessions
     private readonly Dictionary<ulong, LinkedListNode<Session>> _byId = [];
     private readonly LinkedList<Session> _leastRecentFirst = new();
 
-    /// <summary>Takes in the sessions of a snapshot's piece, whose layout is today's without the branch.</summary>
+    /// <summary>Reads the sessions in a piece of a snapshot, which has the current layout without the branch.</summary>
     public void Read(ReadOnlySpan<byte> piece)
     {
         while (!piece.IsEmpty)
@@ -33,7 +36,9 @@ internal sealed class OldSessions
 
     public void Register(long index) => Open((ulong)index);
 
-    /// <summary>Whether the next command of the log is applied. Every command of a session counts as its use, and hands in its acknowledgement.</summary>
+    /// <summary>
+    /// Returns true if the next command of the log is applied. Every command counts as a use of its session, and updates the session's acknowledgment.
+    /// </summary>
     public bool Admit(in SessionEnvelope envelope)
     {
         if (envelope.SessionId == 0) return true;

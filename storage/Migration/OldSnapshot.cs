@@ -7,13 +7,15 @@ using DEngine.Storage.Snapshots;
 
 namespace DEngine.Storage.Migration;
 
-/// <summary>Reads a snapshot or backup of format 1. Header and chunks are framed as today; <see cref="OldContent"/> translates what is in them.</summary>
+/// <summary>
+/// Reads a snapshot or backup of format 1. The header and chunks have the current framing, and <see cref="OldContent"/> converts their contents.
+/// </summary>
 internal static class OldSnapshot
 {
     /// <summary>Fills a buffer from an offset, and returns the number of bytes; 0 at the end.</summary>
     public delegate int Source(long offset, Span<byte> buffer);
 
-    /// <summary>Reads a header; false when it is not a sound one of format 1.</summary>
+    /// <summary>Reads a header. Returns false if it is not a valid header of format 1.</summary>
     public static bool TryReadHeader(ReadOnlySpan<byte> bytes, out LogPosition last, out uint checksum)
     {
         (last, checksum) = (default, 0);
@@ -23,8 +25,10 @@ internal static class OldSnapshot
         return checksum == Crc32C.Compute(bytes[..32]) && last is { Term: > 0, Index: > 0 };
     }
 
-    /// <summary>Writes the snapshot in today's format, durably. The same snapshot always gives the same bytes.</summary>
-    /// <exception cref="InvalidDataException">The snapshot is damaged; the message is a clause for <see cref="DirectoryMigration"/>.</exception>
+    /// <summary>Durably writes the snapshot in the current format. The same snapshot always produces the same bytes.</summary>
+    /// <exception cref="InvalidDataException">
+    /// The snapshot is corrupted. The message is a clause that <see cref="DirectoryMigration"/> inserts into its own message.
+    /// </exception>
     public static SnapshotId Translate(string name, Source source, OldContent content, SnapshotFiles target)
     {
         byte[] buffer = new byte[64 << 10];

@@ -13,12 +13,12 @@ namespace DEngine.Storage.Migration;
 
 /// <summary>Reads a write-ahead log of format 1. Drops a torn tail, and repairs nothing.</summary>
 /// <param name="disk">The directory.</param>
-/// <param name="options">Of the new log, with the machine's boot id.</param>
+/// <param name="options">The options of the new log, including the machine's boot ID.</param>
 internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options) : IOldLog
 {
     private const ulong HardStateMagic = 0x5453_4844_474E_4544; // "DENGDHST"
 
-    /// <summary>The migration acknowledges nothing, so the new log does not depend on the machine's run.</summary>
+    /// <summary>Creates the new log in disk-first mode. The migration acknowledges nothing, so the new log does not depend on the machine's boot.</summary>
     public ILogStorage CreateSuccessor(IDisk target, NodeIdentity owner) => new WriteAheadLog(target, options with { Owner = owner, AcknowledgesUnsynced = false });
 
     public OldLogEnd Read(Action<OldChange> onChange)
@@ -43,7 +43,7 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
         return new OldLogEnd(replay.HardState.IsOlderThan(copy) ? copy : replay.HardState, recovery, replay.DroppedBefore);
     }
 
-    /// <summary>The unbroken run that ends with the highest number. Segments before a gap are the rest of an interrupted drop.</summary>
+    /// <summary>Returns the consecutive segments that end with the highest number. Segments before a gap are left over from an interrupted drop.</summary>
     private List<long> ListSegments()
     {
         var found = new SortedSet<long>();
@@ -55,7 +55,10 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
         return [.. found.Reverse().TakeWhile((sequence, i) => sequence == found.Max - i).Reverse()];
     }
 
-    /// <summary>The newer of two copies: magic, i64 version, i64 term, u32 vote, 4 bytes, CRC-32C. Default: neither can be read.</summary>
+    /// <summary>
+    /// Reads the newer of two copies, each of which has a magic number, an i64 version, an i64 term, a u32 vote, 4 more bytes and a CRC-32C. Returns the
+    /// default if neither can be read.
+    /// </summary>
     private HardState ReadHardStateCopy()
     {
         if (!disk.Exists(HardStateFile.Name)) return default;
@@ -127,7 +130,7 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
                     (_isBehindGap, HasLostRecords, _gapMarkedAt) = (true, true, Math.Max(_gapMarkedAt, record.Index));
                     break;
                 case RecordKind.Fill:
-                    // The gap stays, and the migration refuses the log unless a snapshot covers it.
+                    // The gap stays, and the migration rejects the log unless a snapshot covers it.
                     break;
                 default:
                     throw new InvalidDataException($"the log has a record of unknown type {record.Kind}");

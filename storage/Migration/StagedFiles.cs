@@ -7,12 +7,14 @@ using DEngine.Storage.Identity;
 namespace DEngine.Storage.Migration;
 
 /// <summary>
-/// The files that a migration writes beside the old ones, as a disk of their own: their names have a prefix that no release reads. <see cref="Commit"/> puts a
-/// list of them in the place of the file <c>identity</c>, by one rename. Before that the old release works on the directory; after it, every release but this
-/// one refuses it, and <see cref="Install"/> can be repeated until it is complete.
+/// Presents the files that a migration writes next to the old ones as a separate disk. Their names have a prefix that no release reads. <see cref="Commit"/>
+/// replaces the file <c>identity</c> with a list of them in a single rename. Before that, the old release can still use the directory. After it, every release
+/// but this one rejects the directory, and <see cref="Install"/> can be retried until it is complete.
 /// </summary>
-/// <param name="disk">Stays the caller's.</param>
-/// <param name="prefix">Another one gives only the disk, for a caller that commits in its own way.</param>
+/// <param name="disk">The underlying disk, which the caller still owns.</param>
+/// <param name="prefix">
+/// The prefix of the file names. With a different prefix, only the disk operations may be used, by a caller that commits in its own way.
+/// </param>
 internal sealed class StagedFiles(IDisk disk, string prefix = StagedFiles.Prefix) : IDisk
 {
     public const string Prefix = "migrated-";
@@ -23,7 +25,7 @@ internal sealed class StagedFiles(IDisk disk, string prefix = StagedFiles.Prefix
 
     public long FreeBytes => disk.FreeBytes;
 
-    /// <summary>Names of the committed files, without the prefix; null: nothing is committed.</summary>
+    /// <summary>Returns the names of the committed files without the prefix, or null if nothing is committed.</summary>
     public string[]? ReadCommitted()
     {
         if (!disk.Exists(DirectoryIdentity.FileName)) return null;
@@ -35,7 +37,7 @@ internal sealed class StagedFiles(IDisk disk, string prefix = StagedFiles.Prefix
         return text == Describe(names) ? names : null;
     }
 
-    /// <summary>The contents are durable already, and <c>identity</c> is among the files.</summary>
+    /// <summary>Commits the staged files. Their contents must already be durable, and <c>identity</c> must be among them.</summary>
     public void Commit()
     {
         byte[] list = Encoding.UTF8.GetBytes(Describe(List()));
@@ -49,7 +51,9 @@ internal sealed class StagedFiles(IDisk disk, string prefix = StagedFiles.Prefix
         disk.Rename(ListName, DirectoryIdentity.FileName);
     }
 
-    /// <summary>Gives the committed files their names, and deletes the old files that are left. The identity comes last, and ends the migration.</summary>
+    /// <summary>
+    /// Gives the committed files their final names, and deletes the remaining old files. The identity file is renamed last, which ends the migration.
+    /// </summary>
     public void Install(string[] names, Func<string, bool> isOld)
     {
         if (names.FirstOrDefault(name => !Exists(name) && (name == DirectoryIdentity.FileName || !disk.Exists(name))) is { } missing)
@@ -88,7 +92,7 @@ internal sealed class StagedFiles(IDisk disk, string prefix = StagedFiles.Prefix
 
     public void Dispose()
     {
-        // The disk stays the caller's.
+        // The caller owns the disk.
     }
 
     private static string Describe(IEnumerable<string> names)

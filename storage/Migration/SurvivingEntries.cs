@@ -4,8 +4,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Migration;
 
 /// <summary>
-/// The entries of an old log that follow its snapshot. A later record can replace an entry, so the log is read twice: the first reading notes which runs of
-/// records survive, and the second hands them out. Memory grows with the number of conflicts, not of entries.
+/// Finds the entries of an old log that follow its snapshot. A later record can replace an entry, so the log is read twice: the first pass determines which
+/// runs of records survive, and the second returns them. Memory use grows with the number of conflicts, not of entries.
 /// </summary>
 internal sealed class SurvivingEntries
 {
@@ -13,7 +13,7 @@ internal sealed class SurvivingEntries
     private readonly List<Run> _runs = [];
     private long _count;
 
-    /// <exception cref="InvalidDataException">The log is damaged.</exception>
+    /// <exception cref="InvalidDataException">The log is corrupted.</exception>
     public SurvivingEntries(IOldLog log)
     {
         _log = log;
@@ -25,13 +25,16 @@ internal sealed class SurvivingEntries
 
     public OldLogEnd End { get; }
 
-    /// <summary>Hands out the entries in order of index. A log that contradicts the snapshot has none: a crash fell between the snapshot and the cut.</summary>
+    /// <summary>
+    /// Passes the entries after the snapshot to a callback, in index order. A log that contradicts the snapshot yields none, because a crash occurred between
+    /// the snapshot and the truncation.
+    /// </summary>
     /// <exception cref="InvalidDataException">Entries between the snapshot and the log are missing.</exception>
     public void ReadBehind(LogPosition snapshot, Action<Entry> onEntry)
     {
         long first = Math.Max(End.DroppedBefore, _runs.Count == 0 ? 0 : _runs[0].First);
 
-        // Only an entry that the snapshot has too proves that the run behind a gap continues the snapshot.
+        // Only an entry that the snapshot also has proves that the run after a gap continues the snapshot.
         bool isUnproven = _runs is [{ IsBehindGap: true } run, ..] && run.First > Math.Max(snapshot.Index, End.DroppedBefore);
         if (isUnproven) throw new InvalidDataException($"the log has lost records before entry {first}, and no snapshot covers them yet");
         if (first > snapshot.Index + 1) throw new InvalidDataException($"entries {snapshot.Index + 1} to {first - 1} are in neither the log nor a snapshot");
