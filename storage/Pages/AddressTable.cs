@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>Notes by address. It has a count of its own, so that an empty table costs one load, however large it has been. Any thread.</summary>
+/// <summary>
+/// A thread-safe table of items keyed by address. It keeps its own count, so that a lookup in an empty table costs one load, however large the table has been.
+/// </summary>
 internal sealed class AddressTable<TNote>
     where TNote : class
 {
@@ -16,10 +18,10 @@ internal sealed class AddressTable<TNote>
     public TNote? Find(long address) => Count == 0 ? null : _notes.GetValueOrDefault(address);
 
 #pragma warning disable RS0030 // Readers find damage too.
-    /// <returns>False: the address has a note already, which stays.</returns>
+    /// <returns>False if the address already has an item, which is kept.</returns>
     public bool TryAdd(long address, TNote note)
     {
-        // Counted first, so that the count is never below the entries.
+        // Increment first, so that the count is never less than the number of items.
         Interlocked.Increment(ref _count);
         if (_notes.TryAdd(address, note)) return true;
         Interlocked.Decrement(ref _count);

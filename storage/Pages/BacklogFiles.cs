@@ -9,7 +9,10 @@ using DEngine.Storage.Snapshots;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>A scratch file for each block of a leader's backlog. They are apart from the log, so every kind of log has them, and no start pays for them.</summary>
+/// <summary>
+/// Stores each block of a leader's backlog in a scratch file. These files are separate from the log, so they work with every kind of log, and do not slow down
+/// startup.
+/// </summary>
 internal sealed class BacklogFiles(IDisk disk, PageOptions options) : IBacklogFiles
 {
     private readonly SortedDictionary<long, (int Length, uint Checksum)> _blocks = [];
@@ -29,7 +32,7 @@ internal sealed class BacklogFiles(IDisk disk, PageOptions options) : IBacklogFi
             using IDiskFile file = disk.Create(NameOf(block));
             file.Write(0, _bytes.WrittenSpan);
 
-            // Not for durability: the log's next sync would wait for all that had gathered.
+            // This sync is not for durability. Without it, the log's next sync would wait for all the data that had accumulated.
             SnapshotFiles.Sync(file);
             _blocks[block] = (_bytes.WrittenCount, Crc32C.Compute(_bytes.WrittenSpan));
         }

@@ -2,7 +2,7 @@ using System.Numerics;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>The newest bytes of a stream, from <see cref="Start"/> to <see cref="End"/>, in one array that is used again and again.</summary>
+/// <summary>Holds the newest bytes of a stream, from <see cref="Start"/> to <see cref="End"/>, in a ring buffer.</summary>
 internal sealed class ByteRing
 {
     private byte[] _bytes = [];
@@ -11,8 +11,8 @@ internal sealed class ByteRing
 
     public long End { get; private set; }
 
-    /// <param name="bytes">The next ones of the stream.</param>
-    /// <param name="keptBytes">At least so many before them stay.</param>
+    /// <param name="bytes">The next bytes of the stream.</param>
+    /// <param name="keptBytes">The minimum number of earlier bytes to keep.</param>
     public void Append(ReadOnlySpan<byte> bytes, long keptBytes)
     {
         long needed = Math.Min(keptBytes, End - Start) + bytes.Length;

@@ -5,9 +5,11 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>Gives the versions of a checkpoint to a state. A paged store takes the pages over. Any other store gets them as the pieces of a whole snapshot.</summary>
-/// <param name="files">Of the directory.</param>
-/// <param name="store">Null: the state's store has no pages.</param>
+/// <summary>
+/// Loads the versions of a checkpoint into a state. A paged store adopts the pages. Any other store receives the versions as the pieces of a full snapshot.
+/// </summary>
+/// <param name="files">The directory's page files.</param>
+/// <param name="store">The paged store, or null if the state's store has no pages.</param>
 internal sealed class CheckpointLoad(PageFiles files, PagedStore? store) : IPageReading
 {
     public Manifest Manifest { get; } = new();

@@ -2,7 +2,10 @@ using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>The places in the pages of one state whose last read the system has refused. <see cref="PageRecheck"/> finds out whether that stays. Any thread.</summary>
+/// <summary>
+/// Tracks the locations in one state's pages whose last read failed with an I/O error. <see cref="PageRecheck"/> determines whether the error persists.
+/// Thread-safe.
+/// </summary>
 internal sealed class FailedReads
 {
     private readonly AddressTable<FailedRead> _places = new();
@@ -10,12 +13,12 @@ internal sealed class FailedReads
 
     public int Count => _places.Count;
 
-    /// <summary>Further failures are not noted.</summary>
+    /// <summary>Whether the table is full, so that further failures are not recorded.</summary>
     public bool IsFull => Count >= LostValues.ListedMax;
 
     public IEnumerable<FailedRead> All => _places.All;
 
-    /// <summary>Of some of them it is not known yet whether the error passes.</summary>
+    /// <summary>Whether it is still unknown for some of the reads whether the error is transient.</summary>
     public bool HasUndecided
     {
         get => _hasUndecided;
@@ -29,21 +32,21 @@ internal sealed class FailedReads
         if (!IsFull && _places.TryAdd(failed.Key, failed)) HasUndecided = true;
     }
 
-    /// <summary>The value has been read, or its version has died.</summary>
+    /// <summary>Forgets a failed read, because the value has been read or its version is dead.</summary>
     public void Remove(in Row record) => _places.Remove(record.Address);
 
     public void Remove(FailedRead failed) => _places.Remove(failed.Key);
 }
 
-/// <summary>A value or a summary that the system has refused to read.</summary>
-/// <param name="Page">Has it.</param>
-/// <param name="Record">The value's version; null: it is the page's summary.</param>
-/// <param name="Error">Names the file and what the system has said.</param>
+/// <summary>A value or a page summary that the operating system has failed to read.</summary>
+/// <param name="Page">The page that contains it.</param>
+/// <param name="Record">The value's version, or null for the page's summary.</param>
+/// <param name="Error">A message that names the file and the operating system's error.</param>
 internal sealed record FailedRead(Page Page, Row? Record, string Error)
 {
-    /// <summary>Addresses are above 0, so summaries have the numbers below.</summary>
+    /// <summary>The key in the table. Addresses are positive, so summaries use negative numbers.</summary>
     public long Key => Record?.Address ?? -Page.Number;
 
-    /// <summary>How often it has failed since. The snapshots' thread.</summary>
+    /// <summary>How many rechecks have failed since the first failure. Use it only on the snapshot thread.</summary>
     public int FailedRechecks { get; set; }
 }

@@ -2,19 +2,22 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>Reads the files of pages for every thread that reads the store, which <see cref="IDisk"/> does not promise to allow.</summary>
+/// <summary>Reads page files for every thread that reads the store. <see cref="IDisk"/> does not guarantee that it supports such concurrent reads.</summary>
 internal interface IPageReads
 {
     /// <inheritdoc cref="IDiskFile.Read"/>
     int Read(long page, long offset, Span<byte> bytes);
 
-    /// <summary>The file is not kept open: it is to be deleted, which frees no room while it is open (D7), or is to be opened anew.</summary>
+    /// <summary>
+    /// Closes a page's file if it is being kept open. Call it before the file is deleted, because deleting an open file frees no space (D7), or to have the
+    /// file reopened.
+    /// </summary>
     void Close(long page)
     {
     }
 }
 
-/// <summary>For one thread, on any disk. It keeps no file open.</summary>
+/// <summary>Reads pages from any disk on a single thread. It keeps no file open.</summary>
 internal sealed class DiskPageReads(IDisk disk) : IPageReads
 {
     public int Read(long page, long offset, Span<byte> bytes)
@@ -24,12 +27,15 @@ internal sealed class DiskPageReads(IDisk disk) : IPageReads
     }
 }
 
-/// <summary>For any thread, on the real disk, whose files can be opened and read side by side. It keeps them open, each in the place that its number gives.</summary>
-/// <param name="disk">Stays the caller's.</param>
-/// <param name="openFilesMax">So many descriptors it may keep.</param>
+/// <summary>
+/// Reads pages from a real disk, whose files can be opened and read concurrently. It keeps the files open, each in the slot that its page number selects.
+/// Thread-safe.
+/// </summary>
+/// <param name="disk">The disk, which the caller still owns.</param>
+/// <param name="openFilesMax">The maximum number of file descriptors to keep open.</param>
 internal sealed class SharedPageReads(RealDisk disk, int openFilesMax = SharedPageReads.OpenFilesMin) : IPageReads, IDisposable
 {
-    /// <summary>Every node has so many descriptors for its pages.</summary>
+    /// <summary>The minimum number of file descriptors that a node has for its pages.</summary>
     public const int OpenFilesMin = 16;
 
     private readonly OpenPage?[] _open = new OpenPage?[openFilesMax];
@@ -68,7 +74,7 @@ internal sealed class SharedPageReads(RealDisk disk, int openFilesMax = SharedPa
 #pragma warning disable RS0030 // Readers share the open files.
     private OpenPage? Swap(long page, OpenPage? open) => Interlocked.Exchange(ref _open[page % _open.Length], open);
 
-    /// <summary>A file that its last user closes. It begins with two users: its place, and the reader that has opened it.</summary>
+    /// <summary>A reference-counted file that its last user closes. It starts with two users: its slot, and the reader that opened it.</summary>
     private sealed class OpenPage(long number, IDiskFile file)
     {
         private int _users = 2;
@@ -77,7 +83,7 @@ internal sealed class SharedPageReads(RealDisk disk, int openFilesMax = SharedPa
 
         public IDiskFile File => file;
 
-        /// <returns>False: it has been closed.</returns>
+        /// <returns>False if the file has been closed.</returns>
         public bool TryUse()
         {
             for (int users; (users = Volatile.Read(ref _users)) > 0;)

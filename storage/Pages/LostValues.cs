@@ -2,39 +2,41 @@ using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>The values of one state that its pages no longer give, and those of them that a peer has given back, until their page is written again. Any thread.</summary>
+/// <summary>
+/// Tracks the values of one state that can no longer be read from their pages, and holds repaired copies until those pages are rewritten. Thread-safe.
+/// </summary>
 internal sealed class LostValues
 {
-    /// <summary>A node that has lost more values than this is better off with the whole state.</summary>
+    /// <summary>For a node that has lost more values than this, fetching the complete state is better.</summary>
     public const int ListedMax = 1 << 14;
 
     private readonly AddressTable<Place> _lost = new(), _mended = new();
 
-    /// <summary>One value that is lost, and where it lies; null: none is.</summary>
+    /// <summary>One lost value and a description of its location, or null if no value is lost.</summary>
     public (Row Record, string Damage)? First => _lost.Count > 0 && _lost.All.FirstOrDefault() is { } lost ? (lost.Record, lost.Damage) : null;
 
-    /// <summary>Those that are not mended.</summary>
+    /// <summary>The rows whose values are still lost.</summary>
     public IEnumerable<Row> Records => _lost.All.Select(static lost => lost.Record);
 
     public int Count => _lost.Count;
 
-    /// <summary>Of the values that peers have given. The cache bounds those that come from memory.</summary>
+    /// <summary>The size of the repaired values that came from peers. Those that came from memory are limited by the cache.</summary>
     public long MendedBytes => _mended.All.Where(static mended => mended.IsFromPeer).Sum(static mended => Page.BytesOf(mended.Record));
 
     public void Add(in Row record, Page page, string damage) => _ = _lost.TryAdd(record.Address, new Place(record, page, damage));
 
-    /// <summary>Keeps a value that memory still has, and its page has not, until the page is written again.</summary>
+    /// <summary>Keeps a copy of a value that is missing from its page, until the page is rewritten.</summary>
     public void AddMended(in Row record, Page page, ReadOnlySpan<byte> value, bool isFromPeer = false) =>
         _ = _mended.TryAdd(record.Address, new Place(record, page, Damage: "", value.ToArray(), isFromPeer));
 
     public bool Has(in Row record) => _lost.Find(record.Address) is not null;
 
-    /// <summary>The version could be read after all, or has died.</summary>
+    /// <summary>Forgets a lost value, because it could be read after all or its version is dead.</summary>
     public void Remove(in Row record) => _lost.Remove(record.Address);
 
-    /// <param name="record">One of <see cref="Records"/>, of this state or of one that it has replaced.</param>
-    /// <param name="value">Comes to the record's digest.</param>
-    /// <returns>False: it is not lost.</returns>
+    /// <param name="record">One of the <see cref="Records"/> of this state, or of a state that this one has replaced.</param>
+    /// <param name="value">A copy that matches the row's digest.</param>
+    /// <returns>False if the row's value is not lost.</returns>
     public bool TryMend(in Row record, ReadOnlySpan<byte> value)
     {
         if (_lost.Find(record.Address) is not { } lost || !lost.Record.IsSameVersion(record)) return false;
@@ -43,16 +45,19 @@ internal sealed class LostValues
         return true;
     }
 
-    /// <returns>The value; null: it is not among the mended ones.</returns>
+    /// <returns>The repaired value, or null if there is none for this address.</returns>
     public ReadOnlyMemory<byte>? FindMended(long address) => _mended.Find(address)?.Value;
 
-    /// <summary>Whether a page cannot be written again.</summary>
+    /// <summary>Whether a page has a lost value, so that it cannot be rewritten.</summary>
     public bool HasLostIn(Page page) => HasIn(_lost, page);
 
-    /// <summary>Whether a start would find a value of a page lost.</summary>
+    /// <summary>Whether a restart would find a value of a page lost, because it is lost or is repaired only in memory.</summary>
     public bool LacksOnDisk(Page page) => HasIn(_lost, page) || HasIn(_mended, page);
 
-    /// <summary>Forgets the versions that have died or moved. A reader of an older state may have met the damage after that. The snapshots' thread.</summary>
+    /// <summary>
+    /// Forgets the versions that are dead or have moved. A reader of an older state may have hit the corruption after that happened. Call it only on the
+    /// snapshot thread.
+    /// </summary>
     public void KeepOnly(IReadOnlyList<Page> pages)
     {
         if (_lost.Count + _mended.Count == 0) return;

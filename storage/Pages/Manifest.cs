@@ -3,12 +3,14 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>What a checkpoint says of its pages (docs/internals/snapshot-format.md): one piece for itself, then one for each page.</summary>
+/// <summary>A checkpoint's list of its pages (docs/internals/snapshot-format.md). It has one piece for itself, followed by one piece for each page.</summary>
 internal sealed class Manifest
 {
     private bool _hasBegun;
 
-    /// <summary>Of the oldest change that history keeps. The versions from it on are its changes, in the order of the pages.</summary>
+    /// <summary>
+    /// The revision of the oldest change that the history keeps. The versions from this revision on are the history's changes, in page order.
+    /// </summary>
     public long FirstRevision { get; private set; }
 
     public List<ListedPage> Pages { get; } = [];
@@ -28,7 +30,7 @@ internal sealed class Manifest
         }
     }
 
-    /// <exception cref="InvalidDataException">Another version wrote it.</exception>
+    /// <exception cref="InvalidDataException">The piece was written by a different version.</exception>
     public void Add(ReadOnlySpan<byte> piece)
     {
         var fields = new FieldReader(piece.ToArray());
@@ -59,11 +61,11 @@ internal sealed class Manifest
     }
 }
 
-/// <summary>A page as a checkpoint names it.</summary>
-/// <param name="Head">Of the file.</param>
+/// <summary>A page as it is listed in a checkpoint.</summary>
+/// <param name="Head">The location and checksums of the file's summary.</param>
 /// <param name="Slots">How many versions it holds.</param>
-/// <param name="Alive">A bit for each; empty: all are.</param>
-/// <param name="HasLost">A value in it could not be read.</param>
+/// <param name="Alive">One bit for each version, which is set if the version is live. It is empty if all versions are live.</param>
+/// <param name="HasLost">Whether a value in the page could not be read.</param>
 internal readonly record struct ListedPage(PageHead Head, int Slots, ReadOnlyMemory<byte> Alive, bool HasLost)
 {
     public bool IsAlive(int slot) => Alive.IsEmpty || (Alive.Span[slot / 8] >> (slot % 8) & 1) != 0;

@@ -5,27 +5,28 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// A file of versions that never changes (docs/internals/snapshot-format.md): their values, then a summary of all else, in order of address. Memory has where each value
-/// begins, and which versions are alive. The snapshots' thread; once it is filled, any thread may look a value up or note damage.
+/// An immutable file of versions (docs/internals/snapshot-format.md). It contains their values, and then a summary of all their other fields, in address order.
+/// This object holds the offset of each value, and which versions are live. It belongs to the snapshot thread, but once it is filled, any thread may look up a
+/// value or record corruption.
 /// </summary>
-/// <param name="number">In the file's name.</param>
+/// <param name="number">The number in the file's name.</param>
 /// <param name="slots">How many versions it holds.</param>
 internal sealed class Page(long number, int slots)
 {
     public const int SlotsMax = 1 << 18;
 
-    /// <summary>About what a version takes in the summary beside its key.</summary>
+    /// <summary>The approximate size of a version in the summary, excluding its key.</summary>
     private const int EntryBytes = 24;
 
     private readonly int[] _offsets = new int[slots + 1];
     private readonly BitArray _alive = new(slots);
 
-    /// <summary>Null: they have no gaps.</summary>
+    /// <summary>The addresses of the versions, or null if they are consecutive.</summary>
     private long[]? _addresses;
     private int _filled;
     private volatile bool _isFlawed;
 
-    /// <summary>What a checkpoint says of the file.</summary>
+    /// <summary>What a checkpoint records about the file.</summary>
     public PageHead Head { get; set; }
 
     public long Number => number;
@@ -38,12 +39,12 @@ internal sealed class Page(long number, int slots)
 
     public long LiveBytes { get; private set; }
 
-    /// <summary>Of all that it holds, in the measure of <see cref="LiveBytes"/>.</summary>
+    /// <summary>The size of all versions in the page, measured in the same way as <see cref="LiveBytes"/>.</summary>
     public long Bytes { get; private set; }
 
     public long OldestRevision { get; private set; } = long.MaxValue;
 
-    /// <summary>The file is damaged, and is to be written again from what memory and checksums can give.</summary>
+    /// <summary>Whether the file is corrupted, and has to be rewritten from what memory and checksums can recover.</summary>
     public bool IsFlawed
     {
         get => _isFlawed;
@@ -69,8 +70,8 @@ internal sealed class Page(long number, int slots)
         (LiveCount, LiveBytes, OldestRevision) = (LiveCount + 1, LiveBytes + BytesOf(record), Math.Min(OldestRevision, record.ModifyRevision));
     }
 
-    /// <param name="slot">Of a version that has died.</param>
-    /// <param name="bytes">Its <see cref="BytesOf(in Row)"/>.</param>
+    /// <param name="slot">The slot of a version that is now dead.</param>
+    /// <param name="bytes">The version's <see cref="BytesOf(in Row)"/>.</param>
     public void Remove(int slot, long bytes)
     {
         Invariant.Holds(_alive[slot], "a version dies once (K7)", number, slot);
@@ -84,20 +85,20 @@ internal sealed class Page(long number, int slots)
 
     public long AddressOf(int slot) => _addresses?[slot] ?? (FirstAddress + slot);
 
-    /// <returns>Below 0: the file does not have that version.</returns>
+    /// <returns>The slot, or a negative number if the file does not have that version.</returns>
     public int SlotOf(long address) => address < FirstAddress || address > AddressOf(slots - 1) ? -1
         : _addresses is null ? (int)(address - FirstAddress) : Array.BinarySearch(_addresses, address);
 
-    /// <summary>Of the value's checksum in the file. The value ends where the next slot's begins.</summary>
+    /// <summary>Returns the file offset of the checksum that precedes a slot's value. The value ends at the next slot's offset.</summary>
     public int OffsetOf(int slot) => _offsets[slot];
 }
 
-/// <summary>Where a page's summary is, and what it must come to.</summary>
-/// <param name="Number">In the file's name.</param>
-/// <param name="SummaryOffset">Behind the values.</param>
-/// <param name="SummaryLength">The file ends with it.</param>
-/// <param name="Checksum">CRC-32C of the summary, which finds a flipped bit.</param>
-/// <param name="Hash">XXH3 of the summary, which has the last word.</param>
+/// <summary>The location of a page's summary, and the checksums that it must match.</summary>
+/// <param name="Number">The number in the file's name.</param>
+/// <param name="SummaryOffset">The offset of the summary, which follows the values.</param>
+/// <param name="SummaryLength">The length of the summary, which ends the file.</param>
+/// <param name="Checksum">The CRC-32C of the summary, which is used to locate a flipped bit.</param>
+/// <param name="Hash">The XXH3 hash of the summary, which decides whether the summary is valid.</param>
 internal readonly record struct PageHead(long Number, long SummaryOffset, int SummaryLength, uint Checksum, ulong Hash)
 {
     public long FileBytes => SummaryOffset + SummaryLength;

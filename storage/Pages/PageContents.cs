@@ -3,13 +3,15 @@ using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>Finds the versions that are alive in a page, in order of address. The snapshots' thread.</summary>
+/// <summary>Finds the live versions in a page, in address order. Use it only on the snapshot thread.</summary>
 internal static class PageContents
 {
-    /// <summary>From the page's summary, which has a checksum. Where that cannot be read, the slabs still have the rows.</summary>
-    /// <param name="reads">Of the files.</param>
-    /// <param name="page">Marked as flawed unless the file has the summary as it was written.</param>
-    /// <param name="rows">Of a state that has the page. What that state has dropped may be left out.</param>
+    /// <summary>
+    /// Returns the live versions from the page's summary, which has a checksum. If the summary cannot be read, the rows come from the slabs instead.
+    /// </summary>
+    /// <param name="reads">Reads the page files.</param>
+    /// <param name="page">The page. It is marked as flawed if its summary is missing or differs from what was written.</param>
+    /// <param name="rows">The rows of a state that has the page. Versions that this state has dropped may be omitted.</param>
     public static IEnumerable<Row> Of(IPageReads reads, Page page, Func<SlabTable> rows)
     {
         byte[]? summary = null;
@@ -20,14 +22,14 @@ internal static class PageContents
         }
         catch (StorageDamagedException failure) when (failure.IsReadFailure)
         {
-            // The page is not flawed for that.
+            // A read error does not make the page flawed.
         }
 
         return summary is null ? FromSlabs(page, rows)
             : PageReader.Rows(summary, page.Number, page.Slots, page.AddressOf).Where((_, slot) => page.IsAlive(slot)).Select(row => WithValueInMemory(row, rows()));
     }
 
-    /// <summary>A value that is still in its slab needs no read, and repairs a damaged one.</summary>
+    /// <summary>Prefers the row in the slab if it still has the value, which saves a read and repairs a corrupted value.</summary>
     private static Row WithValueInMemory(Row paged, SlabTable rows) =>
         paged.HasLongValue && rows.Find(paged.Address) is { } kept && kept.TryGetValue(out _) && kept.Encoded.SequenceEqual(paged.Encoded) ? kept : paged;
 

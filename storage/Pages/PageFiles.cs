@@ -7,22 +7,22 @@ using DEngine.Storage.Snapshots;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// The files of pages in a directory, and who needs each: states in memory, their views, and the checkpoints on disk. A file that none of them needs is
-/// deleted (K7). The snapshots' thread, or the start, unless a member says otherwise.
+/// Tracks the page files in a directory, and what needs each of them: states in memory, their views, and the checkpoints on disk. A file that none of them
+/// needs is deleted (K7). Use it only on the snapshot thread or during startup, unless a member says otherwise.
 /// </summary>
-/// <param name="disk">Stays the caller's.</param>
-/// <param name="reads">The same.</param>
+/// <param name="disk">The disk, which the caller still owns.</param>
+/// <param name="reads">Reads the page files. The caller still owns it.</param>
 /// <param name="options">The sizes.</param>
 internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions options)
 {
     private const int SmallestShare = 16;
 
-    /// <summary>By number, how many states have the page.</summary>
+    /// <summary>The number of states that hold each page, by page number.</summary>
     private readonly Dictionary<long, int> _holders = [];
     private readonly SortedSet<long> _unheld = [];
     private readonly ConcurrentQueue<PageVolume> _closed = new();
 
-    /// <summary>Given up by their states, and perhaps still needed by a view.</summary>
+    /// <summary>The pages that their states have released, and that a view may still need.</summary>
     private readonly List<Retired> _retired = [];
 
     private long _nextNumber = 1;
@@ -39,25 +39,28 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
 
     public OpenViews Views { get; } = new();
 
-    /// <summary>By their last entry: the checkpoints on disk, and the size of each page that they name.</summary>
+    /// <summary>The checkpoints on disk, keyed by their last entry, with the size of each page that they list.</summary>
     public Dictionary<LogPosition, Dictionary<long, long>> Checkpoints { get; } = [];
 
-    /// <summary>What the checkpoint names that is being written, or may have been.</summary>
+    /// <summary>The manifest of the checkpoint that is being written, or that may have been written.</summary>
     public Manifest? Writing { get; set; }
 
-    /// <summary>For the simulator: a state has taken a page.</summary>
+    /// <summary>Called when a state has taken a page. The simulator uses it.</summary>
     public Action<Page>? OnHeld { get; init; }
 
-    /// <summary>A start is loading a snapshot.</summary>
+    /// <summary>Whether startup is loading a snapshot.</summary>
     public bool IsStarting { get; set; }
 
-    /// <summary>Told how many pages of a checkpoint have been loaded, and how many the checkpoint has.</summary>
+    /// <summary>Receives the number of a checkpoint's pages that have been loaded, and their total.</summary>
     public Action<long, long>? OnLoading { get; init; }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Whether a sweep is needed. Thread-safe.</summary>
     public bool IsSweepDue => _isSweepDue || !_closed.IsEmpty;
 
-    /// <summary>Deletes no page yet: the checkpoint that names it may be missing only until an operator puts it back.</summary>
+    /// <summary>
+    /// Scans the directory, and deletes scratch files. It deletes no page yet, because the checkpoint that lists a page may be missing only until an operator
+    /// restores it.
+    /// </summary>
     public void Open()
     {
         foreach (string name in disk.List())
@@ -79,18 +82,18 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
         OnHeld?.Invoke(page);
     }
 
-    /// <summary>A state has given pages up, which its readers may still need.</summary>
+    /// <summary>Records that a state has released pages, which its readers may still need.</summary>
     public void Retire(IReadOnlyList<Page> pages, Action<Page> onUnread)
     {
         if (pages.Count == 0) return;
         _isSweepDue = true;
 
-        // A small page counts as a part of a whole one, so that views cannot keep too many.
+        // A small page counts as a minimum fraction of a full one, so that views cannot retain too many pages.
         foreach (Page page in pages)
             _retired.Add(new Retired(page, Views.Retire(Math.Max(page.Head.FileBytes, options.PageBytes / SmallestShare), page.OldestRevision), onUnread));
     }
 
-    /// <summary>The state is no longer published, built or saved. Any thread.</summary>
+    /// <summary>Called when a state is no longer being published, built or saved. Thread-safe.</summary>
     public void OnClosed(PageVolume volume) => _closed.Enqueue(volume);
 
     public void OnSnapshotGone() => _isSweepDue |= _unheld.Count > 0;
@@ -108,7 +111,10 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
         }
     }
 
-    /// <summary>At a stop, when no other thread is left: the pages of this life that no checkpoint names are scratch, which release 0.2.0 would leave for good.</summary>
+    /// <summary>
+    /// Deletes the scratch files, and the pages created since startup that no checkpoint lists, because release 0.2.0 would never delete them. Call it at
+    /// shutdown, when no other thread is left.
+    /// </summary>
     public void DeleteScratch()
     {
         foreach (long page in _holders.Keys.Concat(_unheld).Where(page => page >= _firstOfLife && !IsNamed(page)).Order()) Delete(page);
@@ -123,7 +129,10 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
         return true;
     }
 
-    /// <summary>One that was set aside for a single bad page may be the last copy of all the others, until there is a newer one.</summary>
+    /// <summary>
+    /// Whether a checkpoint's pages must be kept. A checkpoint that was set aside because of a single bad page may be the last copy of all the others, until
+    /// there is a newer checkpoint.
+    /// </summary>
     private bool IsKept(LogPosition last) => disk.Exists(SnapshotName.Of(last))
         || (disk.Exists(SnapshotName.Damaged(last)) && !Checkpoints.Keys.Any(other => other.Index > last.Index && disk.Exists(SnapshotName.Of(other))));
 
@@ -138,7 +147,7 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
 
     private sealed record Retired(Page Page, long LastView, Action<Page> OnUnread);
 
-    /// <summary>Gives the pages of a checkpoint one by one, and tells <see cref="OnLoading"/> before each.</summary>
+    /// <summary>Returns the pages of a checkpoint one by one, and calls <see cref="OnLoading"/> before each.</summary>
     public IEnumerable<ListedPage> PagesToLoad(Manifest manifest)
     {
         for (int page = 0; page < manifest.Pages.Count; page++)

@@ -3,20 +3,23 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// The pages of one state, in order of address, which is the order of its changes. Only neighbours are merged, so an address finds its page by halving, and
-/// cleaning changes nothing in the index. The snapshots' thread changes it; any thread looks up.
+/// The pages of one state in address order, which is the order of its changes. Only adjacent pages are merged, so the page of an address can be found by binary
+/// search, and cleaning changes nothing in the index. Only the snapshot thread changes the list, and any thread may search it.
 /// </summary>
-/// <param name="files">Keeps a page that has been given up until its readers have left.</param>
+/// <param name="files">Keeps a released page until its readers are done.</param>
 internal sealed class PageList(PageFiles files)
 {
     private volatile Page[] _pages = [];
 
-    /// <summary>Those that readers of older states may still need, the newest first: an older copy of a version may go before a newer one.</summary>
+    /// <summary>
+    /// The retired pages that readers of older states may still need. The newest comes first, because an older copy of a version may be deleted before a newer
+    /// one.
+    /// </summary>
     private volatile Page[] _retired = [];
 
     public IReadOnlyList<Page> All => _pages;
 
-    /// <returns>Null: the version is in no page yet, or no longer.</returns>
+    /// <returns>The page, or null if the version is not in a page yet, or no longer is.</returns>
     public Page? Find(long address, out int slot)
     {
         Page[] pages = _pages;
@@ -46,8 +49,8 @@ internal sealed class PageList(PageFiles files)
         _pages = [.. _pages, page];
     }
 
-    /// <param name="neighbours">In order.</param>
-    /// <param name="page">Has all that is alive in them.</param>
+    /// <param name="neighbours">The adjacent pages to replace, in order.</param>
+    /// <param name="page">The new page, which has all their live versions.</param>
     public void Replace(List<Page> neighbours, Page page)
     {
         files.Hold(page);
@@ -59,14 +62,14 @@ internal sealed class PageList(PageFiles files)
         Retire(neighbours, [.. _pages[..first], page, .. _pages[(first + neighbours.Count)..]]);
     }
 
-    /// <summary>Gives up the pages in which nothing is alive.</summary>
+    /// <summary>Releases the pages that have no live versions.</summary>
     public void RetireEmpty() => Retire([.. _pages.Where(static page => page.LiveCount == 0)], [.. _pages.Where(static page => page.LiveCount > 0)]);
 
     public void RetireAll() => files.Retire(_pages, static _ => { });
 
     private void Retire(List<Page> pages, Page[] rest)
     {
-        // In this order, so that a reader finds each version in one of the two.
+        // Update the lists in this order, so that a reader finds each version in one of the two.
         _retired = [.. pages, .. _retired];
         _pages = rest;
         files.Retire(pages, unread => _retired = Array.FindAll(_retired, page => page != unread));

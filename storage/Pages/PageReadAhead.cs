@@ -6,17 +6,17 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// Reads the values of a window of versions in the order in which they lie on disk, and fills no cache. Values that lie close together take one read, and the
-/// reads go side by side. The snapshots' thread.
+/// Reads the values of a window of versions in disk order, without filling the cache. Values that are close together take a single read, and the reads run
+/// concurrently. Use it only on the snapshot thread.
 /// </summary>
-/// <param name="files">Of the directory.</param>
-/// <param name="volume">Has the versions, and keeps their pages while this is used.</param>
-/// <param name="readers">Decide how many reads make a step.</param>
+/// <param name="files">The directory's page files.</param>
+/// <param name="volume">The volume that has the versions. It keeps their pages while this object is in use.</param>
+/// <param name="readers">The readers, which decide how many reads make up a step.</param>
 internal sealed class PageReadAhead(PageFiles files, PageVolume volume, Readers readers) : IReadAhead
 {
     private const int WindowBytesMax = 1 << 20, WindowVersionsMax = 4096;
 
-    /// <summary>With portions of 4 MiB, one read takes up to 256 KiB, and bridges gaps of up to 16 KiB: those cost less than another read.</summary>
+    /// <summary>With portions of 4 MiB, one read covers up to 256 KiB, and spans gaps of up to 16 KiB, which cost less than another read.</summary>
     private const int ReadsPerPortion = 16, GapsPerPortion = 256;
 
     private readonly List<LoadedRow> _window = [];
@@ -83,7 +83,10 @@ internal sealed class PageReadAhead(PageFiles files, PageVolume volume, Readers 
         }
     }
 
-    /// <summary>Any thread. A value that is not what its digest says is left to the volume, which repairs it or reports the damage.</summary>
+    /// <summary>
+    /// Reads the values of a run. A value that does not match its digest is left to the volume, which repairs it or reports the corruption. It may run on any
+    /// thread.
+    /// </summary>
     private void Read(Run run)
     {
         byte[] buffer = ArrayPool<byte>.Shared.Rent(run.Count > 1 ? run.End - run.Start : 0);
@@ -116,6 +119,6 @@ internal sealed class PageReadAhead(PageFiles files, PageVolume volume, Readers 
         return record.Facts.Digest(record.KeyBytes, value) == record.Digest ? value.ToArray() : null;
     }
 
-    /// <summary>One read: so many of the cold versions from the first on, and where their values are in a page's file.</summary>
+    /// <summary>One read: a range of the versions whose values are only on disk, and the byte range of those values in a page's file.</summary>
     private readonly record struct Run(int First, int Count, Page? Page, int Start, int End);
 }

@@ -7,15 +7,17 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>Reads what <see cref="PageWriter"/> has written, and believes only what its digest confirms (K6). A single flipped bit is put right in memory.</summary>
-/// <remarks>A read that the system refuses marks nothing, and throws a <see cref="ReadFailure"/>.</remarks>
+/// <summary>
+/// Reads what <see cref="PageWriter"/> has written, and accepts only data that matches its digest (K6). A single flipped bit is repaired in memory.
+/// </summary>
+/// <remarks>A read that fails with an I/O error marks nothing, and throws a <see cref="ReadFailure"/>.</remarks>
 internal static class PageReader
 {
     /// <summary>Reads one long value.</summary>
-    /// <returns>Null: it is damaged or missing.</returns>
-    /// <param name="reads">Of the files.</param>
-    /// <param name="page">Marked as flawed unless the file has the value as it was written.</param>
-    /// <param name="slot">Of the version in the page.</param>
+    /// <returns>The value, or null if it is corrupted or missing.</returns>
+    /// <param name="reads">Reads the page files.</param>
+    /// <param name="page">The page. It is marked as flawed if the value is missing or differs from what was written.</param>
+    /// <param name="slot">The version's slot in the page.</param>
     /// <param name="row">The version.</param>
     public static ReadOnlyMemory<byte>? ReadValue(IPageReads reads, Page page, int slot, in Row row)
     {
@@ -28,7 +30,7 @@ internal static class PageReader
         return stored.AsMemory(PageWriter.ChecksumBytes);
     }
 
-    /// <returns>Null: it is damaged or missing.</returns>
+    /// <returns>The summary, or null if it is corrupted or missing.</returns>
     public static byte[]? ReadSummary(IPageReads reads, PageHead head, out bool isFlawed)
     {
         byte[] summary = new byte[head.SummaryLength];
@@ -38,8 +40,8 @@ internal static class PageReader
     }
 
     /// <summary>Builds a page from its summary, and reads no long value.</summary>
-    /// <returns>With the versions that are alive in it.</returns>
-    /// <exception cref="StorageDamagedException">The page is missing, or its summary is damaged.</exception>
+    /// <returns>The page and its live versions.</returns>
+    /// <exception cref="StorageDamagedException">The page is missing, or its summary is corrupted.</exception>
     public static (Page Page, IEnumerable<Row> Alive) Open(IPageReads reads, ListedPage listed, long firstAddress)
     {
         byte[] summary = ReadSummary(reads, listed.Head, out bool isFlawed) ?? throw new StorageDamagedException(
@@ -50,7 +52,7 @@ internal static class PageReader
         return (page, rows.Where((_, slot) => listed.IsAlive(slot)));
     }
 
-    /// <summary>The versions of a sound summary, dead or alive.</summary>
+    /// <summary>Returns all versions in a valid summary, whether dead or live.</summary>
     public static IEnumerable<Row> Rows(byte[] summary, long page, int slots, Func<int, long> addressOf)
     {
         (int slot, int start) = (0, 0);
@@ -76,7 +78,7 @@ internal static class PageReader
         }
         catch (Exception error) when (ReadFailure.Is(error))
         {
-            // The next attempt opens the file anew.
+            // The next attempt reopens the file.
             reads.Close(page);
             throw ReadFailure.Of(PageName.Of(page), error);
         }

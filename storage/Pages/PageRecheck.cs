@@ -4,14 +4,14 @@ using DEngine.Core.StateMachine.KeyValue;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// Reads again what the system has refused to read. An error that has passed is forgotten. One that stays makes the value a lost one, which peers give back, and
-/// marks its page to be written again (K6). No file is changed, and a value that can be read later is no longer lost.
+/// Retries the reads that failed with an I/O error. A transient error is forgotten. A persistent error makes the value a lost value, which peers supply, and
+/// marks its page for rewriting (K6). No file is changed, and a value that can be read later is no longer lost.
 /// </summary>
-/// <param name="files">Of the directory.</param>
-/// <param name="store">Its published state is checked.</param>
+/// <param name="files">The directory's page files.</param>
+/// <param name="store">The store whose published state is checked.</param>
 internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadRecheck
 {
-    /// <summary>An error stays when so many rechecks have met it.</summary>
+    /// <summary>An error counts as persistent when this many rechecks have hit it.</summary>
     private const int FailuresMax = 3;
 
     /// <summary>The shortest read costs a block.</summary>
@@ -20,7 +20,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
     private readonly PageVolume _volume = store.Volume;
     private IEnumerator<long>? _reads;
 
-    /// <summary>A worn disk may take seconds to refuse a read, so each refusal ends the step.</summary>
+    /// <summary>The cost of a failed read. A worn disk may take seconds to fail a read, so each failure ends the step.</summary>
     private long RefusalCost => files.Options.PortionBytes;
 
     public override bool Step()
@@ -35,12 +35,12 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
         return true;
     }
 
-    /// <summary>Each item is one read, as its cost in bytes.</summary>
+    /// <summary>Performs one read for each item, and yields its cost in bytes.</summary>
     private IEnumerable<long> Reads()
     {
         _volume.Failed.HasUndecided = false;
 
-        // A page is left at its first failure. So undecided places come first and keep their turn, and lost values take turns.
+        // A page is abandoned at its first failure. So undecided locations come first and keep their position, and lost values take turns.
         IEnumerable<FailedRead> places = _volume.Failed.All
             .OrderBy(IsLost).ThenBy(failed => IsLost(failed) ? failed.FailedRechecks : -failed.FailedRechecks).ThenBy(static failed => failed.Key);
         return places.GroupBy(static failed => failed.Page).SelectMany(Recheck);
@@ -72,7 +72,10 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
         }
     }
 
-    /// <summary>A bad sector may hold many values. All values of its page are read, so that the peers are asked for those at once.</summary>
+    /// <summary>
+    /// Handles a persistent error. A bad sector may hold many values, so all values of the page are read, and the lost ones are requested from the peers
+    /// together.
+    /// </summary>
     private IEnumerable<long> Condemn(FailedRead failed)
     {
         Page page = failed.Page;
@@ -114,7 +117,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
         }
     }
 
-    /// <returns>Null: the system has given the bytes. If they are wrong, the volume knows of the damage now.</returns>
+    /// <returns>The I/O error, or null if the read returned bytes. If those bytes are wrong, the volume has recorded the corruption.</returns>
     private string? ErrorOf(Page page, in Row record) => _volume.TryVerify(page, record, files.Reads, out string? refusal) ? refusal : null;
 
     private void SaveIfWhole(Page page)

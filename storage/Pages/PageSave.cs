@@ -6,43 +6,48 @@ using DEngine.Storage.Snapshots;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// Writes the versions that are new since the last save, a page in each step. Then it cleans: what is alive in the emptiest page, and in such of its
-/// neighbours as are worth it, moves to a new one in their place.
+/// Writes the versions that are new since the last save, one page per step. It then cleans pages: the live versions of the emptiest page, and of any adjacent
+/// pages that are worth it, move to a new page that replaces them.
 /// </summary>
-/// <param name="files">Of the directory.</param>
-/// <param name="volume">Used until this is disposed of.</param>
-/// <param name="notes">Taken with the capture.</param>
-/// <param name="state">The captured one. It needs no view, for only this thread retires pages.</param>
-/// <param name="snapshotBytes">What the save writes beside the pages.</param>
+/// <param name="files">The directory's page files.</param>
+/// <param name="volume">The volume, which is in use until this object is disposed of.</param>
+/// <param name="notes">The version notes that were taken with the capture.</param>
+/// <param name="state">The captured state. It needs no view, because only this thread retires pages.</param>
+/// <param name="snapshotBytes">The bytes that the save writes in addition to the pages.</param>
 internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes notes, PublishedRoot state, long snapshotBytes) : IPageWriting
 {
     /// <summary>
-    /// Dead bytes may be so many sixteenths of the live ones. Under random overwrites a page is then a third alive when it is cleaned, so cleaning writes half
-    /// a byte for each byte put. A short disk is worth much more work.
+    /// The allowed dead bytes, in sixteenths of the live bytes. Under random overwrites, a page is then one third live when it is cleaned, so cleaning writes
+    /// half a byte for each byte that is put. When disk space is short, much more cleaning is worthwhile.
     /// </summary>
     private const int DeadShare = 10, DeadShareOnShortDisk = 1;
 
-    /// <summary>On a short disk dead bytes take at most this part of the free space. So nodes with equal disks become full at nearly the same write.</summary>
+    /// <summary>
+    /// When disk space is short, dead bytes may take at most the free space divided by this number. So nodes with equal disks become full at nearly the same
+    /// write.
+    /// </summary>
     private const int FreeShare = 4;
 
-    /// <summary>A save that moves more than so many times what it has written leaves the rest to the next one, for the log waits for it.</summary>
+    /// <summary>
+    /// A save that has moved more than this many times what it has written leaves the rest to the next save, because the log is waiting for it.
+    /// </summary>
     private const int MovedShareMax = 2, MovedPagesMin = 4;
 
-    /// <summary>Pages below an eighth of the size are put together when more than so many of them follow another.</summary>
+    /// <summary>Pages below an eighth of the page size are merged when more than this many of them follow another small page.</summary>
     private const int SmallPagesMax = 16, SmallShare = 8;
 
-    /// <summary>A disk that fails for so many pages is left alone until the next save.</summary>
+    /// <summary>If reads fail for this many pages, cleaning stops until the next save.</summary>
     private const int UnreadablePagesMax = 64;
 
     private readonly long _movedBytesMax = (MovedShareMax * (notes.KeptBytes + snapshotBytes))
         + (files.Options.Fill.Limits.Of(StepLimit.MovedPages, MovedPagesMin) * volume.PageBytes);
 
-    /// <summary>Pages that the system has refused to read. This save cleans others, and the next one tries them again.</summary>
+    /// <summary>The pages that could not be read because of an I/O error. This save cleans other pages, and the next save retries these.</summary>
     private readonly HashSet<Page> _unreadable = [];
     private VersionNotes? _notes = notes;
     private long _movedBytes;
 
-    /// <summary>Whether a save would clean some of a state's pages, on a disk that has room.</summary>
+    /// <summary>Whether a save would clean some of a state's pages if the disk has enough free space.</summary>
     public static bool IsCleaningDue(PageVolume volume, PageOptions options) =>
         volume.Pages.Where(page => !volume.HasLostIn(page)).Sum(static page => page.Bytes - page.LiveBytes) > DeadBytesMax(volume.Pages.Sum(static page => page.LiveBytes), options);
 
@@ -54,7 +59,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
             volume.Apply(taken, state.Rows);
             MarkMissing();
 
-            // The tombstones of a large deletion may not fit. Writing some would leave the log no room for the compaction that drops them all.
+            // The tombstones of a large deletion may not fit. Writing some of them would leave the log no space for the compaction that drops them all.
             if (isRoomShort && volume.UnwrittenBytes > 0 && !HasRoomFor(volume.UnwrittenBytes, files.Options.Floors.LastSaves))
                 throw new DiskFullException($"Not enough disk space to write {volume.UnwrittenBytes} bytes to the store's page files.");
         }
@@ -63,7 +68,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
             throw new DiskFullException("Not enough disk space to write one of the store's page files: the remaining space is reserved for the log.");
         if (volume.TryWriteNext() || TryClean(isRoomShort)) return true;
 
-        // Before the checkpoint names them (K7); also those of a restore, or of a save that failed.
+        // Make the page names durable before the checkpoint lists them (K7), including the pages of a restore or of a failed save.
         if (volume.Pages.Count > 0) SnapshotFiles.SyncDirectory(files.Disk);
         return false;
     }
@@ -76,7 +81,10 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
 
     private static double LiveShareOf(Page page) => (double)page.LiveBytes / page.Bytes;
 
-    /// <summary>A page that another program has deleted may still be open or cached. No checkpoint is to name it unnoticed.</summary>
+    /// <summary>
+    /// Marks the pages whose files are missing as flawed. A page that another program has deleted may still be open or cached, and no checkpoint may list it
+    /// unnoticed.
+    /// </summary>
     private void MarkMissing()
     {
         HashSet<string> names = volume.Pages.Count == 0 ? [] : [.. files.Disk.List()];
@@ -89,7 +97,8 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     {
         if (volume.Pages.Count == 0) return false;
 
-        // The room of cleaned pages comes back only with the checkpoint. So on a short disk all cleaning of one save takes at most half of what that leaves.
+        // The space of cleaned pages is freed only by the checkpoint. So when disk space is short, all the cleaning of one save uses at most half of the space
+        // that the checkpoint leaves.
         long free = files.Disk.FreeBytes, room = isRoomShort ? (free - snapshotBytes - _movedBytes) / 2 : free - files.Options.Floors.Saves;
         List<Page> victims = volume.Pages.FirstOrDefault(page => page.IsFlawed && CanMove(page)) is { } flawed ? [flawed] : Victims(isRoomShort, free, room);
         long bytes = victims.Sum(static page => page.LiveBytes);
@@ -117,7 +126,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
                 return _unreadable.Count < UnreadablePagesMax;
             }
 
-            // The volume knows of the damage now, and that page is left alone.
+            // The volume has now recorded the corruption, and that page is skipped.
             foreach (Page page in victims.Where(volume.HasLostIn)) FindAllLostIn(page);
             return true;
         }
@@ -127,7 +136,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         }
     }
 
-    /// <summary>So that the peers are asked for them at once, and not for one with each save.</summary>
+    /// <summary>Finds all lost values in a page, so that they are requested from the peers together, and not one with each save.</summary>
     private void FindAllLostIn(Page page)
     {
         int listed = volume.Lost.Count;
@@ -137,7 +146,10 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         }
     }
 
-    /// <summary>Neighbours that fit into one new page. They take no more than the room, unless every page with dead bytes does.</summary>
+    /// <summary>
+    /// Selects adjacent pages to clean, whose live versions fit into one new page. They need no more than <paramref name="room"/>, unless every page with dead
+    /// bytes does.
+    /// </summary>
     private List<Page> Victims(bool isRoomShort, long free, long room)
     {
         IReadOnlyList<Page> pages = volume.Pages;
@@ -159,7 +171,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
 
     private bool IsSmall(Page page) => page.LiveBytes < volume.PageBytes / SmallShare;
 
-    /// <summary>The page at a position, and on each side those that are worth moving, the emptier side first.</summary>
+    /// <summary>Returns the page at a position and the adjacent pages that are worth moving, extending to the emptier side first.</summary>
     private List<Page> Around(int position, long room, Func<Page, bool> isWorthMoving)
     {
         IReadOnlyList<Page> pages = volume.Pages;

@@ -5,14 +5,17 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>One pass over the pages of the published state, for damage that no reader meets. It reads the device, and not what the system has cached.</summary>
+/// <summary>
+/// Makes one pass over the pages of the published state, to find corruption that no reader encounters. It reads from the device, and not from the operating
+/// system's cache.
+/// </summary>
 internal sealed class PageScrub(PageFiles files, PagedStore store)
 {
-    /// <summary>Pages that are written during the pass are left to the next, or it might never end.</summary>
+    /// <summary>Pages that are written during the pass are left to the next pass, because this one might otherwise never end.</summary>
     private readonly long _lastNumber = store.Volume.Pages.Select(static page => page.Number).Append(0).Max();
     private Page? _page;
 
-    /// <summary>Those of the page that are still to be read; null: none.</summary>
+    /// <summary>The versions of the current page that remain to be read, or null if there are none.</summary>
     private IEnumerator<Row>? _versions;
 
     public ScrubStep Step(int bytesMax)
@@ -48,7 +51,7 @@ internal sealed class PageScrub(PageFiles files, PagedStore store)
         if (page.IsFlawed && !hasLost && !volume.HasLostIn(page)) volume.WantsSave = true;
         string repaired = page.IsFlawed && !wasFlawed && !hasLost ? $"{PageName.Of(page.Number)} is corrupted, and will be rewritten" : "";
 
-        // The node learns of a lost value from the store, as when a reader has met it.
+        // The node learns of a lost value from the store, just as when a reader has encountered it.
         return new ScrubStep(bytes, EndsPass: false, repaired) { ReadFailure = reads.Failure };
     }
 
@@ -56,7 +59,7 @@ internal sealed class PageScrub(PageFiles files, PagedStore store)
     {
         private IDiskFile? _file;
 
-        /// <summary>Names a read that the system has refused; null: there was none.</summary>
+        /// <summary>Describes a read that failed with an I/O error, or null if there was none.</summary>
         public string? Failure { get; private set; }
 
         public int Read(long page, long offset, Span<byte> bytes)

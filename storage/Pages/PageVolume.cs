@@ -6,8 +6,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// The values of one state. A put leaves its value in a slab, as in the store in memory. The writer notes which versions come and go, and hands the notes to the
-/// snapshots' thread with each capture, so that thread sees exactly the captured state and neither needs a lock.
+/// Holds the values of one state. A put leaves its value in a slab, as in the in-memory store. The writer records which versions are added and dropped, and
+/// hands these notes to the snapshot thread with each capture. That thread therefore sees exactly the captured state, and neither thread needs a lock.
 /// </summary>
 internal sealed class PageVolume : IValueStore
 {
@@ -30,33 +30,33 @@ internal sealed class PageVolume : IValueStore
 
     public FailedReads Failed { get; } = new();
 
-    /// <summary>The writer's, since the last capture.</summary>
+    /// <summary>The writer's notes since the last capture.</summary>
     public VersionNotes Notes { get; private set; } = new(0);
 
-    /// <summary>In the order of their changes.</summary>
+    /// <summary>The pages, in the order of their changes.</summary>
     public IReadOnlyList<Page> Pages => _pages.All;
 
-    /// <summary>Of the versions that the snapshots' thread has notes of, and has not written.</summary>
+    /// <summary>The size of the versions that the snapshot thread has notes for and has not written yet.</summary>
     public long UnwrittenBytes => _unwritten.Bytes;
 
-    /// <summary>Of its pages, as of the last save. Any thread.</summary>
+    /// <summary>The size of the volume's pages, as of the last save. Thread-safe.</summary>
     public long DiskBytes
     {
         get => Volatile.Read(ref _diskBytes);
         private set => Volatile.Write(ref _diskBytes, value);
     }
 
-    /// <summary>Pages wait to be cleaned, written again or named. Any thread.</summary>
+    /// <summary>Whether pages are waiting to be cleaned, rewritten or listed in a checkpoint. Thread-safe.</summary>
     public bool WantsSave
     {
         get => _wantsSave;
         set => _wantsSave = value;
     }
 
-    /// <summary>Behind the last slot of the checkpoint that the state is built from.</summary>
+    /// <summary>The address after the last slot of the checkpoint that the state was built from.</summary>
     public long AdoptedEndAddress { get; private set; } = 1;
 
-    /// <summary>What a new page holds.</summary>
+    /// <summary>The size of a new page.</summary>
     public long PageBytes => _files.Options.PageBytesBeside(DiskBytes);
 
     public void OnAdded(long address, in NewRow row) => Notes.Keep(address, row);
@@ -81,16 +81,16 @@ internal sealed class PageVolume : IValueStore
 
     public ReadOnlyMemory<byte> LoadOnce(in Row row) => FindInMemory(row) ?? Read(row);
 
-    /// <summary>For the scrub: false if a long value is wrong or missing in the file, and memory does not have it either.</summary>
+    /// <summary>Verifies a value for the scrub. Returns false if a long value is wrong or missing in the file, and memory does not have it either.</summary>
     public bool TryVerify(Page page, Row record, IPageReads reads) => TryVerify(page, record, reads, out _);
 
-    /// <summary>The same, with the system's error if it has refused the read.</summary>
+    /// <summary>Verifies a value like the other overload, and also provides the error if the read failed with an I/O error.</summary>
     public bool TryVerify(Page page, Row record, IPageReads reads, out string? refusal)
     {
         refusal = null;
         try
         {
-            // Readers may still have a file open that has lost its name.
+            // Readers may still have a file open that has been deleted or renamed.
             if (IsIn(reads) || (reads != _files.Reads && IsIn(_files.Reads)))
             {
                 Lost.Remove(record);
@@ -111,7 +111,7 @@ internal sealed class PageVolume : IValueStore
         bool IsIn(IPageReads source) => ReadFrom(source, page, page.SlotOf(record.Address), record) is not null;
     }
 
-    /// <summary>The system keeps refusing to read a value, so it is repaired like a damaged one: from memory if it is there, and else by a peer.</summary>
+    /// <summary>Handles a value whose reads keep failing. It is repaired like a corrupted value: from memory if it is there, and otherwise by a peer.</summary>
     public void LoseUnreadable(in Row record, Page page, string error)
     {
         if (FindInMemory(record) is not { } value)
@@ -126,7 +126,7 @@ internal sealed class PageVolume : IValueStore
 
     public bool HasLostIn(Page page) => Lost.HasLostIn(page);
 
-    /// <summary>The writer's thread, at a capture.</summary>
+    /// <summary>Returns the notes since the last capture, and starts new ones. Call it on the writer's thread, at a capture.</summary>
     public VersionNotes TakeNotes()
     {
         VersionNotes taken = Notes;
@@ -134,9 +134,9 @@ internal sealed class PageVolume : IValueStore
         return taken;
     }
 
-    /// <summary>Brings the pages up to the state at which the notes were taken, but for what is still to be written.</summary>
-    /// <param name="notes">From <see cref="TakeNotes"/>.</param>
-    /// <param name="rows">Of that state.</param>
+    /// <summary>Updates the pages to the state at which the notes were taken, except for the versions that remain to be written.</summary>
+    /// <param name="notes">The notes that <see cref="TakeNotes"/> returned.</param>
+    /// <param name="rows">The rows of that state.</param>
     public void Apply(VersionNotes notes, SlabTable rows)
     {
         _unwritten.Add(notes, rows);
@@ -150,8 +150,8 @@ internal sealed class PageVolume : IValueStore
         CountDisk();
     }
 
-    /// <summary>Writes the oldest versions that are in no page. False: there are none.</summary>
-    /// <exception cref="StateDivergedException">A version is not what it was when it was made.</exception>
+    /// <summary>Writes the oldest versions that are not in a page yet. Returns false if there are none.</summary>
+    /// <exception cref="StateDivergedException">A version has changed since it was created.</exception>
     public bool TryWriteNext()
     {
         (int count, long endAddress) = _unwritten.Measure(PageBytes);
@@ -163,10 +163,10 @@ internal sealed class PageVolume : IValueStore
         return true;
     }
 
-    /// <summary>Moves what is alive in some pages into a new one.</summary>
-    /// <param name="neighbours">In order.</param>
-    /// <param name="alive">Their versions, in order.</param>
-    /// <exception cref="StorageDamagedException">One cannot be read, and none has moved.</exception>
+    /// <summary>Moves the live versions of some pages into a new page.</summary>
+    /// <param name="neighbours">The adjacent pages, in order.</param>
+    /// <param name="alive">Their live versions, in order.</param>
+    /// <exception cref="StorageDamagedException">A version cannot be read. No version has been moved.</exception>
     public void Merge(List<Page> neighbours, IEnumerable<Row> alive)
     {
         Page merged = _files.Writer.Write(_files.NextNumber(), neighbours.Sum(static page => page.LiveCount), alive.Select(row => new LoadedRow(row, LoadOnce(row))));
@@ -175,9 +175,9 @@ internal sealed class PageVolume : IValueStore
         CountDisk();
     }
 
-    /// <summary>Takes the next page of the checkpoint that the state is built from.</summary>
-    /// <returns>The versions that are alive in it.</returns>
-    /// <exception cref="StorageDamagedException">The page is missing, or its summary is damaged.</exception>
+    /// <summary>Adopts the next page of the checkpoint that the state is built from.</summary>
+    /// <returns>The live versions in the page.</returns>
+    /// <exception cref="StorageDamagedException">The page is missing, or its summary is corrupted.</exception>
     public IEnumerable<Row> Adopt(ListedPage listed)
     {
         (Page page, IEnumerable<Row> alive) = PageReader.Open(_files.Reads, listed, AdoptedEndAddress);
@@ -189,10 +189,10 @@ internal sealed class PageVolume : IValueStore
     public void RetireAll() => _pages.RetireAll();
 
 #pragma warning disable RS0030 // The loop may replace a state that the snapshots' thread is saving.
-    /// <summary>Before a save, which ends with <see cref="Close"/>.</summary>
+    /// <summary>Adds a user of the volume. Call it before a save, which ends with <see cref="Close"/>.</summary>
     public void Use() => Interlocked.Increment(ref _users);
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Removes a user of the volume, and closes the volume after the last one. Thread-safe.</summary>
     public void Close()
     {
         if (Interlocked.Decrement(ref _users) == 0) _files.OnClosed(this);
@@ -245,10 +245,11 @@ internal sealed class PageVolume : IValueStore
 
     private string Lose(in Row record, Page page, string damage)
     {
-        // The next checkpoint notes the damage. It also forgets a version that has died meanwhile, which a reader of an older state may report here.
+        // The next checkpoint records the corruption. It also forgets a version that has died in the meantime, which a reader of an older state may report
+        // here.
         bool isNews = !HasLostIn(page);
 
-        // The next read opens the file anew, which an operator may have put back.
+        // The next read reopens the file, which an operator may have restored.
         _files.Reads.Close(page.Number);
         Lost.Add(record, page, damage);
         if (isNews) WantsSave = true;

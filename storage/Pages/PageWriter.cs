@@ -9,13 +9,16 @@ using DEngine.Storage.Snapshots;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>Writes the files of pages, one at a time, each durable but for its name. The snapshots' thread.</summary>
+/// <summary>
+/// Writes page files, one at a time. The content of a written file is durable, but its name is not until the directory is synced. Use it only on the snapshot
+/// thread.
+/// </summary>
 internal sealed class PageWriter(IDisk disk, int portionBytes)
 {
-    /// <summary>Precedes each value that is not in the summary.</summary>
+    /// <summary>The size of the checksum that precedes each value that is stored outside the page's summary.</summary>
     public const int ChecksumBytes = sizeof(uint);
 
-    /// <summary>Below the size of the collector's large objects.</summary>
+    /// <summary>The buffer size, which is below the threshold of the large object heap.</summary>
     private const int BufferBytes = 64 << 10;
 
     private readonly byte[] _buffer = new byte[BufferBytes];
@@ -24,11 +27,11 @@ internal sealed class PageWriter(IDisk disk, int portionBytes)
     private long _end;
     private long _synced;
 
-    /// <param name="number">Of the new page.</param>
-    /// <param name="count">Of its versions; 1 and up.</param>
-    /// <param name="versions">So many, in order of address, with their values.</param>
-    /// <exception cref="DiskFullException">Nothing is left of the page.</exception>
-    /// <exception cref="StorageDamagedException">A value cannot be read. Nothing is left of the page.</exception>
+    /// <param name="number">The number of the new page.</param>
+    /// <param name="count">The number of versions in the page, at least 1.</param>
+    /// <param name="versions">Exactly <paramref name="count"/> versions with their values, in address order.</param>
+    /// <exception cref="DiskFullException">The disk is full. The partial page has been deleted.</exception>
+    /// <exception cref="StorageDamagedException">A value cannot be read. The partial page has been deleted.</exception>
     public Page Write(long number, int count, IEnumerable<LoadedRow> versions)
     {
         (_buffered, _end, _synced) = (0, 0, 0);
@@ -62,7 +65,7 @@ internal sealed class PageWriter(IDisk disk, int portionBytes)
         }
     }
 
-    /// <summary>What a value takes before the summary.</summary>
+    /// <summary>Returns the number of bytes that a row's value occupies in the part of the file before the summary.</summary>
     public static int StoredBytesOf(in Row record) => record.HasLongValue ? ChecksumBytes + record.ValueLength : 0;
 
     private void Add(IDiskFile file, in Row record, ReadOnlySpan<byte> value)

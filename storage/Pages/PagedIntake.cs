@@ -11,12 +11,10 @@ using DEngine.Storage.Snapshots;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// Turns a whole snapshot that has arrived into pages and a checkpoint, on a disk that cannot hold both. The file is freed while it is read, so the two together
-/// take little more than one of them. The snapshots' thread.
+/// Converts a received full snapshot into pages and a checkpoint, on a disk that cannot hold both forms. The snapshot's disk space is freed as it is read, so
+/// the two forms together need little more than one of them. Use it only on the snapshot thread.
 /// </summary>
-/// <remarks>
-/// Nothing rests on any of these files until the checkpoint gets its name, in the last step. A crash before that costs the transfer and nothing else.
-/// </remarks>
+/// <remarks>Nothing depends on these files until the last step renames the checkpoint. A crash before that loses only the transfer.</remarks>
 internal sealed class PagedIntake : IDisposable
 {
     private const int CopyBytes = 64 << 10;
@@ -30,14 +28,17 @@ internal sealed class PagedIntake : IDisposable
     private readonly SnapshotRestore _restore;
     private readonly long _segmentBytes;
 
-    /// <summary>The snapshot as it has arrived.</summary>
+    /// <summary>The snapshot as it was received.</summary>
     private readonly Spool _arrived;
 
-    /// <summary>Its chunks that are not the store's. They wait here, because a checkpoint begins with the list of its pages.</summary>
+    /// <summary>
+    /// The snapshot's chunks that do not belong to the store. They are held here until the pages are written, because a checkpoint begins with the list of its
+    /// pages.
+    /// </summary>
     private readonly Spool _others;
     private readonly IEnumerator<SnapshotCheck> _steps;
 
-    /// <summary>Null: the snapshot has had no piece of the store yet.</summary>
+    /// <summary>The restore that builds the store, or null if no piece of the store has been read yet.</summary>
     private PagedRestore? _built;
     private long _othersBeforeStore;
     private long _otherCount;
@@ -45,11 +46,11 @@ internal sealed class PagedIntake : IDisposable
     private IDiskFile? _file;
     private SnapshotOutput? _output;
 
-    /// <param name="files">Of the directory.</param>
-    /// <param name="store">Has begun the store's part of <paramref name="restore"/>.</param>
-    /// <param name="snapshots">Has received all bytes of the snapshot.</param>
-    /// <param name="id">Of the snapshot; <see cref="MayTake"/> has allowed it.</param>
-    /// <param name="restore">Empty. It stays the caller's.</param>
+    /// <param name="files">The page files of the data directory.</param>
+    /// <param name="store">The store that has begun its part of <paramref name="restore"/>.</param>
+    /// <param name="snapshots">The snapshot files, which have received all bytes of the snapshot.</param>
+    /// <param name="id">The ID of the snapshot, which <see cref="MayTake"/> must have accepted.</param>
+    /// <param name="restore">An empty restore. The caller keeps ownership of it.</param>
     public PagedIntake(PageFiles files, PagedStore store, SnapshotFiles snapshots, SnapshotId id, SnapshotRestore restore)
     {
         (_files, _store, _snapshots, _id, _restore) = (files, store, snapshots, id, restore);
@@ -59,23 +60,31 @@ internal sealed class PagedIntake : IDisposable
         _steps = Steps().GetEnumerator();
     }
 
-    /// <summary>The disk space that it takes now or was about to take, beyond the size of the snapshot.</summary>
+    /// <summary>The disk space that the conversion uses now or was about to use, in addition to the size of the snapshot.</summary>
     public long ExtraBytes => _arrived.HeldBytes + _others.HeldBytes + (_built?.Bytes ?? 0) + (_output?.Bytes ?? 0) + _segmentBytes - _id.Bytes;
 
-    /// <summary>Each segment costs reads of its own, and the leader sees progress only between steps.</summary>
+    /// <summary>
+    /// The number of bytes to process in one step. It is at most one segment, because each segment needs its own reads, and the leader sees progress only
+    /// between steps.
+    /// </summary>
     private long StepBytes => Math.Min(_snapshots.PortionBytes, _segmentBytes);
 
-    /// <summary>Whether the pages of a snapshot may not fit beside it. Those of short values take a third more than the snapshot.</summary>
+    /// <summary>
+    /// Returns true if a snapshot's pages may not fit on the disk next to the snapshot. With short values, the pages are a third larger than the snapshot.
+    /// </summary>
     /// <param name="snapshotBytes">The size of the snapshot.</param>
-    /// <param name="freeBytes">What is free beside it.</param>
-    /// <param name="options">The sizes.</param>
+    /// <param name="freeBytes">The free disk space that remains with the snapshot on the disk.</param>
+    /// <param name="options">The page size and the free space limits.</param>
     public static bool IsNeeded(long snapshotBytes, long freeBytes, PageOptions options) =>
         snapshotBytes > options.PageBytes && freeBytes - options.Floors.Saves < snapshotBytes + (snapshotBytes / 2);
 
-    /// <summary>The free space that it needs at least: for a segment that has been read in part, and for the page that is written meanwhile.</summary>
+    /// <summary>Returns the minimum free space that the conversion needs: enough for a partly read segment and for the page that is being written.</summary>
     public static long FreeBytesMin(long snapshotBytes, PageOptions options) => Math.Min(snapshotBytes, 2 * options.PageBytesBeside(snapshotBytes));
 
-    /// <summary>Whether the snapshot's feature level allows a checkpoint in its place. That of a backup needs <see cref="SnapshotSection.Origin"/>.</summary>
+    /// <summary>
+    /// Returns true if the snapshot's feature level allows a checkpoint to replace it. A checkpoint that replaces a backup needs a level that supports
+    /// <see cref="SnapshotSection.Origin"/>.
+    /// </summary>
     public static bool MayTake(IDiskFile snapshot)
     {
         try
@@ -85,13 +94,15 @@ internal sealed class PagedIntake : IDisposable
         }
         catch (InvalidDataException)
         {
-            // It is of another version, which the ordinary check reports.
+            // The snapshot has another format version, which the regular check reports.
             return false;
         }
     }
 
-    /// <summary>Does about a portion of the work. After any result but <see cref="SnapshotCheck.GoesOn"/>, the caller calls <see cref="Discard"/>.</summary>
-    /// <exception cref="DiskFullException">The snapshot has to be received again.</exception>
+    /// <summary>
+    /// Does about one portion of the work. After any result other than <see cref="SnapshotCheck.GoesOn"/>, the caller must call <see cref="Discard"/>.
+    /// </summary>
+    /// <exception cref="DiskFullException">The disk is full. The snapshot has to be received again.</exception>
     public SnapshotCheck Step()
     {
         try
@@ -100,7 +111,7 @@ internal sealed class PagedIntake : IDisposable
         }
         catch (InvalidDataException problem)
         {
-            // It is of another version, or for a witness: by what a leader sends this node does not end (M2).
+            // The snapshot has another format version, or is meant for a witness. Nothing that a leader sends may stop this node (M2).
             _restore.Refuse(problem.Message);
             return SnapshotCheck.Wrong;
         }
@@ -141,7 +152,7 @@ internal sealed class PagedIntake : IDisposable
 
         while (_built?.TryWriteRest() == true) yield return SnapshotCheck.GoesOn;
 
-        // The pages are durable before the checkpoint names them (K7).
+        // The pages must be durable before the checkpoint references them (K7).
         SnapshotFiles.SyncDirectory(_files.Disk);
         _file = _files.Disk.Create(CheckpointName);
         _output = new SnapshotOutput(_file, _id.Last, reader.Level, _snapshots.PortionBytes);
@@ -167,14 +178,14 @@ internal sealed class PagedIntake : IDisposable
             yield return SnapshotCheck.GoesOn;
         }
 
-        // Without a store the file is the snapshot again, byte for byte.
+        // If there is no store, the new file is identical to the received snapshot.
         SnapshotId written = _output.Finish();
         Name();
         if (state is not null) _restore.KeptAs = written;
         yield return SnapshotCheck.Whole;
     }
 
-    /// <summary>A file can be cut only at its end, so the last segment moves first.</summary>
+    /// <summary>Moves the received file into the spool. A file can be truncated only at its end, so the last segment is moved first.</summary>
     private IEnumerable<SnapshotCheck> MoveToSpool(IDiskFile part)
     {
         byte[] buffer = new byte[Math.Min(CopyBytes, StepBytes)];
@@ -196,7 +207,7 @@ internal sealed class PagedIntake : IDisposable
         }
     }
 
-    /// <returns>False: nothing more can be read.</returns>
+    /// <returns>False if nothing more can be read.</returns>
     private bool ReadPortion(SnapshotReader reader, SnapshotOutput others)
     {
         long portionEnd = reader.Sound + StepBytes;
@@ -231,7 +242,7 @@ internal sealed class PagedIntake : IDisposable
         }
     }
 
-    /// <summary>What a checkpoint has before the chunks of a whole snapshot.</summary>
+    /// <summary>Returns the chunks that a checkpoint has before the chunks that it shares with a full snapshot.</summary>
     private IEnumerable<(SnapshotSection Section, byte[] Piece)> Front(PublishedRoot state)
     {
         foreach (byte[] piece in Manifest.Write(state.Changes.FirstRevision, _built!.Pages, hasLost: static _ => false)) yield return (SnapshotSection.Pages, piece);
@@ -251,7 +262,8 @@ internal sealed class PagedIntake : IDisposable
         _file = null;
         Dictionary<long, long> pages = (_built?.Pages ?? []).ToDictionary(static page => page.Number, static page => page.Head.FileBytes);
 
-        // The position may have a checkpoint already. After a failed rename or sync a start may find either one, so the pages of both stay until then.
+        // A checkpoint may already exist at this position. After a failed rename or sync, startup may find either checkpoint, so the pages of both are kept
+        // until the rename is durable.
         _files.Checkpoints[_id.Last] = new(pages.Concat(_files.Checkpoints.GetValueOrDefault(_id.Last) ?? []));
         _snapshots.NameReceived(CheckpointName, _id.Last);
         if (_built is null) _files.Checkpoints.Remove(_id.Last);

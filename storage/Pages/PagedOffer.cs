@@ -10,16 +10,21 @@ using DEngine.Storage.Disk;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// A paged state as the bytes of a whole snapshot. The store's part is made anew from a view for each pass. The other parts can be captured only
-/// once, so they wait in a scratch file.
+/// Presents a paged state as the bytes of a full snapshot. The store's part is generated again from a read view for each pass over the bytes. The other parts
+/// can be captured only once, so they are kept in a scratch file.
 /// </summary>
-/// <param name="files">Of the directory.</param>
-/// <param name="capture">Made for <see cref="CapturePurpose.Offer"/>, so it lacks the store's part. The offer disposes of it.</param>
-/// <param name="view">Of the store at the capture. The offer closes it.</param>
-/// <param name="name">Of the scratch file.</param>
+/// <param name="files">The page files of the data directory.</param>
+/// <param name="capture">
+/// A capture that was made for <see cref="CapturePurpose.Offer"/>, and therefore lacks the store's part. The offer disposes of it.
+/// </param>
+/// <param name="view">A read view of the store at the time of the capture. The offer closes it.</param>
+/// <param name="name">The name of the scratch file.</param>
 internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, StoreView view, string name) : StateOffer(capture.Last)
 {
-    /// <summary>A peer's place keeps so many times the bytes of its longest read, more than a sender repeats after a loss. Going further back begins at the front.</summary>
+    /// <summary>
+    /// Each peer's pass retains this many times the size of the longest read, which is more than a sender retransmits after a message loss. A read that goes
+    /// further back restarts the pass from the beginning.
+    /// </summary>
     private const int ReadsKept = 6;
 
     private readonly List<Part> _parts = [];
@@ -48,7 +53,7 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Store
         }
         catch (Exception failure) when (failure is DiskFullException or StorageDamagedException or CaptureFailedException)
         {
-            // It has no name then, and the leader tries again later.
+            // The offer is left without a snapshot ID, and the leader tries again later.
             HasLackedSpace = failure is DiskFullException;
             if (failure is StorageDamagedException { IsReadFailure: true }) ReadFailure = failure.Message;
         }
@@ -117,7 +122,10 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Store
         return true;
     }
 
-    /// <summary>Each chunk is valid until the next one is asked for. An empty one stands for a step's reads of values.</summary>
+    /// <summary>
+    /// Generates the bytes of the snapshot. Each chunk is valid until the next one is requested. An empty chunk means that one step's worth of values has been
+    /// read.
+    /// </summary>
     private IEnumerable<ReadOnlyMemory<byte>> Chunks(PublishedRoot state)
     {
         var encoder = new SnapshotEncoder(Last, _level);
@@ -156,15 +164,15 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Store
 
     private readonly record struct Part(SnapshotSection Section, long Offset, int Length, uint Checksum);
 
-    /// <summary>One way through the bytes.</summary>
+    /// <summary>One sequential pass over the bytes of the snapshot.</summary>
     private sealed class Pass(IEnumerable<ReadOnlyMemory<byte>> chunks)
     {
         private readonly IEnumerator<ReadOnlyMemory<byte>> _chunks = chunks.GetEnumerator();
 
         public ByteRing Bytes { get; } = new();
 
-        /// <summary>Goes on to an offset, or until it has done a step's reads of values.</summary>
-        /// <returns>False: the bytes end before that offset.</returns>
+        /// <summary>Advances to an offset, or until one step's worth of values has been read.</summary>
+        /// <returns>False if the snapshot ends before that offset.</returns>
         public bool Advance(long end, long keptBytes)
         {
             while (Bytes.End < end)

@@ -3,10 +3,13 @@ using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>Builds a paged store: from a checkpoint's summaries, or from a whole snapshot, whose values go to new pages as they come.</summary>
-/// <param name="files">Of the directory.</param>
-/// <param name="volume">Empty; closed with this unless it has been taken.</param>
-/// <param name="store">Says which checkpoint is being loaded.</param>
+/// <summary>
+/// Builds a paged store, either from the page summaries of a checkpoint or from a full snapshot. The values of a full snapshot are written to new pages as they
+/// are read.
+/// </summary>
+/// <param name="files">The page files of the data directory.</param>
+/// <param name="volume">An empty volume. It is closed when this restore is disposed of, unless <see cref="TakeVolume"/> has been called.</param>
+/// <param name="store">The store, which knows which checkpoint is being loaded.</param>
 internal sealed class PagedRestore(PageFiles files, PageVolume volume, PagedStore store) : StoreRestore(new StoreEngine(files.Options.Fill, volume))
 {
     private bool _isOver;
@@ -15,17 +18,17 @@ internal sealed class PagedRestore(PageFiles files, PageVolume volume, PagedStor
 
     public IReadOnlyList<Page> Pages => volume.Pages;
 
-    /// <summary>The disk space that it takes when all that it has read is written.</summary>
+    /// <summary>The disk space that the restore will use once everything that it has read is written.</summary>
     public long Bytes => volume.DiskBytes + volume.UnwrittenBytes + volume.Notes.KeptBytes;
 
-    /// <summary>The store's from here on.</summary>
+    /// <summary>Transfers ownership of the volume to the store.</summary>
     public PageVolume TakeVolume()
     {
         _isOver = true;
         return volume;
     }
 
-    /// <exception cref="DiskFullException">No room for the pages of a snapshot from a peer.</exception>
+    /// <exception cref="DiskFullException">There is not enough disk space for the pages of a snapshot from a peer.</exception>
     public override void Read(ReadOnlySpan<byte> piece)
     {
         if (piece.SequenceEqual(StoreCapture.PagesMark) && store.Loading is { } manifest)
@@ -45,13 +48,16 @@ internal sealed class PagedRestore(PageFiles files, PageVolume volume, PagedStor
         }
         catch (DiskFullException) when (files.IsStarting)
         {
-            // The pages of the last life may be in the way. If not: release 0.2.0 starts on a full disk, with all values in memory, and so does this.
+            // Pages from the previous incarnation may be using the space, so sweep them. If the disk is still full, keep the values in memory: release 0.2.0
+            // starts on a full disk that way, and so must this release.
             (_isFull, _hasSwept) = (_hasSwept, true);
             files.Sweep();
         }
     }
 
-    /// <summary>After the last piece: writes a page of the versions that are in none yet. False: there are none.</summary>
+    /// <summary>
+    /// Writes one page of the versions that are not in a page yet. Call it after the last piece. Returns false if there are no such versions.
+    /// </summary>
     public bool TryWriteRest()
     {
         ApplyNotes();
@@ -76,14 +82,14 @@ internal sealed class PagedRestore(PageFiles files, PageVolume volume, PagedStor
         {
             foreach (Row record in volume.Adopt(listed))
             {
-                // Known damage stays known, or a lone node would take a write that it has refused before its restart.
+                // Known corruption must be detected again after a restart. Otherwise, a single node would accept a write that it rejected before the restart.
                 if (listed.HasLost && record.HasLongValue) _ = volume.TryVerify(volume.Pages[^1], record, files.Reads);
                 if (!Engine.Keys.TryAdopt(record, isChange: record.ModifyRevision >= manifest.FirstRevision))
                     throw new InvalidDataException("The versions of a key in a snapshot are out of order: it was written by another version of DEngine.");
             }
         }
 
-        // The addresses of these rows have gaps, which a slab must not get while it has readers.
+        // The addresses of these rows have gaps, and a gap must not be added to a slab while it has readers.
         Engine.Keys.Rows.Seal();
         Engine.Keys.Rows.NextAddress = volume.AdoptedEndAddress;
         volume.WantsSave = volume.Pages.Any(page => page.IsFlawed && !volume.HasLostIn(page));

@@ -11,15 +11,17 @@ using DEngine.Storage.Snapshots;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// Snapshots of which some are checkpoints: files of the same kind, which name pages in place of holding the store's versions. This keeps the pages in step
-/// with them. Every node has it, for one whose store has no pages may have had them before.
+/// Stores snapshots, some of which are checkpoints, and keeps the pages consistent with them. A checkpoint is a snapshot file that references pages instead of
+/// containing the store's versions. Every node uses this class, because a store without pages may have had them earlier.
 /// </summary>
-/// <param name="snapshots">Of the same directory; this disposes of them.</param>
-/// <param name="files">The pages.</param>
-/// <param name="store">Null: the node's store has no pages.</param>
+/// <param name="snapshots">The snapshot files of the same directory. This object disposes of them.</param>
+/// <param name="files">The page files.</param>
+/// <param name="store">The paged store, or null if the node's store has no pages.</param>
 internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, PagedStore? store) : ISnapshotStorage, ISetAsideSnapshots, IKeepsImages
 {
-    /// <summary>What only older snapshots need may be this share of the newest one's pages.</summary>
+    /// <summary>
+    /// Older snapshots count as costly only if the space that they alone need exceeds the size of the newest checkpoint's pages divided by this number.
+    /// </summary>
     private const int OlderShare = 8;
 
     private SnapshotId _saved;
@@ -27,7 +29,7 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
     private SnapshotRestore? _finishing;
     private PagedIntake? _intake;
 
-    /// <summary>The free space that the last intake would have needed, which has run out of it.</summary>
+    /// <summary>The snapshot whose conversion into pages last ran out of disk space, and the free space that it would have needed.</summary>
     private (SnapshotId Snapshot, long FreeBytes) _lacked;
     private PageScrub? _scrub;
 
@@ -51,15 +53,15 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         }
     }
 
-    /// <summary>Loads a checkpoint in another way, given the name of its file; null: it is loaded with all of its pages, or not at all.</summary>
+    /// <summary>An alternative way to load a checkpoint, given its file name. If null, a checkpoint is loaded with all of its pages or not at all.</summary>
     public Func<string, SnapshotId, SnapshotRestore, SnapshotId>? CheckpointLoader { get; set; }
 
-    /// <summary>A received snapshot becomes pages and a checkpoint even if the disk could hold it beside them.</summary>
+    /// <summary>Whether a received snapshot is converted into pages and a checkpoint even if the disk could hold both forms.</summary>
     public bool PrefersPages { get; init; }
 
     private ISetAsideSnapshots SetAsideFiles => snapshots;
 
-    /// <summary>For a tool, which reads a directory on one thread into a store without pages.</summary>
+    /// <summary>Creates an instance for a tool that reads a data directory on one thread, into a store without pages.</summary>
     public static PagedSnapshots ForReading(IDisk disk) => new(new SnapshotFiles(disk), new PageFiles(disk, new DiskPageReads(disk), new PageOptions()), store: null);
 
     public SnapshotId Open()
@@ -68,7 +70,7 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         IReadOnlyList<string> names = files.Disk.List();
         foreach (string name in names.Any(static name => PageName.TryParse(name, out _)) ? names : [])
         {
-            // Of two files of one position the sound one comes last.
+            // If a position has both an intact and a corrupted file, the intact one is listed last.
             if (SnapshotName.TryParse(name, out LogPosition last) || SnapshotName.TryParseDamaged(name, out last)) Remember(last, ReadManifest(name));
         }
 
@@ -95,7 +97,10 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         files.OnSnapshotGone();
     }
 
-    /// <remarks>Room is asked for the snapshot before it, which may be a whole one while this is a checkpoint. Each portion asks for its own.</remarks>
+    /// <remarks>
+    /// The initial free space check normally uses the size of the previous snapshot. That size is ignored for a checkpoint, because the previous snapshot may
+    /// be a full one. Each portion has its own free space check.
+    /// </remarks>
     public void BeginWrite(LogPosition last, FeatureLevel level = default) => snapshots.BeginWrite(last, level, isSmall: store is not null && level >= FeatureLevel.Third);
 
     public void Write(SnapshotSection section, ReadOnlySpan<byte> piece)
@@ -184,8 +189,10 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         snapshots.Dispose();
     }
 
-    /// <returns>Null: the snapshot stays as it has come, and its pages are written beside it.</returns>
-    /// <exception cref="DiskFullException">Neither way fits. That is found out before gigabytes are written, for the sender asks again and again.</exception>
+    /// <returns>The conversion, or null if the snapshot is kept as it was received and its pages are written in addition.</returns>
+    /// <exception cref="DiskFullException">
+    /// The snapshot fits in neither way. This is detected before gigabytes are written, because the sender keeps retrying.
+    /// </exception>
     private PagedIntake? BeginIntakeIfShort(PagedStore paged, SnapshotRestore restore)
     {
         (long bytes, long free) = (_receiving.Bytes, files.Disk.FreeBytes);
@@ -242,7 +249,7 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         else files.Checkpoints[last] = manifest.Pages.ToDictionary(static page => page.Head.Number, static page => page.Head.FileBytes);
     }
 
-    /// <returns>Null: it is a whole snapshot, or no start could use it.</returns>
+    /// <returns>The manifest, or null if the file is a full snapshot or could never be loaded at startup.</returns>
     private Manifest? ReadManifest(string name)
     {
         Manifest? manifest = null;
@@ -259,7 +266,7 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         }
         catch (Exception error) when (ReadFailure.Is(error))
         {
-            // A start that went on would not know which pages this file names, and would delete them.
+            // If startup continued, it would not know which pages this file references, and would delete them.
             throw ReadFailure.Of(name, error);
         }
     }

@@ -9,18 +9,21 @@ using DEngine.Protocol.Log;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// The key-value store with its keys in memory and its values in pages: the same commands, replies, digests and whole snapshots as <see cref="KeyValueStore"/>,
-/// byte for byte. One thread (the loop) applies and publishes; any thread reads, and may wait for the disk then.
+/// The key-value store that keeps its keys in memory and its values in pages. Its commands, replies, digests and full snapshots are identical to those of
+/// <see cref="KeyValueStore"/>, byte for byte. Only the event loop applies and publishes. Any thread may read, and a read may block on the disk.
 /// </summary>
 internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, IStoreHolder
 {
-    /// <summary>Versions that have died call for a save when they are this share of the pages.</summary>
+    /// <summary>Dropped versions trigger a save only if they exceed the size of the pages divided by this number.</summary>
     private const int DroppedShare = 4;
 
-    /// <summary>A mended value waits in memory for the rest of its page, which may be eight times the least size.</summary>
+    /// <summary>
+    /// The memory limit for repaired values, in minimum page sizes. A repaired value stays in memory until the rest of its page is repaired, and a page may be
+    /// eight times the minimum size.
+    /// </summary>
     private const int MendedPagesMax = 9;
 
-    /// <summary>About what a change takes in memory.</summary>
+    /// <summary>The approximate memory size of one change.</summary>
     private const int ChangeBytes = 256;
 
     private readonly PublishedRootCell<NoSteps> _published = new();
@@ -47,13 +50,16 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public IBacklogFiles Backlog { get; }
 
-    /// <summary>That of the published state. Any thread.</summary>
+    /// <summary>The volume of the published state. Thread-safe.</summary>
     public PageVolume Volume => _volume;
 
-    /// <summary>The checkpoint that a start is loading.</summary>
+    /// <summary>The checkpoint that is being loaded at startup.</summary>
     public Manifest? Loading { get; set; }
 
-    /// <summary>Told which restore takes a piece of a whole snapshot, for the restores of other state machines enclose it. The snapshots' thread.</summary>
+    /// <summary>
+    /// Called with the restore that reads a piece of a full snapshot. The caller has no other access to that restore, because the restores of other state
+    /// machines wrap it. Use it only on the snapshot thread.
+    /// </summary>
     public Action<PagedRestore>? OnRestoring { get; set; }
 
     public ulong StateDigest => Engine.Digest;
@@ -74,14 +80,16 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public long DiskBytes => _volume.DiskBytes;
 
-    /// <summary>Twice a page (<see cref="PageSave"/>), but a small store is not charged more than a share of its size.</summary>
+    /// <summary>
+    /// The disk space that cleaning needs: twice the page size (<see cref="PageSave"/>), but at most a fraction of the size of a small store.
+    /// </summary>
     public long CleaningBytes => Math.Min(2 * _volume.PageBytes, _volume.DiskBytes / DroppedShare);
 
     public long CacheBytes => _volume.Cache.Bytes;
 
     IStore IStoreHolder.Store => this;
 
-    /// <summary>A start would build much history from the last checkpoint, only to drop it.</summary>
+    /// <summary>Whether the history has shrunk so much that startup would rebuild a lot of it from the last checkpoint, only to drop it again.</summary>
     private bool HasHistoryShrunk =>
         _changesAtSave - Engine.Keys.Changes.Count > Math.Max(_files.Options.DeadBytesMin / ChangeBytes, Engine.Keys.Live.Count / DroppedShare) && !Engine.HasChangesToDrop;
 
@@ -136,7 +144,7 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
         (Engine, _volume) = (built.Engine, built.TakeVolume());
         _changesAtSave = Engine.Keys.Changes.Count;
 
-        // A long cleaning takes several saves, and the last process may have ended between two (K8).
+        // A long cleaning takes several saves, and the previous process may have ended between two of them (K8).
         if (PageSave.IsCleaningDue(_volume, _files.Options)) _volume.WantsSave = true;
         Publish(appliedIndex);
         replaced.Close();

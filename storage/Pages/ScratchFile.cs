@@ -3,10 +3,10 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>Files that no start reads, so that what lies where, and its checksum, is known in memory only.</summary>
+/// <summary>Reads scratch files. Startup never reads these files, so the offsets and checksums of their content are kept only in memory.</summary>
 internal static class ScratchFile
 {
-    /// <returns>Null: the bytes are gone or damaged.</returns>
+    /// <returns>The bytes, or null if they are missing, unreadable or corrupted.</returns>
     public static byte[]? TryRead(IDisk disk, string name, long offset, int length, uint checksum)
     {
         try

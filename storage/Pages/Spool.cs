@@ -3,10 +3,12 @@ using DEngine.Storage.Snapshots;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>One long scratch file in segments, so that the disk space of its front can be freed while the rest is still to be read. One thread.</summary>
-/// <param name="disk">Stays the caller's.</param>
-/// <param name="purpose">In the names of the segments.</param>
-/// <param name="segmentBytes">Of each segment but the last.</param>
+/// <summary>
+/// A long scratch file that is split into segments, so that the disk space at its start can be freed before the rest has been read. Not thread-safe.
+/// </summary>
+/// <param name="disk">The disk. The caller keeps ownership of it.</param>
+/// <param name="purpose">A label that is used in the file names of the segments.</param>
+/// <param name="segmentBytes">The size of each segment except the last.</param>
 internal sealed class Spool(IDisk disk, string purpose, long segmentBytes) : IDiskFile
 {
     private readonly SortedSet<long> _segments = [];
@@ -16,7 +18,7 @@ internal sealed class Spool(IDisk disk, string purpose, long segmentBytes) : IDi
 
     public long Length { get; private set; }
 
-    /// <summary>The disk space that it takes, at most.</summary>
+    /// <summary>An upper bound on the disk space that the spool uses.</summary>
     public long HeldBytes => Math.Min(Length, _segments.Count * segmentBytes);
 
     public int Read(long offset, Span<byte> buffer)
@@ -49,7 +51,7 @@ internal sealed class Spool(IDisk disk, string purpose, long segmentBytes) : IDi
 
     public void SetLength(long length) => throw new NotSupportedException("A spool is only freed from its front.");
 
-    /// <summary>No start reads a spool. It is synced only so that the log's syncs do not wait behind its bytes.</summary>
+    /// <summary>Syncs the open segment. Startup never reads a spool, so this only keeps the log's syncs from waiting for the spool's bytes.</summary>
     public void Sync()
     {
         if (_isUnsynced) SnapshotFiles.Sync(_open!);

@@ -4,13 +4,18 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>The versions that the snapshots' thread has notes of, and has not written. Their addresses follow those of all pages, without a gap.</summary>
+/// <summary>
+/// Tracks the versions that the snapshot thread has been notified of, but has not written to a page yet. Their addresses follow those of all pages, without a
+/// gap.
+/// </summary>
 internal sealed class UnwrittenVersions
 {
-    /// <summary>By distance from the first address, the note of a version; the default: it has died meanwhile.</summary>
+    /// <summary>
+    /// The note for each version, indexed by the offset from the first address. A default element means that the version has since been dropped.
+    /// </summary>
     private readonly List<NewVersion> _versions = [];
 
-    /// <summary>Of the last capture, which has every one of them that is alive.</summary>
+    /// <summary>The rows of the last capture, which include every unwritten version that is still live.</summary>
     private SlabTable _rows = SlabTable.Empty;
 
     private long _firstAddress;
@@ -26,7 +31,7 @@ internal sealed class UnwrittenVersions
         (Bytes, _rows) = (Bytes + notes.KeptBytes, rows);
     }
 
-    /// <returns>False: the version has been written.</returns>
+    /// <returns>False if the version has already been written.</returns>
     public bool TryDrop(long address, long bytes)
     {
         if (_versions.Count == 0 || address < _firstAddress) return false;
@@ -34,8 +39,8 @@ internal sealed class UnwrittenVersions
         return true;
     }
 
-    /// <summary>Counts the oldest that are alive, enough for a page.</summary>
-    /// <returns>With the address of the first live one that is left.</returns>
+    /// <summary>Counts the oldest live versions, up to as many as fill one page.</summary>
+    /// <returns>The count, and the address of the first live version that is not included.</returns>
     public (int Count, long EndAddress) Measure(long bytesMax)
     {
         (int count, int at) = (0, 0);
@@ -49,8 +54,11 @@ internal sealed class UnwrittenVersions
         return (count, _firstAddress + at);
     }
 
-    /// <summary>The live versions before an address. Every new version passes by, so this is where memory that has changed by itself is found out.</summary>
-    /// <exception cref="StateDivergedException">A version is not what it was when it was made.</exception>
+    /// <summary>
+    /// Returns the live versions before an address, and verifies their digests. Every new version passes through here, so this is where memory corruption is
+    /// detected.
+    /// </summary>
+    /// <exception cref="StateDivergedException">A version has changed since it was created.</exception>
     public IEnumerable<LoadedRow> Before(long endAddress)
     {
         Slab? slab = null;
@@ -66,8 +74,8 @@ internal sealed class UnwrittenVersions
         }
     }
 
-    /// <param name="endAddress">From the last <see cref="Measure"/>.</param>
-    /// <param name="bytes">Of the page that has them.</param>
+    /// <param name="endAddress">The end address that the last call to <see cref="Measure"/> returned.</param>
+    /// <param name="bytes">The size of the versions in the page that was written.</param>
     public void OnWritten(long endAddress, long bytes)
     {
         _versions.RemoveRange(0, (int)(endAddress - _firstAddress));
@@ -77,16 +85,16 @@ internal sealed class UnwrittenVersions
     }
 }
 
-/// <summary>The note of a version that is not written yet.</summary>
-/// <param name="Check">Half of its digest. A row with a short value has no digest of its own.</param>
-/// <param name="Bytes">See <see cref="Page.BytesOf(in Row)"/>; above 0.</param>
+/// <summary>Describes a version that has not been written to a page yet.</summary>
+/// <param name="Check">The low 32 bits of the version's digest. They are kept here because a row with a short value stores no digest.</param>
+/// <param name="Bytes">The size of the version, which is greater than 0. See <see cref="Page.BytesOf(in Row)"/>.</param>
 internal readonly record struct NewVersion(uint Check, uint Bytes);
 
-/// <summary>The versions that have come and gone between two captures.</summary>
-/// <param name="expectedCount">Of new versions.</param>
+/// <summary>Records the versions that were created and dropped between two captures.</summary>
+/// <param name="expectedCount">The expected number of new versions.</param>
 internal sealed class VersionNotes(int expectedCount)
 {
-    /// <summary>Of the first new version.</summary>
+    /// <summary>The address of the first new version.</summary>
     public long FirstAddress { get; private set; }
 
     public List<NewVersion> Kept { get; } = new(expectedCount);

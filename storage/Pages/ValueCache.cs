@@ -3,21 +3,22 @@ using System.Collections.Concurrent;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// Decides which values that are in pages also stay in memory: those that were written or read last, first in, first out. Written values stay in their slabs, and
-/// the cache only says up to which address the writer may evict them. Values that were read back from a page are held here. Any thread.
+/// Decides which values in pages also stay in memory: the most recently written or read ones, evicted first in, first out. Written values stay in their slabs,
+/// and the cache only reports the address up to which the writer may evict them. Values that were read back from a page are held in the cache itself.
+/// Thread-safe.
 /// </summary>
-/// <param name="bytesMax">Of both kinds together.</param>
+/// <param name="bytesMax">The limit for written and read values together.</param>
 internal sealed class ValueCache(long bytesMax)
 {
-    /// <summary>What an entry takes beside its value.</summary>
+    /// <summary>The memory overhead of an entry, in addition to its value.</summary>
     private const int EntryBytes = 128;
 
-    /// <summary>Written values enter the queue in runs of this share of the cache.</summary>
+    /// <summary>Written values enter the queue in runs of about the cache size divided by this number.</summary>
     private const int RunShare = 64;
 
     private readonly ConcurrentDictionary<long, ReadOnlyMemory<byte>> _read = new();
 
-    /// <summary>A value that was read, or a run of written values that ends before the address.</summary>
+    /// <summary>The eviction queue. Each entry is either a value that was read, or a run of written values that ends before the entry's address.</summary>
     private readonly ConcurrentQueue<(long Address, long Bytes, bool IsRun)> _entries = new();
 
     private long _bytesMax = bytesMax;
@@ -26,7 +27,7 @@ internal sealed class ValueCache(long bytesMax)
 
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>All live versions below this address are in pages, and their slabs need their values no more.</summary>
+    /// <summary>All live versions below this address are in pages, so their slabs no longer need to hold their values.</summary>
     public long EvictedBelow => Volatile.Read(ref _evictedBelow);
 
     private long BytesMax => Volatile.Read(ref _bytesMax);
@@ -46,8 +47,8 @@ internal sealed class ValueCache(long bytesMax)
         if (_read.TryAdd(address, value)) Add(address, value.Length, isRun: false);
     }
 
-    /// <param name="page">Has just been written, from values that are in slabs.</param>
-    /// <param name="endAddress">No live version below it is left to write.</param>
+    /// <param name="page">A page that has just been written from values that are in slabs.</param>
+    /// <param name="endAddress">The address below which all live versions have been written.</param>
     public void AddWritten(Page page, long endAddress)
     {
         int start = 0;
@@ -62,7 +63,7 @@ internal sealed class ValueCache(long bytesMax)
     }
 
 #pragma warning disable RS0030 // Readers fill the cache too.
-    /// <summary>Each caller evicts for its own bytes only, so a reader does not pay for a whole page.</summary>
+    /// <summary>Adds an entry. Each caller evicts only for the bytes that it adds, so that a reader does not pay for a whole page.</summary>
     private void Add(long address, long valueBytes, bool isRun)
     {
         long bytes = EntryBytes + valueBytes;
