@@ -108,7 +108,7 @@ public sealed class RawNode : IDisposable
         {
             NodeRecovery found = NodeRecovery.Read(_log, _snapshots, stateMachine, settings.Sessions, isOnlyVoter);
 
-            // The longer promise of an earlier start may not be over yet (R3).
+            // The longer election timeout that an earlier incarnation promised to wait may not have expired yet (R3).
             DirectoryIdentity.OnLogOpened(disk, Math.Max(life.ProtectedMs, (uint)options.ElectionTimeout.TotalMilliseconds));
             _logWork = new LogWork(_log, new LogWorkOptions(), now);
             _snapshotWork = new SnapshotWork(_snapshots, SnapshotWork.RetainCount, () => _node!.BeginRestore());
@@ -303,7 +303,7 @@ public sealed class RawNode : IDisposable
         }
     }
 
-    /// <summary>The members that a node goes by until its log names them.</summary>
+    /// <summary>Returns the membership that a node uses until its log contains one.</summary>
     private static Membership ListedIn(RawNodeOptions options)
     {
         var self = new NodeId(options.NodeId);
@@ -312,7 +312,10 @@ public sealed class RawNode : IDisposable
         return new Membership(voters, isInitial: true);
     }
 
-    /// <summary>The node starts all the same: its disk may be behind a change of the members that the options know already.</summary>
+    /// <summary>
+    /// Returns warnings about conflicts between the options and the stored membership. The node starts anyway, because its disk may not yet have a membership
+    /// change that the options already reflect.
+    /// </summary>
     private static IEnumerable<string> ContradictionsOf(RawNodeOptions options, Membership? stored)
     {
         if (stored is null) yield break;
@@ -351,7 +354,9 @@ public sealed class RawNode : IDisposable
         return _orders.Submit(order, now);
     }
 
-    /// <summary>The sender need not be a member: this node's log may not name its leader yet.</summary>
+    /// <summary>
+    /// Returns true if the handshake is valid for this node. The sender need not be a member, because this node's log may not include its leader yet.
+    /// </summary>
     private bool IsForThisNode(ClientHello hello) =>
         hello.ClusterId == _options.ClusterId && hello.Target == _node.Id && hello.Sender != _node.Id && !hello.Sender.IsNone
         && hello.VersionMin <= Handshake.WireVersion && hello.VersionMax >= Handshake.WireVersion;

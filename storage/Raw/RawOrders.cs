@@ -6,9 +6,12 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Raw;
 
-/// <summary>Follows the orders about members that a <see cref="RawNode"/> was given, and turns the end of each into the outcome of its request.</summary>
-/// <param name="node">Carries them out, as it does for an engine.</param>
-/// <param name="timeout">Of each order.</param>
+/// <summary>
+/// Tracks the admin requests about members that were submitted to a <see cref="RawNode"/>, and converts each result into the outcome of its
+/// <see cref="RawRequest"/>.
+/// </summary>
+/// <param name="node">The node that executes the requests, as it does for an embedded engine.</param>
+/// <param name="timeout">The timeout of each request.</param>
 internal sealed class RawOrders(Node node, TimeSpan timeout)
 {
     private readonly List<(RawRequest Request, PendingOrder Order)> _orders = [];
@@ -38,7 +41,7 @@ internal sealed class RawOrders(Node node, TimeSpan timeout)
         _replacements.RemoveAll(static pending => pending.Request.Outcome != RawOutcome.Pending);
     }
 
-    /// <summary>Call it after the node's pass.</summary>
+    /// <summary>Sets the outcome of each admin request that has completed. Call it after the node's pass.</summary>
     public void AnswerOrders()
     {
         foreach ((RawRequest request, PendingOrder order) in _orders)
@@ -49,7 +52,7 @@ internal sealed class RawOrders(Node node, TimeSpan timeout)
         _orders.RemoveAll(static pending => pending.Request.Outcome != RawOutcome.Pending);
     }
 
-    /// <summary>No answer comes any more.</summary>
+    /// <summary>Sets the outcome of all pending requests to unknown, because no more responses will arrive.</summary>
     public void Abandon()
     {
         foreach (RawRequest request in _orders.Select(static pending => pending.Request).Concat(_replacements.Select(static pending => pending.Request)))

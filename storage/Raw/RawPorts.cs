@@ -11,7 +11,7 @@ using DEngine.Protocol.Wire.Greeting;
 
 namespace DEngine.Storage.Raw;
 
-/// <summary>Gathers what the node inside a <see cref="RawNode"/> puts out: messages, work for the disk, and answers.</summary>
+/// <summary>Collects the output of the node inside a <see cref="RawNode"/>: messages, disk work and responses.</summary>
 internal sealed class RawPorts(RawNodeOptions options, LogWork log, SnapshotWork snapshots) : INetwork, IPersistence, ISnapshotPort, IReplySink, INodeObserver
 {
     private readonly Dictionary<ulong, RawRequest> _requests = [];
@@ -28,28 +28,31 @@ internal sealed class RawPorts(RawNodeOptions options, LogWork log, SnapshotWork
         return taken;
     }
 
-    /// <returns>The token under which the node answers it.</returns>
+    /// <returns>The token that identifies the request in the node's response.</returns>
     public ulong Add(RawRequest request)
     {
         _requests.Add(++_lastToken, request);
         return _lastToken;
     }
 
-    /// <summary>No answer comes any more.</summary>
+    /// <summary>Sets the outcome of all pending requests to unknown, because no more responses will arrive.</summary>
     public void AbandonRequests()
     {
         foreach (RawRequest request in _requests.Values) request.Outcome = RawOutcome.Unknown;
         _requests.Clear();
     }
 
-    /// <summary>The host routes by number, but a leader adds only a node that has an address. So a node's address is its number.</summary>
+    /// <summary>Returns an address that is derived from the node's ID. The host routes by ID, but a leader adds only a node that has an address.</summary>
     public static string AddressOf(NodeId node) => $"node:{node.Value}";
 
     public string ConnectedAt(NodeId peer) => AddressOf(peer);
 
     public void SetDirectory(in DirectoryStamp stamp) => _stamp = stamp;
 
-    /// <summary>There are no connections, so each frame follows a hello of its own, which names the sender and its directory (Z6).</summary>
+    /// <summary>
+    /// Queues a frame for the host to send. There are no connections, so each frame is preceded by its own handshake, which identifies the sender and its data
+    /// directory (Z6).
+    /// </summary>
     public void Send(NodeId target, ReadOnlySpan<byte> frame)
     {
         int length = Handshake.Write(_hello, new ClientHello
