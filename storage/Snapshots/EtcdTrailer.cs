@@ -1,8 +1,8 @@
 namespace DEngine.Storage.Snapshots;
 
 /// <summary>
-/// What follows a backup that <c>etcdctl snapshot save</c> has fetched: a mark, zeroes up to a multiple of 512 bytes, and the SHA-256 of all that. etcdctl keeps
-/// no file of another length. Readers pass over the hash, because the chunks' checksums cover all that they use.
+/// The trailer that follows a backup fetched by <c>etcdctl snapshot save</c>: a marker, zero padding up to a multiple of 512 bytes, and the SHA-256 of
+/// everything before it. etcdctl rejects a file of any other length. Readers skip the hash, because the chunk checksums cover everything that they use.
 /// </summary>
 internal static class EtcdTrailer
 {
@@ -12,10 +12,10 @@ internal static class EtcdTrailer
 
     private static ReadOnlySpan<byte> Mark => "ETCDTAIL"u8;
 
-    /// <summary>Of the whole trailer, behind a backup of so many bytes.</summary>
+    /// <summary>Returns the length of the whole trailer for a backup of the given size.</summary>
     public static int LengthAfter(long backupBytes) => Mark.Length + (int)(-(backupBytes + Mark.Length) & (BlockBytes - 1)) + HashBytes;
 
-    /// <summary>The trailer without its hash.</summary>
+    /// <summary>Returns the trailer without its hash.</summary>
     public static byte[] PaddingAfter(long backupBytes)
     {
         byte[] padding = new byte[LengthAfter(backupBytes) - HashBytes];

@@ -7,9 +7,12 @@ using DEngine.Storage.Pages;
 
 namespace DEngine.Storage.Snapshots;
 
-/// <summary>The files of state machines' images in a data directory. No file stays open between calls, so any thread may read, and a deleted file frees its room.</summary>
-/// <param name="disk">Stays the caller's.</param>
-/// <param name="reserveBytes">What a scratch file leaves free (D7).</param>
+/// <summary>
+/// Manages the files that hold state machine images in a data directory. No file stays open between calls, so any thread may read, and deleting a file frees
+/// its disk space.
+/// </summary>
+/// <param name="disk">The disk. The caller keeps ownership of it.</param>
+/// <param name="reserveBytes">The disk space that a scratch file must leave free (D7).</param>
 /// <param name="portionBytes">See <see cref="SnapshotFiles.PortionBytes"/>.</param>
 internal sealed class ImageFiles(IDisk disk, long reserveBytes, long portionBytes) : IImageFiles
 {
@@ -94,7 +97,7 @@ internal sealed class ImageFiles(IDisk disk, long reserveBytes, long portionByte
             _bytes += piece.Length;
             if (_bytes - _syncedBytes < portionBytes) return;
 
-            // Only so that the log's syncs do not wait behind these bytes. A device that reports its lack of room here costs only this file.
+            // Sync only so that the log's syncs do not wait for these bytes. If the device reports here that it is full, only this file is lost.
             file.Sync();
             _syncedBytes = _bytes;
         }

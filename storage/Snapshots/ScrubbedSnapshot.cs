@@ -3,24 +3,26 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Storage.Snapshots;
 
-/// <summary>A snapshot that is being read again, some of it at a time. Its file stays the same one whatever becomes of its name.</summary>
+/// <summary>
+/// A snapshot that is being read incrementally to check its checksums. It keeps reading the same file even if the file is renamed or deleted.
+/// </summary>
 internal sealed class ScrubbedSnapshot(IDiskFile file, LogPosition last) : IDisposable
 {
     private SnapshotReader? _reader;
 
     public LogPosition Last => last;
 
-    /// <summary>Everything before this offset is as it was written.</summary>
+    /// <summary>The offset before which all bytes have been verified.</summary>
     public long Sound => _reader?.Sound ?? 0;
 
-    /// <summary>The end has been read.</summary>
+    /// <summary>Whether the end of the snapshot has been read.</summary>
     public bool IsWhole => _reader is { IsWhole: true };
 
-    /// <summary>Reads on.</summary>
-    /// <param name="bytesMax">Stops behind the chunk that reaches it.</param>
-    /// <param name="bytes">How much has been read.</param>
-    /// <returns>False: what follows is not what was written.</returns>
-    /// <exception cref="IOException">A <see cref="ReadFailure"/>.</exception>
+    /// <summary>Reads and verifies the next chunks.</summary>
+    /// <param name="bytesMax">The number of bytes to read. Reading stops after the chunk that reaches this limit.</param>
+    /// <param name="bytes">The number of bytes that were verified.</param>
+    /// <returns>False if the snapshot is corrupted.</returns>
+    /// <exception cref="IOException">The file could not be read. See <see cref="ReadFailure"/>.</exception>
     public bool TryRead(long bytesMax, out long bytes)
     {
         long from = Sound;
@@ -46,7 +48,7 @@ internal sealed class ScrubbedSnapshot(IDiskFile file, LogPosition last) : IDisp
         }
     }
 
-    /// <summary>Goes on where it was when it was disposed of, with a new handle of the same file.</summary>
+    /// <summary>Resumes after disposal at the same position, with a new handle to the same file.</summary>
     public void Reopen(IDiskFile again)
     {
         file = again;

@@ -5,8 +5,8 @@ using DEngine.Storage.Disk;
 namespace DEngine.Storage.Snapshots;
 
 /// <summary>
-/// A snapshot that is being read for peers. Damaged bytes are not sent: the checksums are followed from the front up to the end of what is asked for, and anew
-/// whenever a peer begins with it. One thread: the snapshots'.
+/// A snapshot that is being read to be sent to peers. Corrupted bytes are never sent: the checksums are verified from the start of the file to the end of the
+/// requested range, and again from scratch whenever a peer starts at offset 0. Use it only on the snapshot thread.
 /// </summary>
 internal sealed class SentSnapshot(IDiskFile file, SnapshotId id) : IDisposable
 {
@@ -14,14 +14,14 @@ internal sealed class SentSnapshot(IDiskFile file, SnapshotId id) : IDisposable
 
     public SnapshotId Id => id;
 
-    /// <summary>Everything before this offset is as it was written.</summary>
+    /// <summary>The offset before which all bytes have been verified.</summary>
     public long Sound => _reader.Sound;
 
     public SnapshotMark Mark => _reader.Mark;
 
     public void GoOnFrom(SnapshotMark mark) => _reader.GoOnFrom(mark);
 
-    /// <returns>Bytes read; -1 when they, or what precedes them, are not what was written.</returns>
+    /// <returns>The number of bytes read, or -1 if they or any bytes before them are corrupted.</returns>
     public int Read(long offset, Span<byte> bytes)
     {
         try
@@ -36,14 +36,14 @@ internal sealed class SentSnapshot(IDiskFile file, SnapshotId id) : IDisposable
         }
     }
 
-    /// <summary>Follows the checksums up to an offset; false when something before it is not what was written.</summary>
+    /// <summary>Verifies the checksums up to an offset. Returns false if anything before that offset is corrupted.</summary>
     public bool TryCheckBefore(long end)
     {
         try
         {
             while (_reader.Sound < end && _reader.TryRead(out _, out _))
             {
-                // Only how far it is sound is wanted.
+                // Only the verified length is needed, not the content.
             }
 
             return _reader.Sound >= end;

@@ -6,12 +6,12 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Storage.Snapshots;
 
-/// <content>Snapshots that come from a leader.</content>
+/// <content>Receives snapshots from a leader.</content>
 public sealed partial class SnapshotFiles
 {
     private const int CopyBytes = 64 << 10;
 
-    /// <summary>Received whole, and neither kept nor removed yet: the log does not rest on them (K2).</summary>
+    /// <summary>The snapshots that have been received completely, but neither kept nor removed yet. The log does not depend on them (K2).</summary>
     private readonly HashSet<LogPosition> _undecided = [];
     private IDiskFile? _part;
     private SnapshotId _partId;
@@ -19,7 +19,7 @@ public sealed partial class SnapshotFiles
     private long _partSynced;
     private SnapshotReader? _check;
 
-    /// <summary>The file of the snapshot that is being received. It stays this object's.</summary>
+    /// <summary>The file of the snapshot that is being received. This object keeps ownership of it.</summary>
     internal IDiskFile Part => _part ?? throw new InvariantViolationException("broken: a snapshot has been begun");
 
     /// <inheritdoc/>
@@ -73,12 +73,12 @@ public sealed partial class SnapshotFiles
         }
         catch (InvalidDataException problem)
         {
-            // It is of another version, or for a witness: by what a leader sends this node does not end (M2).
+            // The snapshot has another format version, or is meant for a witness. Nothing that a leader sends may stop this node (M2).
             restore.Refuse(problem.Message);
         }
         catch (DiskFullException)
         {
-            // The state needs room too. The next check has a new one, and begins at the front.
+            // The restored state needs disk space too. The next check gets a new restore, and starts from the beginning of the file.
             _check = null;
             throw;
         }
@@ -118,7 +118,7 @@ public sealed partial class SnapshotFiles
         }
     }
 
-    /// <summary>Makes a synced file the received snapshot of a position, durably.</summary>
+    /// <summary>Durably renames a synced file so that it becomes the received snapshot at a position.</summary>
     internal void NameReceived(string name, LogPosition last)
     {
         RenameOver(name, last);
@@ -137,7 +137,7 @@ public sealed partial class SnapshotFiles
         _partId = default;
     }
 
-    /// <summary>Reads the next few pieces; false when there are more.</summary>
+    /// <summary>Reads the next portion of the received file into the restore. Returns false if more remains to be read.</summary>
     private bool Check(IDiskFile part, SnapshotRestore restore, out bool isIt)
     {
         isIt = false;
@@ -154,8 +154,8 @@ public sealed partial class SnapshotFiles
     }
 
     /// <summary>
-    /// Up to where an earlier process's bytes are what was sent: the checksums run on from the front, so it is known without asking the sender. Bytes of a
-    /// chunk that has not come whole are fetched again.
+    /// Returns the offset up to which the bytes that an earlier process received are intact. The checksums are chained from the start of the file, so the
+    /// sender need not be asked. The bytes of an incomplete chunk are fetched again.
     /// </summary>
     private static long FindSoundEnd(IDiskFile part)
     {
@@ -166,21 +166,21 @@ public sealed partial class SnapshotFiles
         }
         catch (InvalidDataException)
         {
-            // Of another version. When it has come whole, that is said.
+            // The snapshot has another format version. That is reported once it has been received completely.
             return 0;
         }
 
         while (reader.TryRead(out _, out _))
         {
-            // Only how far it is sound is wanted.
+            // Only the verified length is needed, not the content.
         }
 
         return reader.Sound;
     }
 
     /// <summary>
-    /// Writes again what an earlier process has written. A sync that failed under it leaves pages that read well, count as clean and are not on the device;
-    /// only writing them makes the next sync tell the truth (K5).
+    /// Rewrites the bytes that an earlier process wrote. If a sync failed in that process, the OS cache may hold pages that are readable and marked clean, but
+    /// are not on the device. The next sync covers them only if they are written again (K5).
     /// </summary>
     private void Rewrite(IDiskFile file, long end, ref long synced)
     {

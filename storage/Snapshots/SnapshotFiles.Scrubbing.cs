@@ -8,12 +8,15 @@ using DEngine.Storage.Wal.Recovery;
 namespace DEngine.Storage.Snapshots;
 
 /// <content>
-/// Damage that is found while the node runs. Nothing is patched here, as a start does it: the node has the whole state, so another snapshot is right for
-/// certain, where a checksum that fits one changed bit is so but for one in some thousand cases of other damage.
+/// Handles corruption that is found while the node runs. Unlike at startup, no bit flips are repaired here. The node has its complete state, so a new snapshot
+/// is certain to be correct, whereas about one in a few thousand cases of other corruption looks like a single flipped bit to the checksum.
 /// </content>
 public sealed partial class SnapshotFiles
 {
-    /// <summary>A busy node may write snapshots faster than they are read. A pass takes only so many more than it began with, or it would never get to the pages.</summary>
+    /// <summary>
+    /// A scrub pass checks at most this many more snapshots than existed when it began. A busy node may write snapshots faster than they are checked, so
+    /// without a limit the pass would never reach the pages.
+    /// </summary>
     private const int FurtherScrubsMax = 3;
 
     private readonly HashSet<LogPosition> _damaged = [];
@@ -49,7 +52,7 @@ public sealed partial class SnapshotFiles
         return new ScrubStep(bytes, EndsPass: false, Damage: found.Message, DamagedSnapshot: isNewest ? id : default);
     }
 
-    /// <summary>Opens the next snapshot, in order of index; false when there is none any more.</summary>
+    /// <summary>Opens the next snapshot in index order. Returns false if this pass has no more snapshots to check.</summary>
     private bool TryBeginScrub()
     {
         List<LogPosition> kept = List();
@@ -83,8 +86,9 @@ public sealed partial class SnapshotFiles
     }
 
     /// <summary>
-    /// A snapshot is damaged. The log rests on the newest one, so that one keeps its name until another takes its place: a start must find it, and the damage,
-    /// rather than nothing (Y4). On any other rests nothing.
+    /// Marks a snapshot as corrupted, and returns the exception that describes it. The log depends on the newest snapshot, so that file keeps its name until
+    /// another replaces it: startup must find it and detect the corruption, instead of finding nothing (Y4). Nothing depends on an older snapshot, so it is set
+    /// aside.
     /// </summary>
     private StorageDamagedException Isolate(LogPosition last, long offset)
     {
@@ -97,10 +101,10 @@ public sealed partial class SnapshotFiles
         return LogDamage.OlderSnapshot(name, offset, last.Index);
     }
 
-    /// <summary>One that has been received counts as newer only when the node has taken it over.</summary>
+    /// <summary>Returns true if there is no newer snapshot. A received snapshot counts as newer only after the node has decided to keep it.</summary>
     private bool IsNewest(LogPosition last) => !List().Exists(other => other.Index > last.Index && !_undecided.Contains(other));
 
-    /// <summary>The log rests on a durable snapshot from now on: older ones that are damaged are of no use any more.</summary>
+    /// <summary>Sets aside the corrupted snapshots before a position. They are no longer needed once the log depends on a newer, durable snapshot.</summary>
     private void SetAsideDamagedBefore(LogPosition last)
     {
         foreach (LogPosition other in List())
@@ -117,12 +121,12 @@ public sealed partial class SnapshotFiles
         }
         catch (DiskFullException)
         {
-            // No room for another name: it keeps its own, and is known to be damaged, until the next snapshot.
+            // There is no disk space for the rename. The file keeps its name and stays marked as corrupted until the next snapshot.
             _damaged.Add(last);
         }
     }
 
-    /// <summary>Whether what is there is whole, though not what was asked for.</summary>
+    /// <summary>Returns true if the file at this position is intact, although it is not the snapshot that was requested.</summary>
     private bool IsOther(LogPosition last)
     {
         using var snapshot = new ScrubbedSnapshot(_disk.Open(SnapshotName.Of(last)), last);

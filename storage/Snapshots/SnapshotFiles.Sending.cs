@@ -5,10 +5,13 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Snapshots;
 
-/// <content>Snapshots that are read for peers.</content>
+/// <content>Reads snapshots that are sent to peers.</content>
 public sealed partial class SnapshotFiles
 {
-    /// <summary>How far the others have been checked. One file is open; two peers that get different snapshots take turns with it.</summary>
+    /// <summary>
+    /// Records how far each snapshot other than the open one has been verified. Only one file is open at a time, so two peers that receive different snapshots
+    /// take turns.
+    /// </summary>
     private readonly Dictionary<LogPosition, SnapshotMark> _marks = [];
     private SentSnapshot? _sent;
 
@@ -34,7 +37,10 @@ public sealed partial class SnapshotFiles
         return count >= 0 ? count : throw Isolate(snapshot.Last, _sent.Sound);
     }
 
-    /// <summary>Gives a file the name of this position. Windows does not rename over an open file; if the old one stays, its scrub goes on.</summary>
+    /// <summary>
+    /// Renames a file to the snapshot name of a position. Readers of the old file are closed first, because Windows cannot rename over an open file. If the
+    /// rename fails on a full disk, the scrub of the old file resumes.
+    /// </summary>
     private void RenameOver(string name, LogPosition last)
     {
         ScrubbedSnapshot? interrupted = _scrubbed?.Last == last ? _scrubbed : null;

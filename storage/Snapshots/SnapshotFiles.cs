@@ -13,8 +13,9 @@ using DEngine.Storage.Wal.Recovery;
 namespace DEngine.Storage.Snapshots;
 
 /// <summary>
-/// Snapshots as files on an <see cref="IDisk"/> (docs/internals/snapshot-format.md), beside the log's. A name that ends in .snap is given to what is complete and synced
-/// only (K5). One thread at a time; on a <see cref="RealDisk"/> another thread may keep the log there meanwhile.
+/// Stores snapshots as files on an <see cref="IDisk"/>, next to the log's files (docs/internals/snapshot-format.md). A file gets the suffix .snap only after it
+/// is complete and synced (K5). Use it from one thread at a time. On a <see cref="RealDisk"/>, another thread may use the log in the same directory
+/// concurrently.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots, IKeepsImages
@@ -32,21 +33,25 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
     private byte[] _chunk = [];
 
     /// <summary>
-    /// What is written is synced in portions of so many bytes, and what has come or is to be sent is checked in such. Left to the end, all of a large snapshot
-    /// would be waiting for the device at once, and every sync of the log would wait behind it.
+    /// Gets the portion size, in bytes. A snapshot is synced in portions of this size while it is written, and verified in such portions when it is received or
+    /// sent. If a large snapshot were synced only at the end, all of it would be queued for the device at the same time, and every sync of the log would have
+    /// to wait.
     /// </summary>
     public long PortionBytes { get; init; } = 4 << 20;
 
-    /// <summary>Smaller, because receiving does not rest as a save does, and the leader may use the same device.</summary>
+    /// <summary>
+    /// The portion size for syncing a received snapshot. It is smaller, because receiving does not pause between portions as saving does, and the leader may
+    /// use the same device.
+    /// </summary>
     private long ReceivedPortionBytes => Math.Min(PortionBytes, 1 << 20);
 
     /// <summary>
-    /// Bytes that are left free beside snapshots, 0 and up: the log grows into them, and a snapshot that took the last room would have writes refused until it
-    /// is dropped, and again with each attempt. Default 8 MiB.
+    /// Gets the number of bytes that writing a snapshot leaves free for the log to grow into. A snapshot that used the last free space would cause writes to be
+    /// rejected until it is dropped, and again on every attempt. The minimum is 0, and the default is 8 MiB.
     /// </summary>
     public long ReserveBytes { get; init; } = new DiskFloors(DiskFloors.DefaultReserveBytes).Saves;
 
-    /// <param name="disk">Holds the files, and may hold others. Stays the caller's.</param>
+    /// <param name="disk">The disk that holds the snapshot files. It may hold other files too. The caller keeps ownership of it.</param>
     public SnapshotFiles(IDisk disk) => _disk = disk;
 
     /// <inheritdoc/>
@@ -134,7 +139,10 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         return new SnapshotId(reader.Last, reader.Sound, reader.Checksum);
     }
 
-    /// <summary>A state in which a long chunk has been put right must come to its digest; one whose machine has none is damaged (docs/internals/repair.md).</summary>
+    /// <summary>
+    /// Passes a piece to the restore. If a long chunk has been repaired, the restored state must match its digest, and the snapshot counts as corrupted if the
+    /// state machine has no digest (docs/internals/repair.md).
+    /// </summary>
     private static void Read(SnapshotReader reader, SnapshotSection section, ReadOnlySpan<byte> piece, SnapshotRestore restore, LogPosition last)
     {
         bool isProof = reader.NeedsDigest && section == SnapshotSection.Digest;
@@ -177,9 +185,9 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
     /// <inheritdoc/>
     public void BeginWrite(LogPosition last, FeatureLevel level = default) => BeginWrite(last, level, isSmall: false);
 
-    /// <param name="last">Position of the last entry whose effect is in it.</param>
-    /// <param name="level">The feature level that a reader has to know.</param>
-    /// <param name="isSmall">The snapshot before it says nothing of the room that it needs.</param>
+    /// <param name="last">The position of the last entry that the snapshot includes.</param>
+    /// <param name="level">The feature level that a reader must support.</param>
+    /// <param name="isSmall">True if the size of the previous snapshot must not be used to estimate the disk space that this one needs.</param>
     internal void BeginWrite(LogPosition last, FeatureLevel level, bool isSmall)
     {
         DropWrite();
@@ -248,7 +256,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
     /// <inheritdoc/>
     public void MakeRoom()
     {
-        // Where the newest is damaged, an older one is what a start would begin with.
+        // If the newest snapshot is corrupted, startup would need an older one.
         if (!List().Exists(_damaged.Contains)) Retain(1);
         foreach (string name in _disk.List())
         {
@@ -278,7 +286,10 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         _scrubbed?.Dispose();
     }
 
-    /// <summary>The file of this position leaves, or has been replaced. It is closed: a deleted file keeps its room while it is open (D7).</summary>
+    /// <summary>
+    /// Forgets the file at a position, which is being removed or has been replaced. Its readers are closed, because a deleted file keeps its disk space while
+    /// it is open (D7).
+    /// </summary>
     private void Forget(LogPosition last)
     {
         _damaged.Remove(last);
@@ -286,7 +297,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         CloseReaders(last);
     }
 
-    /// <summary>Whole snapshots, oldest first.</summary>
+    /// <summary>Returns the positions of the complete snapshots, oldest first.</summary>
     private List<LogPosition> List()
     {
         var found = new List<LogPosition>();
@@ -299,7 +310,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         return found;
     }
 
-    /// <summary>Length and checksum as the file's end says; whether it is right is for the reader to see.</summary>
+    /// <summary>Returns a snapshot's ID, from the file's length and the checksum at its end. The content is not verified.</summary>
     private SnapshotId Identify(LogPosition last)
     {
         using IDiskFile file = _disk.Open(SnapshotName.Of(last));
@@ -311,13 +322,16 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         }
         catch (IOException)
         {
-            // The checksum stays unknown. Whoever uses the file reads it, and learns what is wrong.
+            // The checksum stays unknown. The error surfaces when the file is read.
         }
 
         return new SnapshotId(last, Math.Max(1, file.Length), SnapshotFormat.ChecksumIn(end));
     }
 
-    /// <summary>A loss of power may give back a part whose removal was not durable; there may be no transfer any more that removes it (S3).</summary>
+    /// <summary>
+    /// Deletes all partly received snapshots except the newest. A power loss can bring back a file whose deletion was not durable, and there may be no later
+    /// transfer that deletes it (S3).
+    /// </summary>
     private void KeepOnePart()
     {
         string[] parts = [.. _disk.List().Where(SnapshotName.IsPart).Order(StringComparer.Ordinal)];
@@ -334,7 +348,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         }
         catch (DiskFullException error)
         {
-            // A failure leaves unknown which names there are, so it is final.
+            // After a failed sync it is unknown which names are durable, so the failure is fatal.
             throw new IOException("The data directory could not be flushed to disk (fsync): the disk is full.", error);
         }
     }
@@ -346,10 +360,11 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         synced = end;
     }
 
-    /// <param name="name">What is written.</param>
-    /// <param name="bytes">What it needs.</param>
+    /// <param name="name">The name of the file that is being written.</param>
+    /// <param name="bytes">The number of bytes that the file needs.</param>
     /// <param name="reserve">
-    /// What the log is to keep. None beside a snapshot that comes in: the log gets no entries until that is there, and then it needs less.
+    /// The number of bytes to leave free for the log. It is 0 for a snapshot that is being received, because the log gets no entries until that snapshot has
+    /// arrived, and needs less space afterward.
     /// </param>
     private void ThrowUnlessRoom(string name, long bytes, long reserve)
     {

@@ -4,10 +4,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Snapshots;
 
-/// <summary>How the files of snapshots are called. Other files in the directory are none of their business.</summary>
+/// <summary>Builds and parses the names of snapshot files. Other files in the directory are ignored.</summary>
 internal static class SnapshotName
 {
-    /// <summary>The snapshot that is being written.</summary>
+    /// <summary>The name of the snapshot that is being written.</summary>
     public const string New = Prefix + "new";
 
     private const string Prefix = "snapshot-";
@@ -18,16 +18,18 @@ internal static class SnapshotName
     private const int Digits = 16;
     private const int PositionLength = Digits + 1 + Digits;
 
-    /// <summary>A whole snapshot.</summary>
+    /// <summary>Returns the name of a complete snapshot.</summary>
     public static string Of(LogPosition last) => Position(last) + Suffix;
 
-    /// <summary>A whole snapshot on the way to the name it has already.</summary>
+    /// <summary>Returns the temporary name that a complete snapshot has while it is renamed away and back to make its name durable.</summary>
     public static string Again(LogPosition last) => Position(last) + AgainSuffix;
 
-    /// <summary>One that was whole once and is damaged, or names a damaged page. A start that lacks it tries it again.</summary>
+    /// <summary>
+    /// Returns the name of a snapshot that was complete, but is now corrupted or references a corrupted page. Startup tries such a file again if it needs it.
+    /// </summary>
     public static string Damaged(LogPosition last) => Position(last) + DamagedSuffix;
 
-    /// <summary>What has come of a snapshot so far; its name says which bytes are to come.</summary>
+    /// <summary>Returns the name of a partly received snapshot. The name includes the expected length and checksum.</summary>
     public static string Part(SnapshotId snapshot) =>
         string.Create(CultureInfo.InvariantCulture, $"{Position(snapshot.Last)}-{snapshot.Bytes:x16}-{snapshot.Checksum:x8}{PartSuffix}");
 
@@ -41,7 +43,7 @@ internal static class SnapshotName
 
     public static bool IsPart(string name) => name.StartsWith(Prefix, StringComparison.Ordinal) && name.EndsWith(PartSuffix, StringComparison.Ordinal);
 
-    /// <summary>Names sort by their index.</summary>
+    /// <summary>Returns true if the name is that of a partly received snapshot before an index. This relies on names sorting by index.</summary>
     public static bool IsPartBefore(string name, long index) => IsPart(name) && string.CompareOrdinal(name, Position(new LogPosition(0, index))) < 0;
 
     private static bool TryParse(string name, string suffix, out LogPosition last)

@@ -7,10 +7,10 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Storage.Snapshots;
 
-/// <summary>Writes chunks to an empty file in the format of a snapshot, and syncs them in portions. One thread.</summary>
-/// <param name="file">Stays the caller's.</param>
-/// <param name="last">For the header.</param>
-/// <param name="level">For the header.</param>
+/// <summary>Writes chunks to an empty file in the snapshot format, and syncs them in portions. Not thread-safe.</summary>
+/// <param name="file">The file. The caller keeps ownership of it.</param>
+/// <param name="last">The log position to write in the header.</param>
+/// <param name="level">The feature level to write in the header.</param>
 /// <param name="portionBytes">See <see cref="SnapshotFiles.PortionBytes"/>.</param>
 internal sealed class SnapshotOutput(IDiskFile file, LogPosition last, FeatureLevel level, long portionBytes)
 {
@@ -18,10 +18,10 @@ internal sealed class SnapshotOutput(IDiskFile file, LogPosition last, FeatureLe
     private readonly ArrayBufferWriter<byte> _chunk = new();
     private long _synced;
 
-    /// <summary>Includes those of a write that has failed.</summary>
+    /// <summary>The number of bytes written, including those of a write that failed.</summary>
     public long Bytes => _encoder.Bytes;
 
-    /// <returns>Whether this chunk has ended a portion.</returns>
+    /// <returns>True if this chunk completed a portion, and the file was synced.</returns>
     public bool Write(SnapshotSection section, ReadOnlySpan<byte> piece)
     {
         if (Bytes == 0) _encoder.Begin(_chunk);
@@ -33,7 +33,7 @@ internal sealed class SnapshotOutput(IDiskFile file, LogPosition last, FeatureLe
         return true;
     }
 
-    /// <summary>Ends the file, which has at least one chunk. Its content is durable on return.</summary>
+    /// <summary>Writes the end marker and syncs the file, which must already have at least one chunk.</summary>
     public SnapshotId Finish()
     {
         _encoder.End(_chunk);

@@ -8,7 +8,7 @@ using DEngine.Storage.Wal;
 
 namespace DEngine.Storage.Snapshots;
 
-/// <summary>Reads a snapshot's file from the front, for as long as everything is as it was written.</summary>
+/// <summary>Reads a snapshot file sequentially, and stops at the first corruption.</summary>
 internal sealed class SnapshotReader
 {
     private IDiskFile _file;
@@ -17,7 +17,7 @@ internal sealed class SnapshotReader
     private readonly bool _mayRepair;
     private byte[] _chunk = new byte[4 << 10];
 
-    /// <summary>One that has read nothing yet; see <see cref="Rewind"/>.</summary>
+    /// <summary>Creates a reader that has not read anything yet. See <see cref="Rewind"/>.</summary>
     public SnapshotReader(IDiskFile file, bool mayRepair)
     {
         _mayRepair = mayRepair;
@@ -25,34 +25,36 @@ internal sealed class SnapshotReader
         _length = file.Length;
     }
 
-    /// <summary>Where its last entry is; the origin when not even the header can be believed.</summary>
+    /// <summary>The position of the snapshot's last entry, or the origin if the header is corrupted.</summary>
     public LogPosition Last { get; private set; }
 
-    /// <summary>The feature level in its header.</summary>
+    /// <summary>The feature level in the snapshot's header.</summary>
     public FeatureLevel Level { get; private set; }
 
-    /// <summary>Bytes in which a bit has turned over, with what they were when they were written.</summary>
+    /// <summary>The offsets of the bytes that had a flipped bit, with their original values.</summary>
     public IReadOnlyList<(long Offset, byte Value)> Repairs => _repairs;
 
-    /// <summary>Part of the state has been put right that is only to be believed if the state's digest says so.</summary>
+    /// <summary>Whether part of the state has had a repair that can be trusted only if the state's digest matches.</summary>
     public bool NeedsDigest { get; private set; }
 
-    /// <summary>Everything before this offset is as it was written.</summary>
+    /// <summary>The offset before which all bytes have been verified.</summary>
     public long Sound { get; private set; }
 
-    /// <summary>Checksum of the last chunk read: it runs over everything so far.</summary>
+    /// <summary>The checksum of the last chunk that was read. Checksums are chained, so it covers everything read so far.</summary>
     public uint Checksum { get; private set; }
 
-    /// <summary>The end has been read.</summary>
+    /// <summary>Whether the end of the snapshot has been read.</summary>
     public bool IsWhole { get; private set; }
 
     public SnapshotMark Mark => new(Sound, Checksum, Chunks, IsWhole);
 
     private long Chunks { get; set; }
 
-    /// <param name="file">Not changed.</param>
-    /// <param name="mayRepair">Chunks in which one bit has turned over are believed as they were; <see cref="Repairs"/> says what is to be written.</param>
-    /// <exception cref="InvalidDataException">It is of another version.</exception>
+    /// <param name="file">The snapshot file, which the reader does not modify.</param>
+    /// <param name="mayRepair">
+    /// True to correct chunks that have a single flipped bit. <see cref="Repairs"/> lists the bytes that should be written back.
+    /// </param>
+    /// <exception cref="InvalidDataException">The snapshot has another format version.</exception>
     public static SnapshotReader Open(IDiskFile file, bool mayRepair = false)
     {
         var reader = new SnapshotReader(file, mayRepair);
@@ -60,17 +62,17 @@ internal sealed class SnapshotReader
         return reader;
     }
 
-    /// <summary>Whether it has read this very snapshot, to its end.</summary>
+    /// <summary>Returns true if the reader has read exactly this snapshot, to its end.</summary>
     public bool Is(SnapshotId snapshot) => IsWhole && Last == snapshot.Last && Checksum == snapshot.Checksum && Sound == snapshot.Bytes;
 
-    /// <summary>Goes on with another handle of the same file.</summary>
+    /// <summary>Continues with another handle to the same file.</summary>
     internal void Reopen(IDiskFile file) => _file = file;
 
-    /// <summary>Begins anew at the front, and believes nothing of what it has read before.</summary>
-    /// <exception cref="InvalidDataException">It is of another version.</exception>
+    /// <summary>Restarts at the beginning of the file, and forgets everything that was verified before.</summary>
+    /// <exception cref="InvalidDataException">The snapshot has another format version.</exception>
     public void Rewind()
     {
-        // Read first: after a read that fails, the reader must not look like that of a damaged header.
+        // Read before resetting the state, so that a failed read does not make the header look corrupted.
         Span<byte> header = stackalloc byte[SnapshotFormat.HeaderBytes];
         int count = _file.Read(0, header);
         (Last, Sound, Checksum, IsWhole, Chunks, NeedsDigest) = (LogPosition.Origin, 0, 0, false, 0, false);
@@ -83,16 +85,16 @@ internal sealed class SnapshotReader
         if (flipped >= 0) _repairs.Add((flipped, header[flipped]));
     }
 
-    /// <summary>Believes what another reader of the same file has read, unless the header is damaged by now.</summary>
+    /// <summary>Continues from where another reader of the same file stopped, unless the header has since become corrupted.</summary>
     public void GoOnFrom(SnapshotMark mark)
     {
         if (Sound > 0) (Sound, Checksum, Chunks, IsWhole) = mark;
     }
 
-    /// <summary>Reads the next chunk that is not the end.</summary>
-    /// <param name="section">What it holds.</param>
-    /// <param name="payload">Valid until the next call.</param>
-    /// <returns>False: the end has been read, or what follows cannot be believed.</returns>
+    /// <summary>Reads the next chunk, unless it is the end marker.</summary>
+    /// <param name="section">The section that the chunk belongs to.</param>
+    /// <param name="payload">The chunk's payload, which is valid until the next call.</param>
+    /// <returns>False if the end has been read, or the next chunk is corrupted or incomplete.</returns>
     public bool TryRead(out SnapshotSection section, out ReadOnlySpan<byte> payload)
     {
         section = default;
@@ -126,7 +128,7 @@ internal sealed class SnapshotReader
             if (_mayRepair && SnapshotRepair.FindFlippedBit(length, difference) is >= 0 and long flip) return TryPutRight(flip, length);
         }
 
-        // Its length itself may have a bit turned over: with the right one everything else fits.
+        // The flipped bit may be in the length field itself. With the correct length, the checksum matches.
         for (int bit = 0; _mayRepair && bit < 32; bit++)
         {
             if (!TryReadChunk(stated ^ (1 << bit), out length)) continue;
@@ -148,7 +150,8 @@ internal sealed class SnapshotReader
     }
 
     /// <summary>
-    /// Garbage in a long chunk looks like one flipped bit too often (docs/internals/repair.md): only where a digest has the last word is it put right, in the state.
+    /// Repairs a flipped bit in the current chunk. Other corruption in a long chunk too often looks like a single flipped bit (docs/internals/repair.md), so a
+    /// long chunk is repaired only in the state section, where a digest verifies the result.
     /// </summary>
     private bool TryPutRight(long flip, int length, bool isDone = false)
     {

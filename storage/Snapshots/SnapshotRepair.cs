@@ -9,11 +9,11 @@ namespace DEngine.Storage.Snapshots;
 /// <summary>Finds a single flipped bit of a snapshot by its checksums.</summary>
 internal static class SnapshotRepair
 {
-    /// <summary>Puts a header right in which one bit has turned over.</summary>
-    /// <param name="bytes">The header; put right, if that can be done.</param>
-    /// <param name="last">Where its last entry is.</param>
-    /// <param name="checksum">The header's.</param>
-    /// <param name="at">The byte that was wrong.</param>
+    /// <summary>Repairs a header that has a single flipped bit.</summary>
+    /// <param name="bytes">The header, which is repaired in place if possible.</param>
+    /// <param name="last">The position of the snapshot's last entry.</param>
+    /// <param name="checksum">The header's checksum.</param>
+    /// <param name="at">The offset of the byte that was wrong.</param>
     public static bool TryRepairHeader(Span<byte> bytes, out LogPosition last, out uint checksum, out int at)
     {
         (last, checksum, at) = (default, 0, -1);
@@ -27,12 +27,12 @@ internal static class SnapshotRepair
         return SnapshotFormat.TryReadHeader(bytes, out last, out checksum);
     }
 
-    /// <summary>Which bit of a chunk has turned over, counted from its first byte on; -1: none alone.</summary>
+    /// <summary>Returns the number of the flipped bit, counted from the chunk's first byte, or -1 if no single bit explains the checksum difference.</summary>
     public static long FindFlippedBit(int chunkLength, uint difference)
     {
         if (BitOperations.IsPow2(difference)) return (8 * 8) + BitOperations.TrailingZeroCount(difference);
 
-        // The checksum covers length and section, skips itself, and goes on with the payload.
+        // The checksum covers the length, the section and the payload, but not the checksum field between them.
         long found = FlippedBit.Find(chunkLength - sizeof(uint), difference);
         return found < 8 * 8 ? found : found + (sizeof(uint) * 8);
     }

@@ -7,15 +7,15 @@ using DEngine.Storage.Migration;
 
 namespace DEngine.Storage.Snapshots;
 
-/// <summary>Told each chunk of a snapshot, in order.</summary>
+/// <summary>Receives each chunk of a snapshot, in order.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public delegate void SnapshotChunkReader(in SnapshotChunkFound chunk, ReadOnlySpan<byte> payload);
 
 /// <summary>
-/// Checks a snapshot while it passes by, in pieces of any size: on its way into a file, or out of one. Goes on behind a chunk whose checksum is wrong, as
-/// long as it can be told where the next one begins. One thread at a time.
+/// Verifies a snapshot as a stream of pieces of any size, while it is written to a file or read from one. Verification continues after a chunk with a wrong
+/// checksum, as long as the start of the next chunk can be determined. Use it from one thread at a time.
 /// </summary>
-/// <param name="onChunk">Told each chunk, sound or not; the payload is valid during the call only.</param>
+/// <param name="onChunk">Called for each chunk, whether it is intact or not. The payload is valid only during the call.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
 {
@@ -25,31 +25,33 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
     private uint _checksum;
     private bool _isLost;
 
-    /// <summary>Position of the last entry whose effect is in it; the origin until the header has been read, or when it cannot be believed.</summary>
+    /// <summary>
+    /// Gets the position of the last entry that the snapshot includes. It is the origin until the header has been read, and if the header is corrupted.
+    /// </summary>
     public LogPosition Last { get; private set; }
 
-    /// <summary>Bytes of chunks and header that have been looked at.</summary>
+    /// <summary>Gets the number of header and chunk bytes that have been checked.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Chunks so far, the end among them.</summary>
+    /// <summary>Gets the number of chunks so far, including the end marker.</summary>
     public long Chunks { get; private set; }
 
-    /// <summary>The end has been read, and nothing that came before it is damaged.</summary>
+    /// <summary>Gets a value that indicates whether the end has been read and no corruption was found. It is set by <see cref="Complete"/>.</summary>
     public bool IsWhole { get; private set; }
 
-    /// <summary>What is wrong, with offsets; complete after <see cref="Complete"/>.</summary>
+    /// <summary>Gets descriptions of the corruption that was found, with offsets. The list is final after <see cref="Complete"/>.</summary>
     public IReadOnlyList<string> Damage => _damage;
 
-    /// <summary>The name of the whole; meaningful when <see cref="IsWhole"/>.</summary>
+    /// <summary>Gets the ID of the snapshot. It is meaningful only if <see cref="IsWhole"/> is true.</summary>
     public SnapshotId Id => new(Last, Math.Max(1, Bytes), _checksum);
 
-    /// <summary>It is of format 1, whose chunks are framed alike: <see cref="OldContent"/> translates them.</summary>
+    /// <summary>Whether the snapshot has format 1. Its chunks are framed in the same way, and <see cref="OldContent"/> translates them.</summary>
     internal bool IsOld { get; private set; }
 
     private bool HasEnded { get; set; }
 
-    /// <summary>Takes in the next bytes.</summary>
-    /// <exception cref="InvalidDataException">It is a sound snapshot of a format that this version does not know.</exception>
+    /// <summary>Verifies the next bytes of the snapshot.</summary>
+    /// <exception cref="InvalidDataException">The snapshot is intact, but has a format that this version does not support.</exception>
     public void Add(ReadOnlySpan<byte> bytes)
     {
         while (!bytes.IsEmpty && !_isLost)
@@ -71,7 +73,7 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
         }
     }
 
-    /// <summary>There is no more.</summary>
+    /// <summary>Completes the verification. Call it after the last bytes have been added.</summary>
     public void Complete()
     {
         if (_isLost) return;
@@ -81,7 +83,7 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
         IsWhole = _damage.Count == 0;
     }
 
-    /// <summary>Bytes of the header or the chunk that is being read, as far as known.</summary>
+    /// <summary>Returns the length of the header or chunk that is being read, as far as it is known yet.</summary>
     private int Wanted()
     {
         if (Last == LogPosition.Origin) return SnapshotFormat.HeaderBytes;
@@ -129,7 +131,7 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
             if (announced != Chunks) _damage.Add($"The snapshot's end marker specifies {announced} chunks, but there are {Chunks}");
         }
 
-        // The next chunk's checksum runs on from the one that is stored here, whatever this chunk's payload has become.
+        // The next chunk's checksum is chained from the stored checksum, even if this chunk's payload is corrupted.
         _checksum = stored;
         Chunks++;
         Bytes += _count;
@@ -157,11 +159,11 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
     }
 }
 
-/// <summary>A chunk of a snapshot, as it was found.</summary>
-/// <param name="Offset">Where it begins.</param>
-/// <param name="Section">What it holds.</param>
-/// <param name="Length">Bytes of its payload.</param>
-/// <param name="Checksum">The one that is stored with it.</param>
-/// <param name="IsSound">It is the checksum of what is there.</param>
+/// <summary>Describes a chunk that was found in a snapshot.</summary>
+/// <param name="Offset">The offset at which the chunk begins.</param>
+/// <param name="Section">The section that the chunk belongs to.</param>
+/// <param name="Length">The length of the payload, in bytes.</param>
+/// <param name="Checksum">The checksum that is stored in the chunk.</param>
+/// <param name="IsSound">True if the stored checksum matches the chunk's content.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SnapshotChunkFound(long Offset, SnapshotSection Section, int Length, uint Checksum, bool IsSound);
