@@ -68,7 +68,7 @@ public static class CrashAtEveryOperation
         }
         catch (AggregateException failures)
         {
-            // The first is told; the others are mostly the same, at operations nearby.
+            // Report only the first failure. The others are usually the same failure at nearby operations.
             throw failures.InnerExceptions.OfType<ConformanceException>().FirstOrDefault() ?? failures.InnerExceptions[0];
         }
 

@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Testing;
 
-/// <summary>A durable state machine that is called as a node calls it, with a record of what each of its receipts stands for.</summary>
+/// <summary>Calls a durable state machine as a node would, and records the state that belongs to each of its receipts.</summary>
 /// <param name="fixture">Creates the state machine and its commands.</param>
 /// <param name="folder">Provides the directories.</param>
 internal sealed class DurableUnderTest(StateMachineFixture fixture, TestFolder folder) : IDisposable
@@ -40,7 +40,7 @@ internal sealed class DurableUnderTest(StateMachineFixture fixture, TestFolder f
         one.Count == other.Count && one.Zip(other).All(static pair => pair.First.AsSpan().SequenceEqual(pair.Second));
 
     /// <summary>Restores a state into a new directory.</summary>
-    /// <param name="pieces">Null for the state machine's current state.</param>
+    /// <param name="pieces">The pieces of the state to restore, or null to use the state machine's current state.</param>
     public DurableUnderTest Restore(List<byte[]>? pieces = null)
     {
         pieces ??= PiecesOf(Machine);
@@ -126,7 +126,7 @@ internal sealed class DurableUnderTest(StateMachineFixture fixture, TestFolder f
     }
 
     /// <summary>Opens the directory, and checks that it has the state of its newest receipt, and the receipts that are still needed.</summary>
-    /// <param name="when">Begins the message of a failure.</param>
+    /// <param name="when">The prefix of the failure message.</param>
     public void Open(string when)
     {
         const string atomic = "Store a group of commands and its receipt in one atomic write, and nothing before that.";

@@ -1,6 +1,8 @@
 namespace DEngine.Testing;
 
-/// <summary>Failures of every suite here: one exception type with a sentence, so that any test framework shows them well.</summary>
+/// <summary>
+/// Assertions for the conformance suites. Every failure is one exception type with a descriptive message, so that any test framework displays it well.
+/// </summary>
 internal static class Expect
 {
     public static void That(bool condition, string otherwise)
@@ -26,8 +28,8 @@ internal static class Expect
         throw new ConformanceException($"{because} Expected {typeof(T).FullName}, but no exception was thrown.");
     }
 
-    /// <summary>Runs every promise and throws one exception that lists those that were broken.</summary>
-    /// <returns>How many were kept.</returns>
+    /// <summary>Runs every test case, and throws one exception that lists all the cases that failed.</summary>
+    /// <returns>The number of cases that passed.</returns>
     public static int All(IEnumerable<(string Name, Action Run)> promises)
     {
         var broken = new List<(string Name, Exception Error)>();

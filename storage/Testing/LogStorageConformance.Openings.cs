@@ -5,7 +5,10 @@ using DEngine.Storage.Identity;
 
 namespace DEngine.Testing;
 
-/// <content>What an opening has to say beside the entries: by it a node notices that part of its directory is gone, another one's, or older.</content>
+/// <content>
+/// Test cases for what opening a log must report in addition to its entries. A node uses this information to detect that part of its data directory is missing,
+/// belongs to another directory, or is stale.
+/// </content>
 public static partial class LogStorageConformance
 {
     private static void SaysWhatWasDropped(StorageUnderTest log)
@@ -94,8 +97,8 @@ public static partial class LogStorageConformance
         }
     }
 
-    /// <param name="log">Just opened.</param>
-    /// <param name="before">0: nothing was dropped, and 1 says the same.</param>
+    /// <param name="log">A storage that has just been opened.</param>
+    /// <param name="before">The expected index before which entries were dropped, or 0 if none were. In that case, the storage may also report 1.</param>
     private static void ExpectDropped(StorageUnderTest log, long before)
     {
         long found = log.Recovery.DroppedBefore;

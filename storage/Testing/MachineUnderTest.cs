@@ -6,14 +6,16 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Testing;
 
-/// <summary>A state machine driven by the fixture's commands: one index after the other, replies kept.</summary>
+/// <summary>Applies the fixture's commands to a state machine at consecutive indexes, and records the replies.</summary>
 internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed = MachineUnderTest.DefaultSeed, IStateMachine? machine = null) : IDisposable
 {
     public const ulong DefaultSeed = 1;
 
     private const byte Untouched = 0xA5;
 
-    /// <summary>Far more than the commands of any case can need: a capture that follows what is written meanwhile would never end.</summary>
+    /// <summary>
+    /// The limit on the pieces of one capture, far above what any test case needs. Without it, a capture that wrongly includes later writes would never end.
+    /// </summary>
     private const int PiecesMax = 20_000;
 
     /// <summary>The date before the first entry: about 100 seconds before the year 2030 begins, in UTC.</summary>
@@ -32,14 +34,14 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
     /// <summary>Index of the last entry applied.</summary>
     public long Index { get; private set; }
 
-    /// <summary>Applies the next commands of the stream, in one run; not published.</summary>
+    /// <summary>Applies the next commands of the stream without publishing them.</summary>
     public MachineUnderTest ApplyOnly(int count)
     {
         for (int i = 0; i < count; i++) Apply(fixture.MakeCommand(ref _random));
         return this;
     }
 
-    /// <summary>Applies the next commands of the stream in runs of a length, publishing after each.</summary>
+    /// <summary>Applies the next commands of the stream in runs of the given length, and publishes after each run.</summary>
     public MachineUnderTest Run(int count, int runLength = 7)
     {
         for (int done = 0; done < count; done += runLength)
@@ -60,10 +62,13 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
 
     public void Publish() => Machine.Publish(Index);
 
-    /// <summary>An entry that is not for the state machine: a leader's no-op.</summary>
+    /// <summary>Publishes an entry that has no command for the state machine, such as a leader's no-op.</summary>
     public void PublishNothing() => Machine.Publish(++Index);
 
-    /// <summary>Applies one command and takes note of the reply. The command's bytes are spoilt afterwards: they were lent for the call.</summary>
+    /// <summary>
+    /// Applies one command and records the reply. The buffer that the state machine received is overwritten afterward, because it is valid only during the
+    /// call.
+    /// </summary>
     public byte[] Apply(ReadOnlySpan<byte> command, int batchPosition = 0)
     {
         byte[] lent = command.ToArray();
@@ -110,14 +115,14 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
         return WriteAll(capture);
     }
 
-    /// <summary>The pieces of a capture. The writer is reused for all of them, as production does.</summary>
+    /// <summary>Returns all pieces of a capture. One writer is reused for all of them, as in production.</summary>
     public static List<byte[]> WriteAll(IStateCapture capture)
     {
         var pieces = new List<byte[]>();
         var output = new ArrayBufferWriter<byte>();
         while (WriteNext(capture, output, pieces))
         {
-            // All of them.
+            // The loop condition collects the pieces.
         }
         return pieces;
     }
@@ -155,7 +160,9 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
         return restore;
     }
 
-    /// <summary>Takes another's state: the rest of the stream is the other's from here on, so that both go on alike.</summary>
+    /// <summary>
+    /// Restores the state of another instance, and takes over its position in the command stream so that both continue with the same commands.
+    /// </summary>
     public void RestoreFrom(MachineUnderTest other, List<byte[]> pieces)
     {
         IStateRestore restore = Build(pieces);

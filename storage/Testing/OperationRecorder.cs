@@ -8,7 +8,7 @@ internal readonly record struct CrashPoint(DiskOperation Operation, DiskFault Fa
     public override string ToString() => $"{Fault.Kind} at operation {Operation.Ordinal} ({Operation.Kind} of '{Operation.File}')";
 }
 
-/// <summary>No faults, but notes of every operation.</summary>
+/// <summary>Records every disk operation, and injects no faults.</summary>
 internal sealed class OperationRecorder : IDiskFaults
 {
     public List<DiskOperation> Operations { get; } = [];
@@ -20,7 +20,8 @@ internal sealed class OperationRecorder : IDiskFaults
     }
 
     /// <summary>
-    /// Every way to crash at the operations that change something: before, after, and in the middle of those that can be halved.
+    /// Returns the crash points of the recorded operations that modify the disk: before and after each one, and in the middle of each write that is longer than
+    /// one byte.
     /// </summary>
     public IEnumerable<CrashPoint> CrashPoints()
     {

@@ -35,7 +35,10 @@ internal static class RoundTripCases
             + "begins.");
     }
 
-    /// <summary>Some states exist only now and then, such as a hash table with the free slot of a removed item, so one restore can miss them.</summary>
+    /// <summary>
+    /// Restores the state at many points. Some states occur only occasionally, such as a hash table with the free slot of a removed item, so a single restore
+    /// can miss them.
+    /// </summary>
     public static void RestoresAtAnyPoint(StateMachineFixture fixture)
     {
         using var original = new MachineUnderTest(fixture);

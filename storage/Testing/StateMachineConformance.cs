@@ -38,7 +38,7 @@ public static class StateMachineConformance
 {
     private const int Many = 400;
 
-    /// <summary>A node warns from here on, and halts a state machine at four times as much.</summary>
+    /// <summary>The piece size at which a node starts to warn. It halts a state machine at four times this size.</summary>
     private const int PieceBytesMax = SnapshotFormat.ChunkBytesMax / 4;
 
     private const int GrowingCommandsMax = 4_000_000;
@@ -219,7 +219,7 @@ public static class StateMachineConformance
             captures.Add((machine.Capture(), machine.Snapshot()));
         }
         machine.Run(60);
-        // The newest first: an older one does not rest on it.
+        // Write the newest capture first, to check that the older ones do not depend on it.
         for (int i = captures.Count - 1; i >= 0; i--)
             MustBeSame(captures[i].Expected, MachineUnderTest.WriteAll(captures[i].Capture), $"capture {i + 1}, written immediately and written later");
     }
@@ -357,7 +357,9 @@ public static class StateMachineConformance
 
     private static MachineUnderTest New(StateMachineFixture fixture, ulong seed = 1) => new(fixture, seed);
 
-    /// <summary>Does one thing on a thread of its own while doing another here, again and again until that one is done.</summary>
+    /// <summary>
+    /// Runs <paramref name="aside"/> on a new thread, and calls <paramref name="meanwhile"/> repeatedly on this thread until the new thread has finished.
+    /// </summary>
     private static void Beside(Action aside, Action meanwhile)
     {
         ExceptionDispatchInfo? failure = null;

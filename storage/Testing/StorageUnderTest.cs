@@ -8,7 +8,7 @@ using DEngine.Storage.Identity;
 
 namespace DEngine.Testing;
 
-/// <summary>A storage beside what it should hold: every call goes to both, every opening compares them.</summary>
+/// <summary>Pairs a log storage with a model of its expected content. Every write goes to both, and they are compared when the storage is opened.</summary>
 internal sealed class StorageUnderTest(LogStorageFixture fixture) : IDisposable
 {
     private readonly List<Entry> _expected = [];
@@ -18,7 +18,7 @@ internal sealed class StorageUnderTest(LogStorageFixture fixture) : IDisposable
     private long _ticket;
     private long _firstNeeded;
 
-    /// <summary>What the last opening gave back.</summary>
+    /// <summary>The entries that the storage returned when it was last opened.</summary>
     public List<Entry> Found { get; } = [];
 
     public LogRecovery Recovery { get; private set; }
@@ -27,7 +27,7 @@ internal sealed class StorageUnderTest(LogStorageFixture fixture) : IDisposable
 
     public PersistBatch Batch => _batch;
 
-    /// <summary>Opens without comparing.</summary>
+    /// <summary>Opens the storage without comparing it with the model.</summary>
     public void OpenOnly()
     {
         _storage = fixture.Create();
@@ -35,14 +35,17 @@ internal sealed class StorageUnderTest(LogStorageFixture fixture) : IDisposable
         Recovery = _storage.Open(Found.Add);
     }
 
-    /// <summary>Opens and compares with everything written so far.</summary>
+    /// <summary>Opens the storage, and compares it with everything written so far.</summary>
     public void Open()
     {
         OpenOnly();
         ExpectEverything();
     }
 
-    /// <summary>Opens as the log of a data directory, and compares; false where the storage cannot be told which one it belongs to.</summary>
+    /// <summary>
+    /// Opens the storage as the log of a data directory, and compares it with the model. Returns false if the fixture cannot pass a directory's identity to the
+    /// storage.
+    /// </summary>
     public bool TryOpenIn(DirectoryLife life)
     {
         Close();
@@ -66,7 +69,7 @@ internal sealed class StorageUnderTest(LogStorageFixture fixture) : IDisposable
         Open();
     }
 
-    /// <summary>Crashes, and opens without comparing.</summary>
+    /// <summary>Simulates a crash, and opens the storage without comparing it with the model.</summary>
     public void CrashAndOpen()
     {
         ILogStorage? old = _storage;
@@ -75,7 +78,7 @@ internal sealed class StorageUnderTest(LogStorageFixture fixture) : IDisposable
         OpenOnly();
     }
 
-    /// <summary>Crashes, opens, and compares with everything written so far, all of which has been synced.</summary>
+    /// <summary>Simulates a crash, opens the storage, and compares it with everything written so far, all of which must have been synced.</summary>
     public void CrashAndCompare()
     {
         CrashAndOpen();
@@ -125,7 +128,7 @@ internal sealed class StorageUnderTest(LogStorageFixture fixture) : IDisposable
         return new Entry(new LogPosition(term, index), EntryKind.Command, payload, stamp);
     }
 
-    /// <summary>Compares what the last opening found with everything written; entries that were dropped may be there or not.</summary>
+    /// <summary>Compares the recovered content with everything written so far. Entries that were dropped may be present or not.</summary>
     private void ExpectEverything()
     {
         int missing = 0;
@@ -135,7 +138,7 @@ internal sealed class StorageUnderTest(LogStorageFixture fixture) : IDisposable
         Expect(_hardState, _expected);
     }
 
-    /// <summary>Compares what the last opening found.</summary>
+    /// <summary>Compares the recovered content with the given hard state and entries.</summary>
     public void Expect(HardState hardState, IReadOnlyList<Entry> entries)
     {
         if (Recovery.HardState != hardState)
@@ -146,7 +149,7 @@ internal sealed class StorageUnderTest(LogStorageFixture fixture) : IDisposable
         if (Difference(entries, Found) is { } difference) throw new ConformanceException(difference);
     }
 
-    /// <summary>Says in words how two logs differ; null when they do not.</summary>
+    /// <summary>Returns a description of the first difference between two logs, or null if they are equal.</summary>
     public static string? Difference(IReadOnlyList<Entry> expected, IReadOnlyList<Entry> found)
     {
         for (int i = 0; i < Math.Min(expected.Count, found.Count); i++)

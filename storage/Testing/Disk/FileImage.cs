@@ -2,18 +2,20 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Testing.Disk;
 
-/// <summary>The bytes of a file, on the platter or in the cache, and which of their bits are not as they were written.</summary>
+/// <summary>Holds the bytes of a file, either on the disk or in the cache, and tracks which bits have been flipped since they were written.</summary>
 internal sealed class FileImage
 {
     private readonly SparseBytes _bytes = new();
     private Dictionary<long, byte> _flips = [];
 
-    /// <summary>By offset; never 0.</summary>
+    /// <summary>The masks of the flipped bits, by byte offset. A mask is never 0.</summary>
     public IReadOnlyDictionary<long, byte> Flips => _flips;
 
     public void Read(long offset, Span<byte> target) => _bytes.Read(offset, target);
 
-    /// <summary>Writes the bytes, and zeros behind them up to the length. Damage that is read and written again is still damage.</summary>
+    /// <summary>
+    /// Writes the bytes, followed by zeros up to the given length. Corrupted bytes that are read and written back unchanged still count as corrupted.
+    /// </summary>
     public void Write(long offset, ReadOnlySpan<byte> bytes, int length)
     {
         if (_flips.Count > 0 && !IsRewrite(offset, bytes, length)) Forget(offset, length);

@@ -4,21 +4,19 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Testing.Disk;
 
 /// <summary>
-/// Damage that a CRC-32C cannot tell from one flipped bit somewhere else: what happens to garbage in n bits once in 2^32 / n cases, made to happen. For tests
-/// and the simulator.
+/// Creates corruption that CRC-32C cannot distinguish from a single flipped bit elsewhere. Random corruption of n checksummed bits does this once in 2^32 / n
+/// cases. Used by tests and the simulator.
 /// </summary>
 internal static class ImitatedFlip
 {
     private const int FreeBytes = 4;
 
-    /// <summary>
-    /// Makes garbage of some bytes, the last four of which are chosen so that the checksum differs as if one bit alone had turned over.
-    /// </summary>
-    /// <param name="covered">The bytes that the checksum covers, in its order.</param>
-    /// <param name="from">The first byte to become garbage.</param>
-    /// <param name="count">How many; 5 and up.</param>
-    /// <param name="flip">The bit that seems to have turned over, counted from the first byte on; outside of what becomes garbage.</param>
-    /// <param name="random">For the garbage.</param>
+    /// <summary>Corrupts a range of bytes. The last four are chosen so that the checksum changes as if only one bit had been flipped.</summary>
+    /// <param name="covered">The bytes that the checksum covers, in the order in which it covers them.</param>
+    /// <param name="from">The offset of the first byte to corrupt.</param>
+    /// <param name="count">The number of bytes to corrupt, at least 5.</param>
+    /// <param name="flip">The bit that appears to have been flipped, counted from the first byte. It must be outside the corrupted range.</param>
+    /// <param name="random">The source of the random bytes.</param>
     public static void Apply(Span<byte> covered, int from, int count, long flip, ref DeterministicRandom random)
     {
         bool isInside = flip / 8 >= from && flip / 8 < from + count;
@@ -34,7 +32,10 @@ internal static class ImitatedFlip
         for (int i = 0; i < FreeBytes; i++) covered[free + i] ^= (byte)(rest >> (8 * i));
     }
 
-    /// <summary>Which of 32 bits, so many bytes before the end, together make this difference: the checksum is linear, and tells them apart.</summary>
+    /// <summary>
+    /// Returns which of the 32 bits that start the given number of bytes before the end must be flipped to produce a checksum difference. The checksum is
+    /// linear, and each combination of these bits gives a different result.
+    /// </summary>
     private static uint Solve(uint difference, int bytesFromFirst)
     {
         Span<uint> rows = stackalloc uint[32];
@@ -68,7 +69,7 @@ internal static class ImitatedFlip
         return found;
     }
 
-    /// <summary>A difference, so many bytes later.</summary>
+    /// <summary>Returns what a checksum difference becomes after the given number of further bytes.</summary>
     private static uint Shift(uint difference, long bytes)
     {
         for (; bytes > 0; bytes--) difference = BitOperations.Crc32C(difference, (byte)0);

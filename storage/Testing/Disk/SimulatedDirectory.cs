@@ -3,7 +3,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Testing.Disk;
 
 /// <summary>
-/// The names of a <see cref="SimulatedDisk"/>: what the platter holds, what the operating system shows, and the operations between the two.
+/// The directory of a <see cref="SimulatedDisk"/>. It tracks the durable file names, the names that the operating system shows, and the unsynced operations
+/// that separate the two.
 /// </summary>
 internal sealed class SimulatedDirectory
 {
@@ -31,7 +32,7 @@ internal sealed class SimulatedDirectory
         _pending.Clear();
     }
 
-    /// <summary>A name is gone, synced or not.</summary>
+    /// <summary>Removes a name, whether or not it was synced.</summary>
     public void Lose(string name)
     {
         _shown.Remove(name);
@@ -39,7 +40,7 @@ internal sealed class SimulatedDirectory
         _pending.RemoveAll(operation => operation.Name == name || operation.From == name);
     }
 
-    /// <summary>A failed sync: what was pending is shown, but never becomes durable.</summary>
+    /// <summary>Simulates a failed sync. The pending operations stay visible, but never become durable.</summary>
     public void LosePending() => _pending.Clear();
 
     public void PowerLoss(ref DeterministicRandom random, in PowerLossPolicy policy)
@@ -65,9 +66,7 @@ internal sealed class SimulatedDirectory
         }
     }
 
-    /// <summary>
-    /// Every file that has a name now or would have one after a power loss, once each, in an order that does not depend on the run.
-    /// </summary>
+    /// <summary>Returns every file that has a name now or could have one after a power loss, once each, in a deterministic order.</summary>
     public List<SimulatedInode> Inodes()
     {
         var found = new List<SimulatedInode>(_shown.Values);
@@ -82,7 +81,7 @@ internal sealed class SimulatedDirectory
         return found;
     }
 
-    /// <summary>Every file that some loss of power would leave now, under each name that it could have.</summary>
+    /// <summary>Returns every file that could survive a power loss now, under each name that it could have.</summary>
     public List<SurvivingFile> Survivors()
     {
         HashSet<string?> leaving = [.. _pending.Select(operation => operation.Inode is null ? operation.Name : operation.From)];
@@ -122,8 +121,8 @@ internal sealed class SimulatedDirectory
         else names[operation.Name] = operation.Inode;
     }
 
-    /// <param name="Name">The name that is made, replaced or removed.</param>
-    /// <param name="From">The name that ends with a rename.</param>
-    /// <param name="Inode">What has the name afterwards; null after a deletion.</param>
+    /// <param name="Name">The name that is created, replaced or removed.</param>
+    /// <param name="From">The old name for a rename, and otherwise null.</param>
+    /// <param name="Inode">The file that has the name afterward, or null for a deletion.</param>
     private readonly record struct Pending(string Name, string? From, SimulatedInode? Inode);
 }

@@ -15,10 +15,10 @@ namespace DEngine.Testing.Disk;
 /// <param name="faults">The fault injector to call before every operation, or null to inject no faults.</param>
 public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
 {
-    /// <summary>One item for each handle of this life that has not been closed.</summary>
+    /// <summary>The open files of the current process, with one item for each handle.</summary>
     private readonly List<SimulatedInode> _open = [];
 
-    /// <summary>Deleted or replaced, and still open: as on Linux, their room is free only when the last handle is closed.</summary>
+    /// <summary>The files that were deleted or replaced, but are still open. As on Linux, their space is freed only when the last handle is closed.</summary>
     private readonly List<SimulatedInode> _unlinked = [];
     private SimulatedDirectory _directory = new();
     private bool _dead;
@@ -38,10 +38,10 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     /// <summary>Gets the number of simulated processes that have ended on this disk, for example in a crash or a power loss.</summary>
     public long Life { get; private set; }
 
-    /// <summary>Handles of this life that have not been closed.</summary>
+    /// <summary>The number of handles that the current process has not closed.</summary>
     internal int OpenFiles => _open.Count;
 
-    /// <summary>A file that this life has deleted or replaced, and keeps open; null: there is none.</summary>
+    /// <summary>The name of a file that the current process has deleted or replaced but still has open, or null if there is none.</summary>
     internal string? DeletedAndOpen => _unlinked.Count > 0 ? _unlinked[0].Name : null;
 
     /// <summary>
@@ -202,13 +202,13 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         return bytes;
     }
 
-    /// <summary>A part of a file, without counting as an operation: how many bytes there are; none of a file that is not there.</summary>
+    /// <summary>Reads part of a file without counting as a disk operation. Returns the number of bytes read, which is 0 if the file does not exist.</summary>
     internal int Peek(string file, long offset, Span<byte> bytes) =>
         _directory.Shown.TryGetValue(file, out SimulatedInode? inode) ? inode.Read(offset, bytes) : 0;
 
     internal long LengthOf(string file) => Find(file).Length;
 
-    /// <summary>A file to look at, without counting as an operation.</summary>
+    /// <summary>Returns a file for inspection, without counting as a disk operation.</summary>
     internal SimulatedInode InodeOf(string file) => Find(file);
 
     /// <inheritdoc cref="SimulatedDirectory.Survivors"/>
@@ -229,21 +229,21 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         inode.Sync();
     }
 
-    /// <summary>The bits of a file that have turned over and have not been overwritten since, by offset.</summary>
+    /// <summary>Returns the flipped bits of a file that have not been overwritten since, by byte offset.</summary>
     internal IReadOnlyDictionary<long, byte> FlipsOf(string file) => Find(file).Flips;
 
-    /// <summary>Whether the last file whose name ends so has been changed since its last sync.</summary>
+    /// <summary>Returns true if the last file, in name order, with the given suffix has been changed since its last sync.</summary>
     internal bool IsLastUnsynced(string suffix) =>
         _directory.Shown.LastOrDefault(file => file.Key.EndsWith(suffix, StringComparison.Ordinal)).Value is { HasPending: true };
 
-    /// <summary>A file is gone, from the platter and the cache: no process has asked for it.</summary>
+    /// <summary>Simulates the loss of a file that no process deleted, both from the disk and from the cache.</summary>
     internal void Lose(string file)
     {
         Find(file);
         _directory.Lose(file);
     }
 
-    /// <summary>A file is shorter than it was, on the platter and in the cache; what there is of it counts as synced.</summary>
+    /// <summary>Truncates a file both on the disk and in the cache. The remaining content counts as synced.</summary>
     internal void CutShort(string file, long length)
     {
         SimulatedInode inode = Find(file);
@@ -269,7 +269,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         _directory = new SimulatedDirectory();
     }
 
-    /// <summary>What another disk shows is there instead, all of it synced. Open handles are void.</summary>
+    /// <summary>Replaces this disk's content with the visible content of another disk, all of it synced. Open handles become invalid.</summary>
     internal void Become(SimulatedDisk other)
     {
         _directory = other._directory.Copy();
@@ -325,7 +325,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     {
         if (!_directory.Shown.TryGetValue(name, out SimulatedInode? inode) || !_open.Contains(inode)) return;
 
-        // A loss of power in the middle of a rename may have left the file with both names.
+        // A power loss during a rename may have left the file with both names.
         if (_directory.Shown.Values.Count(named => named == inode) == 1) _unlinked.Add(inode);
     }
 

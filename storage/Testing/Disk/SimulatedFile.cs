@@ -2,7 +2,7 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Testing.Disk;
 
-/// <summary>A handle of one life of the simulated process; useless after the process has ended.</summary>
+/// <summary>A file handle that belongs to one simulated process, and becomes invalid when that process ends.</summary>
 internal sealed class SimulatedFile(SimulatedDisk disk, SimulatedInode inode, long life) : IDiskFile
 {
     private bool _closed;

@@ -4,14 +4,18 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Testing.Disk;
 
 /// <summary>
-/// A file of a <see cref="SimulatedDisk"/>, whatever its names: what the platter holds, what the operating system shows, and the operations
-/// between the two. The platter plus all pending operations is what is shown, but for what a failed sync has lost.
+/// A file of a <see cref="SimulatedDisk"/>, independent of its names. It tracks the durable content, the content that the operating system shows, and the
+/// unsynced operations that separate the two. The visible content is the durable content plus all pending operations, plus any writes that a failed sync left
+/// only in the cache.
 /// </summary>
 internal sealed class SimulatedInode(string name)
 {
     public const int SectorBytes = 512;
 
-    /// <summary>So many operations that wait are looked at together: a file that is written in one place only would keep all it ever said.</summary>
+    /// <summary>
+    /// The number of pending operations at which old rewrites are discarded. Otherwise, a file that is always written at the same offset would keep every
+    /// unsynced write.
+    /// </summary>
     private const int RewritesKeptMax = 256;
 
     private readonly FileImage _durable = new();
@@ -22,7 +26,7 @@ internal sealed class SimulatedInode(string name)
     private long _durableLength;
     private bool _lostBySync;
 
-    /// <summary>The name it was last known under; for faults and reports.</summary>
+    /// <summary>The file's most recent name, which is used for faults and reports.</summary>
     public string Name { get; set; } = name;
 
     public long Length { get; private set; }
@@ -40,7 +44,10 @@ internal sealed class SimulatedInode(string name)
         return count;
     }
 
-    /// <summary>Whether the platter has what is shown. It may still have damage whose repair is not synced, for that loses nothing that was there.</summary>
+    /// <summary>
+    /// Returns true if the durable content equals the visible content. Durable corruption whose repair is not synced yet is ignored, because losing that repair
+    /// loses no data that was on the disk.
+    /// </summary>
     public bool IsOnPlatter()
     {
         if (!HasUnsynced) return true;
@@ -56,7 +63,7 @@ internal sealed class SimulatedInode(string name)
     {
         if (bytes.IsEmpty) return;
 
-        // Zeros at the end are not kept: room is made of them, and small records are padded with them.
+        // Trailing zeros are not stored, because preallocated space consists of zeros and small records are padded with them.
         ReadOnlySpan<byte> kept = bytes[..(bytes.LastIndexOfAnyExcept((byte)0) + 1)];
         if (_pending.Count == RewritesKeptMax) ForgetOldRewrites();
         _pending.Add(new Pending(offset, bytes.Length, Keep(kept), kept.Length));
@@ -77,14 +84,14 @@ internal sealed class SimulatedInode(string name)
         ForgetPending();
     }
 
-    /// <summary>A failed sync: the pages stay readable and count as clean, but they never reach the platter.</summary>
+    /// <summary>Simulates a failed sync. The pages stay readable and count as clean, but they never reach the disk.</summary>
     public void LosePending()
     {
         _lostBySync |= _pending.Count > 0;
         ForgetPending();
     }
 
-    /// <summary>What a failed sync has left in memory only is not shown any more; what was written since still is.</summary>
+    /// <summary>Discards the data that a failed sync left only in the cache. Later writes stay visible.</summary>
     public void DropUnwritten()
     {
         if (!_lostBySync) return;
@@ -146,7 +153,7 @@ internal sealed class SimulatedInode(string name)
     {
         for (int start = 0; start < operation.Length;)
         {
-            // Sectors are the file's, not the write's: a write in the middle of one shares it with its neighbours.
+            // Sectors are aligned to the file, not to the write. A write that starts in the middle of a sector shares it with neighboring data.
             int end = (int)Math.Min(operation.Length, ((operation.Offset + start) / SectorBytes + 1) * SectorBytes - operation.Offset);
             if (random.Chance(0.5)) ApplyDurably(operation, start, end - start);
             start = end;
@@ -178,8 +185,8 @@ internal sealed class SimulatedInode(string name)
     }
 
     /// <summary>
-    /// Where all that waits was written to one place, the first half of it goes: that any of it would outlast so many later writes at a power loss is as good
-    /// as impossible.
+    /// Discards the older half of the pending writes if all of them cover the same range. It is practically impossible that a power loss would keep one of them
+    /// and lose all the later ones.
     /// </summary>
     private void ForgetOldRewrites()
     {
@@ -198,10 +205,10 @@ internal sealed class SimulatedInode(string name)
         _pendingBytesUsed = 0;
     }
 
-    /// <param name="Offset">Where; the new length for <see cref="Cut"/>.</param>
-    /// <param name="Length">Bytes.</param>
-    /// <param name="Bytes">Where its bytes are kept; or <see cref="Cut"/>.</param>
-    /// <param name="Kept">How many are: behind them there are zeros.</param>
+    /// <param name="Offset">The offset of the write, or the new file length for <see cref="Cut"/>.</param>
+    /// <param name="Length">The length of the write, in bytes.</param>
+    /// <param name="Bytes">The position of the write's bytes in the pending buffer, or <see cref="Cut"/> for a length change.</param>
+    /// <param name="Kept">The number of bytes that are stored in the buffer. The rest of the write is zeros.</param>
     private readonly record struct Pending(long Offset, int Length, int Bytes, int Kept)
     {
         public const int Cut = -1;
