@@ -37,7 +37,9 @@ public static class HttpErrorExtensions
         return app.Use(next => context => errors.InvokeAsync(context, next));
     }
 
-    /// <summary>For the node's own routes, whose callers are its operators.</summary>
+    /// <summary>
+    /// Runs a handler, and writes the errors that it throws as detailed responses. Use it only for the node's own routes, whose callers are its operators.
+    /// </summary>
     internal static async Task AnswerErrorsAsync(HttpContext context, Func<HttpContext, Task> handler)
     {
         try

@@ -3,14 +3,14 @@ using DEngine.Core.Persistence;
 
 namespace DEngine.Server.Http;
 
-/// <summary>An answer that is not what was asked for.</summary>
-/// <param name="Status">HTTP status.</param>
-/// <param name="Code">For programs: never changes.</param>
-/// <param name="Message">For people: what is wrong and what to do.</param>
-/// <param name="Leader">The leader to ask instead, where it is known.</param>
+/// <summary>An error response of the HTTP API.</summary>
+/// <param name="Status">The HTTP status code.</param>
+/// <param name="Code">The machine-readable error code, which never changes.</param>
+/// <param name="Message">A message that tells the user what is wrong and what to do.</param>
+/// <param name="Leader">The leader to send the request to instead, if it is known.</param>
 internal sealed record ApiError(int Status, string Code, string Message, LeaderInfo? Leader = null)
 {
-    /// <summary>Of the code <c>compacted</c>: the oldest revision that is kept.</summary>
+    /// <summary>The oldest revision that is retained. It is set for the error code <c>compacted</c>.</summary>
     public long? CompactRevision { get; init; }
 
     /// <inheritdoc cref="EventsLostException.KeptAfter"/>
@@ -19,7 +19,7 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
     /// <inheritdoc cref="DEngineException.IsOfOwnQuota"/>
     public bool IsOfOwnQuota { get; init; }
 
-    /// <summary>Whether the same request may well succeed a moment later.</summary>
+    /// <summary>Whether the same request is likely to succeed a moment later.</summary>
     public bool IsWorthRetrying => Status == StatusCodes.Status429TooManyRequests;
 
     public static ApiError InvalidRequest(string message) => new(StatusCodes.Status400BadRequest, ErrorCodes.InvalidRequest, message);

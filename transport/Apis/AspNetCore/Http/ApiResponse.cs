@@ -7,15 +7,15 @@ using System.Text.Unicode;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Writes answers. JSON and text end with a newline, so that a terminal's prompt stays on its own line. The bytes are gathered in a buffer of the thread and
-/// handed over whole, with their length, before anything is awaited.
+/// Writes responses. JSON and text end with a newline, so that a terminal's prompt stays on its own line. A JSON body is built in a thread-local buffer, and
+/// passed to the server in one piece, with its length, before anything is awaited.
 /// </summary>
 internal static class ApiResponse
 {
     public const string Json = "application/json";
     private const int KeptBufferBytesMax = 1 << 20;
 
-    /// <summary>Answers are never parts of HTML, so letters stay letters.</summary>
+    /// <summary>The JSON writer options. Responses are never embedded in HTML, so relaxed escaping is safe and keeps letters readable.</summary>
     public static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
 
     [ThreadStatic]
@@ -60,7 +60,7 @@ internal static class ApiResponse
         json.WriteEndObject();
     }
 
-    /// <summary>Text where the bytes are text; otherwise base64, which the caller has to say beside it.</summary>
+    /// <summary>Writes bytes as a text or base64 property. For base64, the caller must also write a property that states the encoding.</summary>
     public static void WriteBytes(Utf8JsonWriter json, ReadOnlySpan<byte> name, ReadOnlySpan<byte> bytes, bool asBase64)
     {
         if (asBase64)
@@ -95,7 +95,7 @@ internal static class ApiResponse
         response.StatusCode = status;
         response.ContentType = contentType;
         response.ContentLength = body.Length;
-        // A response to HEAD has the length of a body and no body. Otherwise the bytes are copied before the call returns.
+        // A response to HEAD has the body's length but no body. For other methods, the bytes are copied before the call returns.
         ValueTask<FlushResult> flushed = response.BodyWriter.WriteAsync(HttpMethods.IsHead(context.Request.Method) ? default : body);
         return flushed.IsCompletedSuccessfully ? Done(flushed) : flushed.AsTask();
     }

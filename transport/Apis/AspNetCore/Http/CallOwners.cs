@@ -3,23 +3,26 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace DEngine.Server.Http;
 
-/// <summary>The open calls of HTTP/2 by owner, and the streams that give way when the calls run out. Counting a call usually takes no lock. Any thread.</summary>
+/// <summary>
+/// Counts the open HTTP/2 calls per owner, and tracks the streams that can be evicted when the call limit is reached. Counting a call usually takes no lock.
+/// Thread-safe.
+/// </summary>
 internal sealed class CallOwners
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<Owner, Holder> _holders = [];
     private int _sweepAt;
 
-    /// <summary>Of the owners that have any.</summary>
+    /// <summary>Returns the number of open calls for each owner that has any.</summary>
     public Dictionary<Owner, int> Count()
     {
         lock (_gate) return _holders.Select(static pair => (pair.Key, pair.Value.Calls)).Where(static pair => pair.Calls > 0).ToDictionary();
     }
 
-    /// <summary>Counts a call until <see cref="Holder.Remove"/>.</summary>
-    /// <param name="owner">Of the call.</param>
-    /// <param name="weight">As how many it counts.</param>
-    /// <param name="last">What an earlier call of the same connection was given.</param>
+    /// <summary>Counts a call until <see cref="Holder.Remove"/> is called.</summary>
+    /// <param name="owner">The call's owner.</param>
+    /// <param name="weight">The number of calls that this call counts as.</param>
+    /// <param name="last">The holder that was returned for an earlier call on the same connection, if any.</param>
     public Holder Add(Owner owner, int weight, Holder? last)
     {
         if (last is not null && last.Owner == owner && last.TryAdd(weight)) return last;
@@ -32,7 +35,7 @@ internal sealed class CallOwners
         }
     }
 
-    /// <summary>Lets a counted call give way, until <see cref="RemoveStream"/>.</summary>
+    /// <summary>Makes a counted call evictable until <see cref="RemoveStream"/> is called.</summary>
     public IHttpRequestLifetimeFeature AddStream(Holder holder, object connection, HttpContext context)
     {
         IHttpRequestLifetimeFeature stream = context.Features.GetRequiredFeature<IHttpRequestLifetimeFeature>();
@@ -40,19 +43,22 @@ internal sealed class CallOwners
         return stream;
     }
 
-    /// <summary>Before its request ends, because Kestrel uses the same feature for the next request.</summary>
+    /// <summary>
+    /// Removes a stream from eviction. Call it before the stream's request ends, because Kestrel reuses the feature object for the next request.
+    /// </summary>
     public void RemoveStream(Holder holder, IHttpRequestLifetimeFeature stream)
     {
         lock (_gate) holder.Streams.Remove(stream);
     }
 
     /// <summary>
-    /// Whether the owner with most calls gives way to a new one. It then loses the newest stream of its connection with most streams, so a leak in one
-    /// process costs the owner's other processes nothing. If the owner has no stream, its calls end by themselves, and its next ones are refused.
+    /// Returns whether the owner with the most calls must yield to a new call. If so, the newest stream on that owner's connection with the most streams is
+    /// aborted, so a leak in one process does not affect the owner's other processes. If the owner has no stream, its calls end by themselves, and its next
+    /// calls are rejected.
     /// </summary>
-    /// <param name="newcomer">Has the new call already.</param>
-    /// <param name="weight">Of the new call.</param>
-    /// <param name="beforeOwnStreams">The call matters more than the streams of its own owner.</param>
+    /// <param name="newcomer">The holder of the new call's owner, whose count already includes the new call.</param>
+    /// <param name="weight">The weight of the new call.</param>
+    /// <param name="beforeOwnStreams">Whether the new call takes priority over the streams of its own owner.</param>
     public bool TryMakeRoom(Holder newcomer, int weight, bool beforeOwnStreams = false)
     {
         lock (_gate)
@@ -66,7 +72,9 @@ internal sealed class CallOwners
         }
     }
 
-    /// <summary>Aborts a stream by the same rule, among the owners that have one. False: there is none.</summary>
+    /// <summary>
+    /// Aborts a stream by the rule of <see cref="TryMakeRoom"/>, considering only owners that have a stream. Returns false if there is no stream.
+    /// </summary>
     public bool TryEvictStream()
     {
         lock (_gate)
@@ -92,22 +100,22 @@ internal sealed class CallOwners
     /// <summary>The calls of one owner.</summary>
     internal sealed class Holder(Owner owner)
     {
-        /// <summary>Far below zero once it is retired.</summary>
+        /// <summary>The weighted number of open calls. It is far below zero once the holder is retired.</summary>
         private int _calls;
 
         public Owner Owner => owner;
 
         public int Calls => Volatile.Read(ref _calls);
 
-        /// <summary>By connection. Under the gate.</summary>
+        /// <summary>The owner's evictable streams, by connection. Access it only under the lock.</summary>
         public Shares<object, IHttpRequestLifetimeFeature> Streams { get; } = new();
 
-        /// <summary>False: it is retired.</summary>
+        /// <summary>Counts a call. Returns false if the holder is retired.</summary>
         public bool TryAdd(int weight) => Interlocked.Add(ref _calls, weight) > 0;
 
         public void Remove(int weight) => Interlocked.Add(ref _calls, -weight);
 
-        /// <summary>False: it has calls.</summary>
+        /// <summary>Retires the holder. Returns false if it still has calls.</summary>
         public bool TryRetire() => Interlocked.CompareExchange(ref _calls, int.MinValue, 0) == 0;
     }
 }

@@ -11,10 +11,13 @@ using Microsoft.AspNetCore.Connections.Features;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Says who sends a request of HTTP or gRPC, and passes that on when a node asks another one for it.</summary>
+/// <summary>Identifies the caller of an HTTP or gRPC request, and passes that identity on when a node relays the request to another node.</summary>
 internal static class Callers
 {
-    /// <summary>The certificate's name of a relayed request; empty if it had none. It is believed of a member only, and replaces the member's own name.</summary>
+    /// <summary>
+    /// The header that carries the name in the original caller's certificate, or an empty name if there was none. It is trusted only from a cluster member, and
+    /// replaces the member's own name.
+    /// </summary>
     public const string RelayedHeader = "DEngine-Caller";
 
     /// <summary>The metadata in which etcd's clients send their token.</summary>
@@ -22,12 +25,15 @@ internal static class Callers
 
     private const string NamePrefix = "name=";
 
-    /// <summary>A connection's certificate is parsed once.</summary>
+    /// <summary>Caches each connection's certificate subject, so that it is parsed only once.</summary>
     private static readonly ConditionalWeakTable<X509Certificate2, Subject> Subjects = [];
 
     public static Caller Of(HttpContext context) => context.Features.Get<Caller>() ?? From(context, uses: null);
 
-    /// <summary>The caller of etcd's API, whose token stays valid while it is used. <see cref="Of"/> then gives the same one, so the token is verified once.</summary>
+    /// <summary>
+    /// Returns the caller of an etcd API request, whose token stays valid as long as it is used. <see cref="Of"/> then returns the same caller, so the token is
+    /// verified only once.
+    /// </summary>
     public static Caller OfEtcd(HttpContext context, NodeLogins logins)
     {
         if (context.Features.Get<Caller>() is { } known) return known;
@@ -39,9 +45,12 @@ internal static class Callers
     /// <inheritdoc cref="ConnectionLogin.LacksLogin"/>
     public static bool LacksLogin(HttpContext context) => context.Features.Get<ConnectionLogin>()?.LacksLogin(Of(context)) == true;
 
-    /// <summary>Ends the trial of a connection beyond the node's limit, if the request names a user. True: it has no place, and is closed after the answer.</summary>
-    /// <param name="context">Of the request.</param>
-    /// <param name="etcdLogins">Null: the request is not for etcd's API.</param>
+    /// <summary>
+    /// Decides whether a connection that was provisionally accepted beyond the node's limit may stay, once a request names a user. Returns true if it gets no
+    /// slot, in which case it is closed after the response.
+    /// </summary>
+    /// <param name="context">The request's context.</param>
+    /// <param name="etcdLogins">The node's authentication component, or null if the request is not for the etcd API.</param>
     public static bool IsTurnedAway(HttpContext context, NodeLogins? etcdLogins)
     {
         if (context.Features.Get<ConnectionLogin>() is not { IsOnTrial: true } login) return false;
@@ -52,13 +61,16 @@ internal static class Callers
         return true;
     }
 
-    /// <summary>Throws if the request <see cref="IsTurnedAway"/>.</summary>
+    /// <summary>Throws if <see cref="IsTurnedAway"/> is true for the request.</summary>
     public static void DemandPlace(HttpContext context, NodeLogins? etcdLogins)
     {
         if (IsTurnedAway(context, etcdLogins)) throw new OverloadedException($"The request was not executed. {ConnectionPlaces.Refusal}");
     }
 
-    /// <summary>Gives a token for a password. That user ends the trial of a connection beyond the node's limit.</summary>
+    /// <summary>
+    /// Exchanges a password for a token. If the connection was provisionally accepted beyond the node's limit, the authenticated user determines whether it may
+    /// stay.
+    /// </summary>
     public static async Task<string> LoginAsync(HttpContext context, NodeLogins logins, string user, string password, CancellationToken cancellationToken)
     {
         (ConnectionLogin? login, string origin) = (context.Features.Get<ConnectionLogin>(), OriginOf(context));
@@ -75,7 +87,10 @@ internal static class Callers
         }
     }
 
-    /// <summary>Such a request is of the user whose password it has, whichever user its certificate names.</summary>
+    /// <summary>
+    /// Returns whether a path is an authentication endpoint. Such a request belongs to the user whose password it carries, whichever user its certificate
+    /// names.
+    /// </summary>
     public static bool IsLogin(string? path) =>
         path is "/login" or "/etcdserverpb.Auth/Authenticate" or "/v3/auth/authenticate" or "/v3beta/auth/authenticate" or "/v3alpha/auth/authenticate";
 
@@ -83,28 +98,31 @@ internal static class Callers
 
     public static string OriginOf(IPAddress? address) => address is null ? "unix" : (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
 
-    /// <summary>Null: the request has none.</summary>
+    /// <summary>Returns the request's token, or null if it has none.</summary>
     public static string? TokenOf(HttpContext context) =>
         context.Request.Headers[TokenHeader] is [{ Length: > 0 } token, ..] ? token
         : context.Request.Headers.Authorization is [{ Length: > 0 } authorization, ..] ? authorization
         : null;
 
-    /// <summary>Makes a request to another node count as the caller's, although it is sent with this node's certificate.</summary>
+    /// <summary>
+    /// Adds the caller's identity to a request to another node, so that it runs as the caller although it is sent with this node's certificate.
+    /// </summary>
     public static void PassOn(HttpContext context, HttpRequestMessage request)
     {
-        // A token that cannot be sent is none of ours, and must not give way to the certificate.
+        // A token that is not ASCII cannot be sent, and was not issued by this cluster. It is replaced instead of omitted, so that the request does not fall
+        // back to the certificate.
         if (TokenOf(context) is { } token) request.Headers.TryAddWithoutValidation("Authorization", System.Text.Ascii.IsValid(token) ? token : "invalid");
         request.Headers.Add(RelayedHeader, NamePrefix + Uri.EscapeDataString(CertificateNameOf(context) ?? ""));
     }
 
-    /// <summary>Admits the caller to administration; the handler finds it by <see cref="AdministratorOf"/>.</summary>
+    /// <summary>Authorizes the caller as an administrator. The handler gets the result from <see cref="AdministratorOf"/>.</summary>
     /// <inheritdoc cref="AccessGate.DemandRootAsync"/>
     public static async Task DemandRootAsync(HttpContext context, NodeLogins logins, string operation, bool isJudgedAgain, CancellationToken cancellationToken) =>
         context.Items[typeof(Administrator)] = await logins.Access.DemandRootAsync(Of(context), operation, isJudgedAgain, cancellationToken).ConfigureAwait(false);
 
     /// <summary>
-    /// The same for accepting a loss, when the users may be what is lost. So a member's certificate counts too while there is no leader, and a witness, which never
-    /// knows users, goes by the certificate alone. In clear text anyone can pose as a member anyway.
+    /// Authorizes the caller to accept a data loss, in which the users themselves may have been lost. A member's certificate is therefore also accepted while
+    /// there is no leader, and a witness, which never stores users, checks only the certificate. Without TLS, anyone can pose as a member anyway.
     /// </summary>
     public static Task DemandRescuerAsync(HttpContext context, NodeLogins logins, ClusterView view, string path)
     {
@@ -125,7 +143,7 @@ internal static class Callers
             + "The request was not executed. Pass the certificate with --cert and --key.");
     }
 
-    /// <summary>Throws if the request has not been admitted.</summary>
+    /// <summary>Returns the request's authorized administrator. Throws if the request has not been authorized.</summary>
     public static Administrator AdministratorOf(HttpContext context) =>
         context.Items[typeof(Administrator)] as Administrator
         ?? throw new InvalidOperationException($"Internal error: the request for {context.Request.Path} reached its handler without an authorization check.");

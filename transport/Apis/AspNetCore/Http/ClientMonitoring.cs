@@ -3,7 +3,10 @@ using DEngine.Server.Metrics;
 
 namespace DEngine.Server.Http;
 
-/// <summary>The paths of <see cref="Routes.Monitoring"/> for an application without a node. Its instances are alike, so each that is ready takes writes and reads.</summary>
+/// <summary>
+/// Serves the paths of <see cref="Routes.Monitoring"/> for an application that has no node. Its instances are equivalent, so every ready instance accepts both
+/// writes and reads.
+/// </summary>
 internal sealed class ClientMonitoring(ClientHealthCheck check, CancellationToken stopping)
 {
     public Dictionary<string, Func<HttpContext, Task>> Handlers => new()
@@ -26,7 +29,7 @@ internal sealed class ClientMonitoring(ClientHealthCheck check, CancellationToke
 
     private async Task ReadyAsync(HttpContext context)
     {
-        // The cause names addresses and users, and these paths may be open to visitors.
+        // The actual cause is withheld, because it names addresses and users, and these paths may be public.
         string? problem = stopping.IsCancellationRequested ? "this instance is stopping"
             : await check.FindProblemAsync(context.RequestAborted).ConfigureAwait(false) is null ? null
             : "the cluster is unavailable to this instance, or a leader service is hung; see the application's log for details";

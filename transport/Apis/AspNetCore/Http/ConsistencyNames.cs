@@ -2,13 +2,13 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Server.Http;
 
-/// <summary>How a request and the command line say what a read may rely on.</summary>
+/// <summary>Parses the names of the read consistency levels, in requests and on the command line.</summary>
 internal static class ConsistencyNames
 {
     public const string Allowed = "linearizable, lease or eventual";
 
-    /// <summary>What a request says; null: nothing.</summary>
-    /// <exception cref="ApiException">There is no such consistency.</exception>
+    /// <summary>Returns the consistency that a query string specifies, or null if it specifies none.</summary>
+    /// <exception cref="ApiException">The name is not a known consistency level.</exception>
     public static ReadConsistency? Find(QueryText query)
     {
         if (query.FindText("consistency") is not { } text)

@@ -3,10 +3,12 @@ using DEngine.Network.Limits;
 
 namespace DEngine.Server.Http;
 
-/// <summary>The answers of <c>/get</c> and <c>/scan</c>. Their scope holds their entries, so they take no memory of requests.</summary>
+/// <summary>
+/// Writes the responses of <c>/get</c> and <c>/scan</c>. Their entries are held by their scope, so they use none of the memory budget for requests.
+/// </summary>
 internal static class EntriesResponse
 {
-    /// <summary>The answer of <c>/get</c>.</summary>
+    /// <summary>Writes the response of <c>/get</c>.</summary>
     public static async Task WriteAsync(HttpContext context, KeyValueEntry entry, bool wantsBase64, RequestLimits limits)
     {
         if (JsonAnswer.BytesOf(entry) <= ByteBudget.FreeBytes)
@@ -21,7 +23,7 @@ internal static class EntriesResponse
             return;
         }
 
-        // Escapes may make the text six times as long as its loan, so it is written as the client takes it.
+        // Escaping may make the JSON six times as long as the memory reserved for the entry, so it is written only as fast as the client reads it.
         using JsonAnswer answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
         if (!answer.Begin(bytes: 0))
             return;
@@ -29,7 +31,7 @@ internal static class EntriesResponse
         await answer.EndAsync().ConfigureAwait(false);
     }
 
-    /// <summary>The same for an entry that is unread.</summary>
+    /// <summary>Writes the response of <c>/get</c> for an entry that has not been read from the store yet.</summary>
     public static async Task WriteAsync(HttpContext context, StoredPage entry, bool wantsBase64, RequestLimits limits)
     {
         using JsonAnswer answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
@@ -39,7 +41,7 @@ internal static class EntriesResponse
         await answer.EndAsync(closesObject: false).ConfigureAwait(false);
     }
 
-    /// <summary>The answer of <c>/scan</c>.</summary>
+    /// <summary>Writes the response of <c>/scan</c>.</summary>
     public static async Task WriteAsync(HttpContext context, RangeResult page, AnswerScope scope, bool withValues, bool wantsBase64, RequestLimits limits)
     {
         using JsonAnswer answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);

@@ -4,24 +4,29 @@ using DEngine.Network.Answers;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Entries and events as the HTTP API writes them, each at once. <see cref="JsonAnswer"/> writes a long entry that is in memory.</summary>
-/// <param name="wantsBase64">Whether values that are text are base64 too.</param>
+/// <summary>
+/// Formats entries and events for the HTTP API, writing each item in one step. A large entry that is already in memory is written by <see cref="JsonAnswer"/>
+/// instead.
+/// </summary>
+/// <param name="wantsBase64">Whether to encode text values as base64 too.</param>
 internal sealed class EntryJson(bool wantsBase64) : IItemFormat
 {
-    /// <summary>The names and numbers of an entry, about.</summary>
+    /// <summary>The approximate size of an entry's property names and numbers.</summary>
     private const int FactsBytes = 160;
 
-    /// <summary>For a longer text, the writer would ask for three times its length at once.</summary>
+    /// <summary>
+    /// The size of the segments in which a value is written. Given a long text in one piece, the writer would request a buffer of three times its length.
+    /// </summary>
     private const int SegmentBytes = 2 << 10;
 
     public bool WithValues { get; init; } = true;
 
-    /// <summary>The items are events of a watch, and not entries.</summary>
+    /// <summary>Whether the items are watch events instead of entries.</summary>
     public bool AreEvents { get; init; }
 
     public ReadOnlySpan<byte> Separator => ","u8;
 
-    /// <summary>As base64. Only text with many escapes is longer.</summary>
+    /// <summary>Estimates an item's size with its values in base64. Only text with many escapes is longer.</summary>
     public long BytesOf(ItemOutline item) =>
         (item.Change.Previous is null ? 1 : 2) * (FactsBytes + (2L * item.Change.Entry.Key.Length)) + ((item.ValueBytes + (long)item.PreviousBytes) * 4 / 3);
 

@@ -6,15 +6,15 @@ using System.Text.Unicode;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Writes an excerpt as fields of the object that is open: <c>NAME</c> if it is a whole JSON value, else <c>NAME_text</c> or <c>NAME_base64</c>. One that is cut
-/// also has <c>NAME_is_cut</c>, and <c>NAME_bytes</c> if its length is known.
+/// Writes an excerpt as fields of the current object: <c>NAME</c> if it is a complete JSON value, and otherwise <c>NAME_text</c> or <c>NAME_base64</c>. A
+/// truncated excerpt also gets <c>NAME_is_cut</c>, and <c>NAME_bytes</c> if its full length is known.
 /// </summary>
 internal static class ExcerptJson
 {
-    /// <summary>Of an answer, which has its excerpts a few levels down.</summary>
+    /// <summary>The maximum JSON depth of a response, whose excerpts are nested a few levels down.</summary>
     public const int AnswerDepthMax = DepthMax + 8;
 
-    /// <summary>No state is deeper.</summary>
+    /// <summary>The maximum JSON depth of an excerpt. No state machine's state is deeper.</summary>
     private const int DepthMax = 256;
 
     private static readonly SearchValues<byte> LineBreaks = SearchValues.Create("\r\n\t"u8);
@@ -33,7 +33,7 @@ internal static class ExcerptJson
         }
         else
         {
-            // An answer is one line. In valid JSON these bytes can only be white space.
+            // A response must be a single line. In valid JSON, these bytes can only be white space, so they can be replaced.
             byte[] line = text.ToArray();
             line.AsSpan().ReplaceAny(LineBreaks, (byte)' ');
             json.WritePropertyName(name);
@@ -45,7 +45,7 @@ internal static class ExcerptJson
         if (excerpt.Length is { } length) json.WriteNumber($"{name}_bytes", length);
     }
 
-    /// <summary>Drops the part of a character that a cut has left.</summary>
+    /// <summary>Removes an incomplete UTF-8 character that truncation has left at the end.</summary>
     public static ReadOnlySpan<byte> WithoutBrokenEnd(ReadOnlySpan<byte> bytes) =>
         Rune.DecodeLastFromUtf8(bytes, out _, out int length) == OperationStatus.NeedMoreData ? bytes[..^length] : bytes;
 

@@ -1,12 +1,12 @@
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Sends the clients of HTTP/1.1 away before their connections are closed. A request that crosses a close has an unknown outcome, so each answer first says
-/// that it is the connection's last. Any thread.
+/// Drains HTTP/1.1 clients before their connections are closed. A request that races with a close has an unknown outcome, so each response first announces that
+/// it is the last on its connection. Thread-safe.
 /// </summary>
 internal sealed class Farewell
 {
-    /// <summary>A client that has sent nothing for so long is idle, and notices the close before its next request.</summary>
+    /// <summary>A client that has sent nothing for this long is idle, and notices the close before its next request.</summary>
     private const long QuietMs = 200;
 
     private long _requestAtMs = long.MinValue / 2;
@@ -20,7 +20,10 @@ internal sealed class Farewell
         if (_hasBegun) context.Response.Headers.Connection = "close";
     }
 
-    /// <summary>Completes when no more requests come. The port takes no new connections by then, so each brings at most one.</summary>
+    /// <summary>
+    /// Starts draining, and completes when requests have stopped arriving. The port no longer accepts connections by then, so each connection brings at most
+    /// one more request.
+    /// </summary>
     public async Task SayAsync(CancellationToken cancellationToken)
     {
         _hasBegun = true;

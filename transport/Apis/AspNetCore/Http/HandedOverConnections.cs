@@ -11,26 +11,29 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Stands in for a listening socket: the engine listens on the one port, looks at a connection's first byte, and offers those that speak HTTP here.
+/// Replaces Kestrel's listening socket. The engine listens on the node's single port, inspects each connection's first byte, and hands the HTTP connections
+/// over to this class.
 /// </summary>
-/// <param name="logger">For Kestrel's transport.</param>
+/// <param name="logger">The logger for Kestrel's transport.</param>
 /// <param name="wideMemory">See <see cref="TlsConnectionContext"/>.</param>
 internal sealed class HandedOverConnections(ILogger logger, ByteBudget? wideMemory = null) : IConnectionListenerFactory
 {
-    /// <summary>What is logged here is Kestrel's.</summary>
+    /// <summary>The log category. It is Kestrel's, because the messages come from Kestrel.</summary>
     public const string Category = "Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets";
 
-    /// <summary>Each has a place at its port, so there are no more than those.</summary>
+    /// <summary>The connections that Kestrel has not accepted yet. Each holds a connection slot of its port, which bounds this queue.</summary>
     private readonly Channel<Offered> _waiting = Channel.CreateUnbounded<Offered>();
 
-    /// <summary>Takes a connection over. False: it stays the caller's, to be closed. Never waits; any thread.</summary>
+    /// <summary>
+    /// Takes ownership of a connection. Returns false if it was not taken, in which case the caller must close it. It never blocks, and is thread-safe.
+    /// </summary>
     public bool Offer(Socket socket) => _waiting.Writer.TryWrite(new Offered(socket, null));
 
     /// <inheritdoc cref="Offer(Socket)"/>
     public bool Offer(TlsConnection connection) => _waiting.Writer.TryWrite(new Offered(connection.Socket, connection));
 
-    /// <param name="endpoint">For messages only: nothing is bound.</param>
-    /// <param name="cancellationToken">Not needed: nothing is waited for.</param>
+    /// <param name="endpoint">The endpoint, which is used only in messages. Nothing is bound.</param>
+    /// <param name="cancellationToken">Not used, because the method does not wait.</param>
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
         ValueTask.FromResult<IConnectionListener>(new Listener(endpoint, _waiting, logger, wideMemory));
 
@@ -39,7 +42,8 @@ internal sealed class HandedOverConnections(ILogger logger, ByteBudget? wideMemo
     private sealed class Listener(EndPoint endpoint, Channel<Offered> waiting, ILogger logger, ByteBudget? wideMemory) : IConnectionListener
     {
         /// <summary>
-        /// By default each connection reads a megabyte ahead of its handler, which no limit would know of. A handler goes on where its bytes were read, on the pool.
+        /// Creates connections with small buffers. By default, each connection reads a megabyte ahead of its handler, which no limit would account for. A
+        /// handler continues on the thread pool thread that read its bytes.
         /// </summary>
         private readonly SocketConnectionContextFactory _contexts = new(
             new SocketConnectionFactoryOptions { MaxReadBufferSize = ByteBudget.FreeBytes, MaxWriteBufferSize = ByteBudget.FreeBytes, UnsafePreferInlineScheduling = true },
@@ -71,7 +75,9 @@ internal sealed class HandedOverConnections(ILogger logger, ByteBudget? wideMemo
             return ValueTask.CompletedTask;
         }
 
-        /// <summary>Null when the other side has gone in the meantime: one lost connection must not end the loop that accepts all others.</summary>
+        /// <summary>
+        /// Wraps a socket for Kestrel. Returns null if the client has disconnected in the meantime, because one lost connection must not end the accept loop.
+        /// </summary>
         private ConnectionContext? Wrap(Socket socket, TlsConnection? tls)
         {
             try

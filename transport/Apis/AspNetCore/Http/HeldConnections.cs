@@ -4,13 +4,16 @@ using DEngine.Store;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Limits the requests that keep a connection for long, such as watches. A quarter of the connections stays for the requests that they wait for.</summary>
+/// <summary>
+/// Limits the requests that hold a connection for a long time, such as watches. A quarter of the connections stays available for the requests that they are
+/// waiting for.
+/// </summary>
 internal sealed class HeldConnections
 {
     private readonly WaitingRequests _requests = new();
 
-    /// <returns>Disposed of when the request ends.</returns>
-    /// <exception cref="OverloadedException">All places are taken, and no other owner has clearly more than the caller.</exception>
+    /// <returns>The slot, which must be disposed when the request ends.</returns>
+    /// <exception cref="OverloadedException">All slots are taken, and no other owner has clearly more than the caller.</exception>
     public IDisposable Take(HttpContext context, ClusterView view, NodeLogins logins)
     {
         (Caller caller, AccessGate access, int countMax) = (Callers.Of(context), logins.Access, Math.Max(1, view.Metrics.ClientConnectionsMax * 3 / 4));

@@ -4,10 +4,10 @@ using Microsoft.AspNetCore.Connections;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Tells HTTP/2 from HTTP/1.1 by a connection's first bytes. Without TLS of its own, Kestrel cannot serve both at one endpoint.</summary>
+/// <summary>Distinguishes HTTP/2 from HTTP/1.1 by a connection's first bytes. Kestrel cannot serve both on one endpoint unless it handles TLS itself.</summary>
 internal static class Http2Preface
 {
-    /// <summary>As long as Kestrel waits for the head of a request.</summary>
+    /// <summary>The timeout for the first bytes, which matches Kestrel's timeout for request headers.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private static ReadOnlySpan<byte> Start => "PRI"u8;
@@ -18,7 +18,9 @@ internal static class Http2Preface
             await (isHttp2 ? http2 : http1)(connection).ConfigureAwait(false);
     };
 
-    /// <summary>Leaves the bytes unread. Null: the connection has broken, or is too slow.</summary>
+    /// <summary>
+    /// Returns whether the connection begins with the HTTP/2 preface, without consuming any bytes. Returns null if the connection has failed or is too slow.
+    /// </summary>
     private static async ValueTask<bool?> IsHttp2Async(PipeReader input)
     {
         using CancellationTokenSource deadline = new(Patience);

@@ -5,11 +5,11 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Serves the requests of HTTP/2 that are no gRPC, with the handlers and limits of HTTP/1.1. A proxy offers both protocols for all that it passes, and so do curl
-/// and browsers. It is a feature of each connection.
+/// Serves HTTP/2 requests that are not gRPC, with the handlers and limits of HTTP/1.1. Proxies offer both protocols for everything that they forward, and so do
+/// curl and browsers. It is set as a feature of each connection.
 /// </summary>
-/// <param name="dispatcher">Has the handlers.</param>
-/// <param name="limits">Those of the server of HTTP/1.1.</param>
+/// <param name="dispatcher">The dispatcher that has the handlers.</param>
+/// <param name="limits">The limits of the HTTP/1.1 server.</param>
 internal sealed class Http2Requests(HttpDispatcher dispatcher, KestrelServerLimits limits)
 {
     public Task ServeAsync(DefaultHttpContext context)
@@ -17,7 +17,7 @@ internal sealed class Http2Requests(HttpDispatcher dispatcher, KestrelServerLimi
         IFeatureCollection features = context.Features;
         features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = limits.MaxRequestBodySize;
 
-        // Kestrel's least rates would end the whole connection, and behind a proxy that carries the requests of many clients.
+        // Kestrel's minimum data rates would close the whole connection, which behind a proxy carries the requests of many clients.
         features.GetRequiredFeature<IHttpMinRequestBodyDataRateFeature>().MinDataRate = null;
         PacedRequest request = new(context) { MinDataRate = limits.MinRequestBodyDataRate };
         PacedResponse response = new(context) { MinDataRate = limits.MinResponseDataRate };

@@ -4,10 +4,12 @@ using DEngine.Network.Requests;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Reports the requests of the HTTP API, and those of etcd's gateway, to the node's <see cref="RequestMeter"/>. A route is a method.</summary>
+/// <summary>
+/// Reports the requests of the HTTP API and of the etcd gateway to the node's <see cref="RequestMeter"/>. Each route is counted as one method.
+/// </summary>
 internal sealed class HttpCounting(NodeHandle node, IEnumerable<string> routes)
 {
-    /// <summary>What proxies log for a client that has left before its answer.</summary>
+    /// <summary>The status code that proxies log for a client that disconnected before its response.</summary>
     public const int ClientLeft = StatusCodes.Status499ClientClosedRequest;
 
     private static readonly RequestMethod Other = RequestMethod.Of(RequestFace.Http, RequestMethod.Other);
@@ -16,20 +18,20 @@ internal sealed class HttpCounting(NodeHandle node, IEnumerable<string> routes)
     private readonly FrozenDictionary<string, RequestMethod> _methods =
         routes.ToFrozenDictionary(route => route, route => RequestMethod.Of(RequestFace.Http, route, KindOf(route)), StringComparer.Ordinal);
 
-    /// <param name="notes">Of a request that has ended.</param>
-    /// <param name="route">Its path, or the route that stands for it.</param>
-    /// <param name="status">Of its answer.</param>
+    /// <param name="notes">The notes of the request that has ended.</param>
+    /// <param name="route">The request's path, or the route that represents it.</param>
+    /// <param name="status">The response's status code.</param>
     public void End(RequestNotes notes, string? route, int status)
     {
         RequestMethod method = notes.Method ?? _methods.GetValueOrDefault(route ?? "") ?? (KindOf(route ?? "") == MethodKind.Probe ? EtcdProbe : Other);
         notes.End(node, method, notes.Outcome ?? OutcomeOf(status), status);
     }
 
-    /// <summary>Kestrel has refused what is no well-formed request.</summary>
+    /// <summary>Records a malformed request that Kestrel has rejected.</summary>
     public void OnMalformed(string origin, int status) =>
         node.Parts?.View.Metrics.Requests.Record(Other, OutcomeOf(status), TimeSpan.Zero, bytes: 0, new KnownSubject(Caller.From(origin)), status);
 
-    /// <summary>The other faces answer a read of a missing key without an error.</summary>
+    /// <summary>Maps an error to an outcome. A missing key counts as success, because the other front ends do not treat it as an error.</summary>
     public static RequestOutcome OutcomeOf(ApiError error) =>
         error == ApiError.KeyNotFound() ? RequestOutcome.Ok : error.IsOfOwnQuota ? RequestOutcome.Quota : RequestOutcomes.OfCode(error.Code);
 

@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Finds a request's handler, and makes an answer of whatever it throws.</summary>
+/// <summary>Dispatches a request to its handler, and converts any exception from the handler into a response.</summary>
 internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionary<string, HttpRoute> routes, IEtcdApi? etcd, UnreadBodies unread, ILogger logger)
     : IHttpApplication<DefaultHttpContext>
 {
@@ -20,7 +20,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
 
     public HttpCounting Counting { get; } = new(node, routes.Keys);
 
-    /// <summary>A context is kept with its connection and used again for the next request.</summary>
+    /// <summary>Returns the context for a request. A context is stored with its connection, and reused for the next request.</summary>
     public DefaultHttpContext CreateContext(IFeatureCollection contextFeatures)
     {
         contextFeatures.GetRequiredFeature<JsonRefusals>().IsHandled = true;
@@ -85,7 +85,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
         await unread.AfterAnswerAsync(context).ConfigureAwait(false);
     }
 
-    /// <summary>A path that a caller has made up does not become a span's name.</summary>
+    /// <summary>Starts a span for a known route. An arbitrary path from a caller never becomes a span name.</summary>
     private Activity? StartSpan(HttpContext context) => RouteOf(context.Request) is not { } path ? null
         : routes.ContainsKey(path) ? HttpSpans.StartRoute(context, path)
         : path.StartsWith("/v3", StringComparison.Ordinal) ? HttpSpans.StartRoute(context, "/v3/*")
@@ -96,7 +96,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
         HttpRequest request = context.Request;
         if (!IsEtcdPath(request.Path.Value)) Callers.DemandPlace(context, etcdLogins: null);
 
-        // A browser sends a plain POST of any page without asking first.
+        // A browser lets any page send a simple POST without a CORS preflight.
         if (request.Headers.Origin.Count > 0 && HttpMethods.IsPost(request.Method) && !IsLoginOfOwnPage(request))
             throw new ApiException(ApiError.InvalidRequest("POST requests from web pages are not allowed; omit the Origin header"));
         if (routes.TryGetValue(RouteOf(request) ?? "", out HttpRoute? route) && route.Allows(request.Method))
@@ -104,7 +104,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
         if (route is null && etcd is not null && IsEtcdPath(request.Path.Value))
             return etcd.ServeGatewayAsync(context);
 
-        // It may have a place of the health checks.
+        // The connection is closed, because it may occupy a slot that is reserved for health checks.
         context.Response.Headers.Connection = "close";
         if (route is null && request.Path == "/" && request.Headers.Accept.ToString().StartsWith("text/html", StringComparison.Ordinal))
         {
@@ -123,10 +123,13 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
 
     private static string? RouteOf(HttpRequest request) => ServiceApi.RouteOf(request) ?? request.Path.Value;
 
-    /// <summary>A page of another origin needs leave by CORS to send this header, and never gets it. Unlike a comparison with Host, that holds behind a proxy.</summary>
+    /// <summary>
+    /// Returns whether the request is a login from the node's own web UI. A page from another origin needs CORS permission to send this header, and never gets
+    /// it. Unlike a comparison with Host, this also works behind a proxy.
+    /// </summary>
     private static bool IsLoginOfOwnPage(HttpRequest request) => request.Path.Value == "/login" && request.Headers.ContainsKey("DEngine-Page");
 
-    /// <summary>/v3beta and /v3alpha are among them.</summary>
+    /// <summary>Returns whether a path belongs to the etcd API, including /v3beta and /v3alpha.</summary>
     private static bool IsEtcdPath(string? path) => path is "/version" or "/health" or "/livez" or ['/', 'v', '3', ..];
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "Request to {Path} failed with status {Status}: {Reason}")]

@@ -5,20 +5,20 @@ using Microsoft.Extensions.Options;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Kestrel alone, without host, routing or middleware: a request goes straight to its handler.</summary>
+/// <summary>Runs Kestrel without a host, routing or middleware, so a request goes straight to its handler.</summary>
 internal sealed class HttpServer : IAsyncDisposable
 {
-    /// <summary>A scan names two keys of 4 KiB, each byte of which may be percent-encoded.</summary>
+    /// <summary>The maximum length of a request line. A scan names two keys of 4 KiB, and each of their bytes may be percent-encoded.</summary>
     public const int RequestLineBytesMax = 25 << 10;
 
     public const int HeaderBytesMax = 16 << 10;
 
-    /// <summary>Handlers refuse what is too long for them. So much of it is still read, for its client to get the answer.</summary>
+    /// <summary>How much of an oversized body is still read after its handler has rejected it, so that the client receives the response.</summary>
     private const long DrainedBytesMax = 64 << 20;
 
     private const int DrainingMax = 1024;
 
-    /// <summary>By default a client may take an hour for a megabyte, and hold the memory of others all that time.</summary>
+    /// <summary>The minimum data rate. Kestrel's default lets a client take an hour for a megabyte, and hold memory that others need all that time.</summary>
     private static readonly MinDataRate SlowestClient = new(bytesPerSecond: 32 << 10, gracePeriod: TimeSpan.FromSeconds(10));
 
     private static readonly TimeSpan FarewellTime = TimeSpan.FromSeconds(1);
@@ -41,10 +41,12 @@ internal sealed class HttpServer : IAsyncDisposable
         await _farewell.SayAsync(enough.Token).ConfigureAwait(false);
     }
 
-    /// <summary>Takes no more requests, and gives those under way a little time. The rest stay connected: the end of the engine answers them.</summary>
+    /// <summary>
+    /// Stops accepting requests, and waits briefly for those in progress. The remaining ones stay connected, and get their responses when the engine stops.
+    /// </summary>
     public Task DrainAsync() => Task.WhenAny(Stopping, Task.Delay(DrainTime));
 
-    /// <summary>Cuts the connections that are left after a moment.</summary>
+    /// <summary>Stops the server, and aborts the connections that remain after a short wait.</summary>
     public async ValueTask DisposeAsync()
     {
         _cut.CancelAfter(LastAnswersTime);
@@ -53,7 +55,7 @@ internal sealed class HttpServer : IAsyncDisposable
         _cut.Dispose();
     }
 
-    /// <summary>Serves connections that a port has accepted, and counts.</summary>
+    /// <summary>Starts a server for the connections that a port has already accepted and counts against its limit.</summary>
     public static async Task<HttpServer> StartAsync(
         NodeHandle node, HandedOverConnections transport, IReadOnlyDictionary<string, HttpRoute> routes, long bodyBytesMax, ILoggerFactory loggers, IEtcdApi? etcd = null)
     {
@@ -64,7 +66,7 @@ internal sealed class HttpServer : IAsyncDisposable
         options.Limits.MinRequestBodyDataRate = SlowestClient;
         options.Limits.MinResponseDataRate = SlowestClient;
 
-        // The port of the metrics takes no bodies, and has too few places to wait for any.
+        // The metrics port accepts no bodies, and has too few connection slots to spend any on draining them.
         UnreadBodies unread = new(bodyBytesMax > 0 ? DrainingMax : 0);
         HttpDispatcher dispatcher = new(node, routes, etcd, unread, loggers.CreateLogger("DEngine.Http"));
         Http2Requests others = new(dispatcher, options.Limits);

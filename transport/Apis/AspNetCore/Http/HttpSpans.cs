@@ -3,10 +3,13 @@ using DEngine.Tracing;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Continues a caller's trace. Kestrel runs here without the host that would do it. A span gets no query, for that holds keys.</summary>
+/// <summary>
+/// Creates spans that continue a caller's trace. The ASP.NET Core host would do this, but Kestrel runs here without it. A span never includes the query string,
+/// because that contains keys.
+/// </summary>
 internal static class HttpSpans
 {
-    /// <summary>A <c>traceparent</c> that cannot be read counts as none, as W3C Trace Context asks.</summary>
+    /// <summary>Starts a span. An invalid <c>traceparent</c> is treated as absent, as W3C Trace Context requires.</summary>
     public static Activity? Start(HttpContext context, string name)
     {
         IHeaderDictionary headers = context.Request.Headers;
@@ -14,7 +17,9 @@ internal static class HttpSpans
         return EngineActivities.StartServing(name, caller);
     }
 
-    /// <summary>Probes, scrapes and pages poll by GET, so that gets a span only within a caller's trace.</summary>
+    /// <summary>
+    /// Starts a span for a POST, or for a GET that is part of a caller's trace. Other GETs get none, because probes, scrapers and web pages poll with GET.
+    /// </summary>
     public static Activity? StartRoute(HttpContext context, string route)
     {
         string method = HttpMethods.GetCanonicalizedValue(context.Request.Method);

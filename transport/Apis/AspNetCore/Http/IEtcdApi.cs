@@ -2,15 +2,15 @@ using Microsoft.AspNetCore.Connections;
 
 namespace DEngine.Server.Http;
 
-/// <summary>etcd's API at a node. The package DEngine.Etcd implements it, so that this assembly needs no gRPC.</summary>
+/// <summary>The etcd API of a node. The DEngine.Etcd package implements it, so that this assembly does not depend on gRPC.</summary>
 internal interface IEtcdApi : IAsyncDisposable
 {
-    /// <summary>Answers a request that is no gRPC to one of etcd's paths, whatever its method.</summary>
+    /// <summary>Serves a non-gRPC request to one of etcd's paths, whatever its HTTP method.</summary>
     Task ServeGatewayAsync(HttpContext context);
 
-    /// <summary>Serves a connection that begins with the preface of HTTP/2, until it ends.</summary>
-    /// <param name="connection">Nothing of it has been read.</param>
-    /// <param name="others">Gets its requests that are no gRPC.</param>
+    /// <summary>Serves a connection that begins with the HTTP/2 preface, until it closes.</summary>
+    /// <param name="connection">The connection, from which no bytes have been consumed.</param>
+    /// <param name="others">Serves the connection's requests that are not gRPC.</param>
     Task ServeHttp2Async(ConnectionContext connection, Http2Requests others);
 }
 

@@ -6,17 +6,19 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Http;
 
-/// <summary>An answer that may be long. As JSON, values may be six times as long as they are, so it is written piece by piece, as the client takes it.</summary>
-/// <param name="context">Of the request.</param>
-/// <param name="wantsBase64">Whether values that are text are base64 too.</param>
-/// <param name="memory">Has the answer's share until it is disposed of.</param>
-/// <param name="cancellationToken">Ends the wait for the client.</param>
+/// <summary>
+/// Writes a JSON response that may be large. Escaping can make values six times as long, so the response is written in chunks, as fast as the client reads it.
+/// </summary>
+/// <param name="context">The request's context.</param>
+/// <param name="wantsBase64">Whether to encode text values as base64 too.</param>
+/// <param name="memory">The budget from which the response reserves memory until it is disposed.</param>
+/// <param name="cancellationToken">Cancels the wait for the client.</param>
 internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudget memory, CancellationToken cancellationToken) : IDisposable
 {
     private const int PieceBytes = 8 << 10;
     private const int FlushBytes = 32 << 10;
 
-    /// <summary>What an entry takes in memory beside its key and value.</summary>
+    /// <summary>The memory that an entry uses in addition to its key and value.</summary>
     private const int FramingBytes = 48;
 
     private readonly PipeWriter _body = context.Response.BodyWriter;
@@ -26,7 +28,7 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
 
     public static long BytesOf(KeyValueEntry entry) => entry.Key.Length + entry.Value.Length + FramingBytes;
 
-    /// <summary>A key that is no text is base64, and says so.</summary>
+    /// <summary>Writes a key. A key that is not valid UTF-8 is written as base64, with a <c>key_encoding</c> property.</summary>
     public static void WriteKey(Utf8JsonWriter json, ReadOnlySpan<byte> key)
     {
         bool isText = ApiResponse.IsText(key);
@@ -35,7 +37,7 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
             json.WriteString("key_encoding"u8, "base64"u8);
     }
 
-    /// <summary>What follows an entry's value.</summary>
+    /// <summary>Writes the properties that follow an entry's value.</summary>
     public static void WriteFacts(Utf8JsonWriter json, in KeyValueEntry entry, bool isBase64)
     {
         if (isBase64)
@@ -47,7 +49,7 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
             LeaseFields.WriteId(json, "lease"u8, entry.Lease);
     }
 
-    /// <summary>Writes the next bytes of a value, and ends it with its last.</summary>
+    /// <summary>Writes the next segment of a value, and closes the string after the last segment.</summary>
     public static void WriteSegment(Utf8JsonWriter json, ref ReadOnlyMemory<byte> rest, int bytesMax, bool asBase64)
     {
         ReadOnlySpan<byte> piece = rest.Span[..Math.Min(rest.Length, bytesMax)];
@@ -58,9 +60,9 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
             json.WriteStringValueSegment(piece, isFinalSegment: rest.IsEmpty);
     }
 
-    /// <summary>Takes a share of the memory, and opens the answer's object.</summary>
-    /// <returns>False: the request is HEAD, and has its answer.</returns>
-    /// <exception cref="ApiException">There is no room, and nothing was sent.</exception>
+    /// <summary>Reserves memory from the budget, and opens the response's JSON object.</summary>
+    /// <returns>False if the request is HEAD, whose response is already complete.</returns>
+    /// <exception cref="ApiException">The memory budget is exhausted. Nothing was sent.</exception>
     public bool Begin(long bytes, bool opensObject = true)
     {
         if (!memory.TryHold(ref _held, bytes))
@@ -73,7 +75,7 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
         return true;
     }
 
-    /// <summary>Closes the answer's object, and sends the rest.</summary>
+    /// <summary>Closes the response's JSON object, and sends the remaining bytes.</summary>
     public ValueTask EndAsync(bool closesObject = true)
     {
         if (closesObject)
@@ -85,7 +87,7 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
         return SendAsync();
     }
 
-    /// <summary>Writes what stands between JSON documents.</summary>
+    /// <summary>Writes raw text between JSON documents.</summary>
     public void WriteText(ReadOnlySpan<byte> text)
     {
         Json.Flush();
@@ -94,7 +96,7 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
         _body.Advance(text.Length);
     }
 
-    /// <summary>Writes a page, which has entries or is unread.</summary>
+    /// <summary>Writes a page as an array. The page either contains its entries, or they have yet to be read from the store.</summary>
     public async ValueTask WriteEntriesAsync(string name, IReadOnlyList<KeyValueEntry> entries, UnreadPage? unread, AnswerScope scope, bool withValues)
     {
         Json.WriteStartArray(name);
@@ -105,7 +107,7 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
         Json.WriteEndArray();
     }
 
-    /// <summary>Writes items from the store, with commas between them, but none before or behind.</summary>
+    /// <summary>Writes items from the store, with commas between them, but none before the first or after the last.</summary>
     public async ValueTask WriteItemsAsync(StoredPage page, AnswerRoom room, EntryJson? format = null)
     {
         Json.Flush();
@@ -115,7 +117,8 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
         }
         catch when (!context.Response.HasStarted && _body.UnflushedBytes > 0)
         {
-            // What has been written cannot be taken back, so the error must break the connection and not follow as an answer.
+            // Bytes that were already written cannot be withdrawn. Starting the response makes the error abort the connection, instead of appending an error
+            // response.
             await context.Response.StartAsync(CancellationToken.None).ConfigureAwait(false);
             throw;
         }
@@ -130,7 +133,7 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
         Json.WriteEndObject();
     }
 
-    /// <summary>Writes an entry into the object that is open.</summary>
+    /// <summary>Writes an entry's fields into the current object.</summary>
     public async ValueTask WriteFieldsAsync(KeyValueEntry entry, bool withValue = true)
     {
         WriteKey(Json, entry.Key.Span);

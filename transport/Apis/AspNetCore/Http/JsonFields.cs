@@ -3,17 +3,20 @@ using System.Text.Json;
 
 namespace DEngine.Server.Http;
 
-/// <summary>One object of a nested body, read as strictly as <see cref="RequestReader"/> reads flat ones. Messages say where it is: <c>success[2].put.key</c>.</summary>
+/// <summary>
+/// Reads one object of a nested request body, as strictly as <see cref="RequestReader"/> reads flat bodies. Error messages include the path, such as
+/// <c>success[2].put.key</c>.
+/// </summary>
 internal sealed class JsonFields : NamedFields
 {
     private readonly JsonElement _object;
     private readonly string _path;
     private readonly bool _hasBase64Keys;
 
-    /// <param name="element">Should be an object.</param>
-    /// <param name="path">Empty for the body itself.</param>
-    /// <param name="outer">The object around it, whose encodings hold unless it names its own.</param>
-    /// <param name="allowed">Its fields, beside <c>encoding</c> and <c>key_encoding</c>.</param>
+    /// <param name="element">The element to read, which must be an object.</param>
+    /// <param name="path">The object's path, which is empty for the body itself.</param>
+    /// <param name="outer">The enclosing object, whose encodings apply unless this object specifies its own.</param>
+    /// <param name="allowed">The allowed fields, in addition to <c>encoding</c> and <c>key_encoding</c>.</param>
     public JsonFields(JsonElement element, string path, JsonFields? outer, string[] allowed)
     {
         (_object, _path) = (element, path);
@@ -56,13 +59,13 @@ internal sealed class JsonFields : NamedFields
 
     public JsonFields? FindObject(string name, string[] allowed) => Has(name) ? new JsonFields(_object.GetProperty(name), PathOf(name), this, allowed) : null;
 
-    /// <summary>None when the list is not given.</summary>
+    /// <summary>Returns the objects in a list, or an empty sequence if the list is absent.</summary>
     public IEnumerable<JsonFields> Objects(string name, string[] allowed) =>
         !_object.TryGetProperty(name, out JsonElement list) ? []
         : list.ValueKind == JsonValueKind.Array ? list.EnumerateArray().Select((item, i) => new JsonFields(item, $"{PathOf(name)}[{i}]", this, allowed))
         : throw Invalid($"{PathOf(name)} must be a list");
 
-    /// <summary>A refusal that begins with the field's place.</summary>
+    /// <summary>Creates an invalid request error whose message begins with the field's path.</summary>
     public ApiException Mistake(string name, string what) => Invalid($"{PathOf(name)} {what}");
 
     protected override bool Has(string name) => _object.TryGetProperty(name, out _);
@@ -74,7 +77,7 @@ internal sealed class JsonFields : NamedFields
 
     protected override string PathOf(string name) => _path.Length == 0 ? name : $"{_path}.{name}";
 
-    /// <summary>Serializers write null for what is not set.</summary>
+    /// <summary>Returns whether a field is present and not null. Serializers write null for fields that are not set.</summary>
     private bool IsSet(string name) => Has(name) && _object.GetProperty(name).ValueKind != JsonValueKind.Null;
 
     private static string Show(string[] names) => $"{{\"{string.Join("\", \"", names)}\"}}";

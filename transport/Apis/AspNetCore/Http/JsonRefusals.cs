@@ -8,8 +8,8 @@ using Microsoft.AspNetCore.Connections;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// The output of one connection. Kestrel refuses what is no HTTP without a body, and has no way to give it one. What it writes while no handler runs is such a
-/// refusal, and gets its JSON here.
+/// Wraps the output of one connection, to add a JSON body to Kestrel's own rejections. Kestrel rejects malformed HTTP with an empty body, and has no way to
+/// supply one. Anything that it writes while no handler is running is such a rejection.
 /// </summary>
 internal sealed class JsonRefusals(IDuplexPipe transport, RequestNotes notes, Action<int> onRefusal) : PipeWriter, IDuplexPipe
 {
@@ -18,7 +18,7 @@ internal sealed class JsonRefusals(IDuplexPipe transport, RequestNotes notes, Ac
     private readonly PipeWriter _output = transport.Output;
     private ArrayBufferWriter<byte>? _refusal;
 
-    /// <summary>From when a request goes to its handler until its answer has been written.</summary>
+    /// <summary>True from the moment a request is passed to its handler until its response has been written.</summary>
     public bool IsHandled
     {
         get;
@@ -29,7 +29,7 @@ internal sealed class JsonRefusals(IDuplexPipe transport, RequestNotes notes, Ac
         }
     }
 
-    /// <summary>How many requests have gone to their handlers.</summary>
+    /// <summary>The number of requests that have been passed to their handlers.</summary>
     public long Requests { get; private set; }
 
     public PipeReader Input { get; } = transport.Input;

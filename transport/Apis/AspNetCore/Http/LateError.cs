@@ -4,15 +4,15 @@ using System.Text.Json;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// An error at the end of a backup whose status has been sent: HTTP/1.1 has no other place for it here. A client has to ask for it, because one that does not
-/// check the backup would take the orderly end for success. An instance finds the error in a download.
+/// Reports an error at the end of a backup download whose status code has already been sent, because HTTP/1.1 has no other place for it here. A client must opt
+/// in, because a client that does not verify the backup would mistake the orderly end for success. An instance of this class finds the error in a download.
 /// </summary>
 internal sealed class LateError
 {
     public const string Header = "DEngine-Late-Error";
     public const string InBody = "body";
 
-    /// <summary>A longer error is not found.</summary>
+    /// <summary>The number of trailing bytes that are kept. A longer error is not found.</summary>
     private const int TailBytes = 16 << 10;
 
     private readonly byte[] _tail = new byte[TailBytes];
@@ -36,7 +36,7 @@ internal sealed class LateError
         return bytes.WrittenMemory;
     }
 
-    /// <summary>Takes in the next bytes of the body.</summary>
+    /// <summary>Processes the next bytes of the body.</summary>
     public void Add(ReadOnlySpan<byte> bytes)
     {
         int count = Math.Min(bytes.Length, TailBytes);
@@ -44,6 +44,8 @@ internal sealed class LateError
         bytes[^count..].CopyTo(_tail.AsSpan(TailBytes - count));
     }
 
-    /// <summary>The error as JSON; null: there is none. Ask only of a backup that is not whole, for a value may hold the same bytes.</summary>
+    /// <summary>
+    /// Returns the error as JSON, or null if there is none. Call it only for an incomplete backup, because a stored value may contain the same marker.
+    /// </summary>
     public byte[]? Find() => _tail.AsSpan().LastIndexOf(Mark) is >= 0 and var at ? _tail[(at + Mark.Length)..] : null;
 }

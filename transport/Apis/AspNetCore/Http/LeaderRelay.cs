@@ -5,18 +5,21 @@ using DEngine.Engine;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Passes on a request that only the leader can serve, if the caller asks for that by <see cref="Header"/>. A caller behind a tunnel or a proxy cannot reach
-/// the leader's address itself.
+/// Relays a request that only the leader can serve, if the caller asks for that with <see cref="Header"/>. A caller behind a tunnel or a proxy cannot reach the
+/// leader's address itself.
 /// </summary>
 internal static class LeaderRelay
 {
     public const string Header = "DEngine-Relay";
 
-    /// <summary>False: nothing was passed on, and this node answers itself. The request leaves without the header, so it is passed on only once.</summary>
-    /// <param name="context">Gets the leader's answer.</param>
-    /// <param name="view">Of this node.</param>
+    /// <summary>
+    /// Relays the request to the leader. Returns false if it was not relayed, in which case this node must respond itself. The relayed request does not carry
+    /// the header, so it is relayed only once.
+    /// </summary>
+    /// <param name="context">The request's context, which receives the leader's response.</param>
+    /// <param name="view">This node's view of the cluster.</param>
     /// <param name="json">The body of the request.</param>
-    /// <exception cref="UnknownOutcomeException">The leader may have the request, and has not answered.</exception>
+    /// <exception cref="UnknownOutcomeException">The leader may have received the request, but did not respond.</exception>
     public static async Task<bool> TryAsync(HttpContext context, ClusterView view, string json)
     {
         if (context.Request.Headers[Header] != "leader" || view.Leader is not { } leader || leader.NodeId == view.NodeId) return false;

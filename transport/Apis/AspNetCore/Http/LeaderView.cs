@@ -4,16 +4,18 @@ using DEngine.Engine;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Asks the leader for the members: only it knows how far each one is.</summary>
+/// <summary>Gets the member list from the leader, because only the leader knows each member's progress.</summary>
 internal static class LeaderView
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The leader's <c>members</c> as JSON; null: it does not answer in time, or leads no more.</summary>
+    /// <summary>Returns the leader's <c>members</c> as JSON, or null if that node does not respond in time or is no longer the leader.</summary>
     public static async Task<string?> MembersAsync(HttpContext context, ClusterView view, LeaderInfo leader) =>
         (await AskAsync(context, view, leader, "/cluster?view=own").ConfigureAwait(false))?.GetProperty("members").GetRawText();
 
-    /// <summary>The leader's whole answer, which has <c>members</c>; null: it does not answer in time, or leads no more.</summary>
+    /// <summary>
+    /// Returns the leader's whole response, which contains <c>members</c>, or null if that node does not respond in time or is no longer the leader.
+    /// </summary>
     public static async Task<JsonElement?> AskAsync(HttpContext context, ClusterView view, LeaderInfo leader, string path)
     {
         if (!NodeAddress.TryParse(leader.Address, out NodeAddress address)) return null;

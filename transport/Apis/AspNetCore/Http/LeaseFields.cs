@@ -5,23 +5,23 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Http;
 
-/// <summary>How lease ids and times to live are written. An id is a string in JSON, because JavaScript rounds numbers of 64 bits.</summary>
+/// <summary>Reads and writes lease IDs and TTLs. An ID is a string in JSON, because JavaScript rounds 64-bit integers.</summary>
 internal static class LeaseFields
 {
-    /// <exception cref="ApiException">It is no id.</exception>
+    /// <exception cref="ApiException">The text is not a lease ID.</exception>
     public static long ParseId(ReadOnlySpan<byte> digits, string name) =>
         Utf8Parser.TryParse(digits, out long id, out int read) && read == digits.Length
             ? id
             : throw new ApiException(ApiError.InvalidRequest($"{name} must be a lease ID: a 64-bit integer, written in JSON as a string such as \"7587\""));
 
-    /// <exception cref="ApiException">It is no id.</exception>
+    /// <exception cref="ApiException">The value is not a lease ID.</exception>
     public static long ReadId(ref Utf8JsonReader reader, string name) =>
         reader.TokenType == JsonTokenType.Number && reader.TryGetInt64(out long id)
             ? id
             : ParseId(reader.TokenType == JsonTokenType.String ? RequestReader.Text(ref reader, name) : [], name);
 
-    /// <summary>The range is checked before the conversion, which would overflow.</summary>
-    /// <exception cref="ApiException">It is no time to live.</exception>
+    /// <summary>Reads a TTL in seconds. The range is checked before the conversion, which could overflow.</summary>
+    /// <exception cref="ApiException">The value is not a valid TTL.</exception>
     public static TimeSpan ReadTimeToLive(ref Utf8JsonReader reader, string name) =>
         reader.TokenType == JsonTokenType.Number && reader.TryGetDouble(out double seconds)
             && seconds * 1000 is >= StoreLimits.TimeToLiveMsMin and <= StoreLimits.TimeToLiveMsMax

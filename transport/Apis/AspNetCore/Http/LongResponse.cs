@@ -5,10 +5,13 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace DEngine.Server.Http;
 
-/// <summary>A response that is sent from the store.</summary>
+/// <summary>Helpers for a response that is streamed from the store.</summary>
 internal static class LongResponse
 {
-    /// <summary>Its client holds no memory that others need, so it may be slow. The rate only frees the connection of one that has stopped.</summary>
+    /// <summary>
+    /// The minimum data rate. The client holds no memory that others need, so it may be slow. The rate only frees the connection of a client that has stopped
+    /// reading.
+    /// </summary>
     private static readonly MinDataRate SlowestClient = new(bytesPerSecond: 256, gracePeriod: TimeSpan.FromSeconds(10));
 
     public static AnswerOutput OutputOf(HttpContext context, AnswerRoom room, CancellationToken cancellationToken)
@@ -17,7 +20,7 @@ internal static class LongResponse
         return new AnswerOutput(context.Response.BodyWriter, room, cancellationToken);
     }
 
-    /// <summary>A scope that ends with the request, and is a feature of it.</summary>
+    /// <summary>Creates a scope that is disposed when the request ends, and sets it as a feature of the request.</summary>
     public static AnswerScope ScopeOf(HttpContext context, StoreService service, RequestLimits limits)
     {
         AnswerScope scope = new(service, limits.Room);

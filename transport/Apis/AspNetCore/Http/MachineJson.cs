@@ -3,10 +3,13 @@ using System.Text.Json;
 
 namespace DEngine.Server.Http;
 
-/// <summary>The parts of the answers about the inside of a state machine: see docs/reference/http.md.</summary>
+/// <summary>Writes the parts of the responses that describe a state machine's internals. See docs/reference/http.md.</summary>
 internal static class MachineJson
 {
-    /// <summary>A timer that is due fires within an election. After so long, something holds it back.</summary>
+    /// <summary>
+    /// The delay after which a timer is reported as overdue. An expired timer fires within the time of an election, so after this long something is blocking
+    /// it.
+    /// </summary>
     private static readonly TimeSpan OverdueAfter = TimeSpan.FromSeconds(5);
 
     public static void WriteTimers(Utf8JsonWriter json, StateMachineDetails details)
@@ -37,7 +40,7 @@ internal static class MachineJson
             ExcerptJson.Write(json, "command", failed.Command);
             if (failed.Outcome is { } outcome) json.WriteString("outcome"u8, NameOf(outcome));
 
-            // A reason is text, even if it reads as JSON.
+            // A failure reason is always written as text, even if it is valid JSON.
             if (failed.Outcome == CallOutcome.Failed) WriteIfAny(json, "reason"u8, failed.Answer?.ToString());
             else ExcerptJson.Write(json, "answer", failed.Answer);
             json.WriteString("error"u8, failed.Error);
@@ -55,10 +58,12 @@ internal static class MachineJson
         json.WriteEndObject();
     }
 
-    /// <summary>The lists that have failures which only the leader knows.</summary>
-    /// <param name="json">Has an object open.</param>
-    /// <param name="details">Of this node.</param>
-    /// <param name="leaders">What the leader has written by this method; null: nothing. A leader of release 0.4.0 has only the first list.</param>
+    /// <summary>Writes the lists of handlers and calls, whose failures only the leader knows.</summary>
+    /// <param name="json">A writer that is positioned inside an object.</param>
+    /// <param name="details">This node's details, which are used for any list that the leader did not supply.</param>
+    /// <param name="leaders">
+    /// The output of this method on the leader, or null if it is not available. A leader that runs release 0.4.0 supplies only the first list.
+    /// </param>
     public static void WriteHandlers(Utf8JsonWriter json, StateMachineDetails details, JsonElement? leaders)
     {
         Write("handlers", details.Handlers, WriteEventHandler);

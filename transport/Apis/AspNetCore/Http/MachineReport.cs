@@ -5,18 +5,20 @@ using DEngine.Engine;
 
 namespace DEngine.Server.Http;
 
-/// <summary>What this node holds of a state machine, with what the leader knows of its handlers. <c>machine show</c> and the live page both show it.</summary>
+/// <summary>
+/// Combines this node's details of a state machine with what the leader knows about its handlers. Both <c>machine show</c> and the web UI display it.
+/// </summary>
 internal sealed class MachineReport(StateMachineDetails details, ClusterView view, JsonElement? leadersHandlers, long? walBytes = null)
 {
     private static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(2);
 
-    /// <summary>The engine checks the caller's right, here and at the leader.</summary>
+    /// <summary>Collects the report. The engine checks the caller's permissions, both here and on the leader.</summary>
     public static async Task<MachineReport> GatherAsync(HttpContext context, NodeParts parts, string name, int rowsMax, bool withState)
     {
         StateMachineDetails details = await parts.Inspector.GetStateMachineAsync(Callers.Of(context), name, rowsMax, withState, context.RequestAborted).ConfigureAwait(false);
         if (details.Handlers.Count + details.CallHandlers.Count == 0) return new(details, parts.View, leadersHandlers: null, parts.Databases.WalBytesOf(name));
 
-        // A leader of release 0.4.0 refuses the parameter. No call is pending in its cluster.
+        // A leader that runs release 0.4.0 rejects this parameter. No call can be pending in its cluster, so it never receives it.
         string calls = details.CallHandlers.Any(static handler => handler.Pending > 0) ? $"&calls={rowsMax}" : "";
         return new(details, parts.View, await AskLeaderAsync(context, parts.View, $"/machines/handlers?name={Uri.EscapeDataString(name)}{calls}").ConfigureAwait(false));
     }
@@ -40,7 +42,10 @@ internal sealed class MachineReport(StateMachineDetails details, ClusterView vie
         MachineJson.WriteHandlers(json, details, leadersHandlers);
     }
 
-    /// <summary>Handlers run on the leader, so only the leader knows their failures. Null: this node leads, or the leader has not answered.</summary>
+    /// <summary>
+    /// Gets the handler lists from the leader, because handlers run there and only the leader knows their failures. Returns null if this node is the leader, or
+    /// if no leader responds.
+    /// </summary>
     private static async Task<JsonElement?> AskLeaderAsync(HttpContext context, ClusterView view, string path)
     {
         if (view.Leader is not { } leader || leader.NodeId == view.NodeId || !NodeAddress.TryParse(leader.Address, out NodeAddress address)) return null;

@@ -3,30 +3,33 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Http;
 
-/// <summary>The parameters of a query, or the fields of a JSON object. Ranges are written the same way in both. Mistakes are <see cref="ApiException"/>s.</summary>
+/// <summary>
+/// The parameters of a query string, or the fields of a JSON object. Ranges are specified the same way in both. Invalid input throws
+/// <see cref="ApiException"/>.
+/// </summary>
 internal abstract class NamedFields
 {
-    /// <summary>What <see cref="RangeOptionsOr"/> reads.</summary>
+    /// <summary>The names that <see cref="RangeOptionsOr"/> reads.</summary>
     public static readonly string[] RangeOptionNames =
     [
         "limit", "revision", "order", "descending", "keys_only", "count", "count_only", "min_revision", "max_revision", "min_create_revision", "max_create_revision",
     ];
 
-    /// <summary>Null when it is not given.</summary>
+    /// <summary>Returns a field's bytes, or null if the field is absent.</summary>
     public abstract byte[]? Find(string name);
 
-    /// <summary>False when it is not given.</summary>
+    /// <summary>Returns a Boolean field, or false if the field is absent.</summary>
     public abstract bool Flag(string name);
 
     public string? FindText(string name) => Find(name) is { } value ? Encoding.UTF8.GetString(value) : null;
 
-    /// <summary>Null when it is not given.</summary>
+    /// <summary>Returns a whole number from <paramref name="min"/> to <paramref name="max"/>, or null if the field is absent.</summary>
     public long? FindNumber(string name, long min = 0, long max = long.MaxValue) =>
         !Has(name) ? null
         : WholeNumberOf(name) is { } number && number >= min && number <= max ? number
         : throw Invalid($"{PathOf(name)} must be a whole number from {min} to {max}");
 
-    /// <summary>Null when it is not given.</summary>
+    /// <summary>Returns whether an encoding field specifies base64, or null if the field is absent.</summary>
     public bool? IsBase64(string name = "encoding") => FindText(name) switch
     {
         null => null,
@@ -35,7 +38,7 @@ internal abstract class NamedFields
         { } other => throw Invalid($"{PathOf(name)} must be utf8 or base64, not \"{Shortened(other)}\""),
     };
 
-    /// <summary>What <c>key</c>, <c>prefix</c>, or <c>start</c> and <c>end</c> say; null when none is given.</summary>
+    /// <summary>Returns the range that <c>key</c>, <c>prefix</c>, or <c>start</c> and <c>end</c> specify, or null if none of them is present.</summary>
     public KeyRange? FindKeys() => (FindKey("key"), FindKey("prefix"), FindKey("start"), FindKey("end")) switch
     {
         (null, null, null, null) => default(KeyRange?),
@@ -47,7 +50,7 @@ internal abstract class NamedFields
 
     public KeyRange RequireKeys() => FindKeys() ?? throw Invalid($"{PathOf("key")} is missing; give key, prefix, or start and end");
 
-    /// <param name="limit">Where none is given.</param>
+    /// <param name="limit">The limit to use if the request specifies none.</param>
     public RangeOptions RangeOptionsOr(int limit) => new()
     {
         Limit = (int)(FindNumber("limit", 1, StoreLimits.PageEntriesMax) ?? limit),
@@ -71,18 +74,18 @@ internal abstract class NamedFields
         MaxCreateRevision = FindNumber("max_create_revision") ?? 0,
     };
 
-    /// <summary>For a message that quotes what a client has sent.</summary>
+    /// <summary>Truncates text from a client, so that an error message can quote it.</summary>
     public static string Shortened(string given) => given.Length > 64 ? given[..(char.IsHighSurrogate(given[63]) ? 63 : 64)] + "…" : given;
 
     protected static ApiException Invalid(string message) => new(ApiError.InvalidRequest(message));
 
     protected abstract bool Has(string name);
 
-    /// <summary>Of one that is given; null: it is something else.</summary>
+    /// <summary>Returns the value of a field that is present, or null if it is not a whole number.</summary>
     protected abstract long? WholeNumberOf(string name);
 
     protected virtual byte[]? FindKey(string name) => Find(name);
 
-    /// <summary>The name as a message says it.</summary>
+    /// <summary>Returns a field's name as it appears in error messages.</summary>
     protected virtual string PathOf(string name) => name;
 }

@@ -4,8 +4,9 @@ using Microsoft.AspNetCore.Connections.Features;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// The memory of every connection of HTTP/1.1 and HTTP/2. An encoder asks for a size of 0 when any buffer will do. Before the headers and after its client has
-/// left, Kestrel passes that size on to the pool, and the shared pool answers with an empty buffer. Protobuf then asks again for ever, and other encoders throw.
+/// The memory pool of every HTTP/1.1 and HTTP/2 connection, which never returns an empty buffer. An encoder requests a size of 0 when any buffer will do.
+/// Before the headers are sent, and after the client has disconnected, Kestrel passes that size on to the pool, and the shared pool returns an empty buffer.
+/// Protobuf then repeats the request forever, and other encoders throw.
 /// </summary>
 internal sealed class NeverEmptyPool : MemoryPool<byte>, IMemoryPoolFeature
 {

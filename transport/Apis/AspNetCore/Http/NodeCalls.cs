@@ -4,12 +4,12 @@ using DEngine.Engine;
 
 namespace DEngine.Server.Http;
 
-/// <summary>A node's HTTP requests to other nodes, which are dialled as their peers dial them: with the node's own certificate, if TLS is on.</summary>
+/// <summary>Sends a node's HTTP requests to other nodes. It connects as a peer does, with the node's own certificate if TLS is enabled.</summary>
 internal static class NodeCalls
 {
     private static readonly ConditionalWeakTable<ConnectionOptions, HttpClient> Clients = [];
 
-    /// <summary>It has no timeout, and closes idle connections by itself.</summary>
+    /// <summary>Returns the node's HTTP client, which has no timeout, and closes idle connections by itself.</summary>
     public static HttpClient Of(ClusterView view) => Clients.GetValue(view.Dialing, static dialing => new HttpClient(new SocketsHttpHandler
     {
         UseProxy = false,

@@ -5,22 +5,22 @@ using DEngine.Server.Page;
 
 namespace DEngine.Server.Http;
 
-/// <summary>The node's parts as the handlers see them: not there yet, there, going away. Any thread.</summary>
+/// <summary>Gives handlers access to the node's components, and tracks whether the node is starting, running or stopping. Thread-safe.</summary>
 internal sealed class NodeHandle : IDisposable
 {
     public const string StandingHeader = "DEngine-Standing";
 
-    /// <summary>Not disposed of: an application may still say that it stops when the node has stopped.</summary>
+    /// <summary>Never disposed, because an application may still signal its shutdown after the node has stopped.</summary>
     private readonly CancellationTokenSource _stopping = new();
 
     private volatile NodeParts? _parts;
     private volatile MetricsCollector? _metrics;
     private volatile Meter? _httpMeter;
 
-    /// <summary>Null while it is starting.</summary>
+    /// <summary>The node's components, or null while the node is starting.</summary>
     public NodeParts? Parts => _parts;
 
-    /// <summary>Null while it is starting.</summary>
+    /// <summary>The node's metrics collector, or null while the node is starting.</summary>
     public MetricsCollector? Metrics => _metrics;
 
     public ActivityRing Activity { get; } = new();
@@ -31,10 +31,10 @@ internal sealed class NodeHandle : IDisposable
 
     public StartProgress Progress { get; } = new();
 
-    /// <summary>Ends the requests that would never end by themselves.</summary>
+    /// <summary>Canceled when the node begins to stop, to end the requests that would never end by themselves.</summary>
     public CancellationToken Stopping => _stopping.Token;
 
-    /// <summary>Once.</summary>
+    /// <summary>Publishes the node's components. Call it only once.</summary>
     public void Set(NodeParts parts)
     {
         Activity.Start(parts.View);
@@ -50,10 +50,13 @@ internal sealed class NodeHandle : IDisposable
         _httpMeter?.Dispose();
     }
 
-    /// <summary>From now on this node is not ready, so that load balancers turn away before connections are cut.</summary>
+    /// <summary>Marks the node as not ready, so that load balancers stop sending requests before connections are closed.</summary>
     public void SetStopping() => _ = _stopping.CancelAsync();
 
-    /// <summary>A node that does not count still answers eventual reads, for what can be rescued from it, and says so.</summary>
+    /// <summary>
+    /// Adds a header with the node's membership state if the node does not count as a member. Such a node still serves eventual reads, so that data can be
+    /// rescued from it.
+    /// </summary>
     public void TellStanding(HttpContext context)
     {
         if (Parts is { View.Standing: not EngineStatus.MemberStanding and var standing }) context.Response.Headers[StandingHeader] = standing;

@@ -2,7 +2,7 @@ using DEngine.Network.Tls;
 
 namespace DEngine.Server.Http;
 
-/// <content>HTTP inside TLS, which the node's port has decrypted.</content>
+/// <content>Accepts HTTP connections over TLS, which the node's port has already decrypted.</content>
 internal sealed partial class NodeHttp
 {
     public bool ServesHttp2 => _etcd is not null;

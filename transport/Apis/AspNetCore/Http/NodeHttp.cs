@@ -6,7 +6,9 @@ using DEngine.Network.Limits;
 
 namespace DEngine.Server.Http;
 
-/// <summary>All HTTP of one node, in the server or embedded: the API on the node's own port, and health and metrics on theirs.</summary>
+/// <summary>
+/// Hosts all HTTP endpoints of one node, in the server or embedded: the API on the node's own port, and health checks and metrics on the metrics port.
+/// </summary>
 internal sealed partial class NodeHttp : IHttpApi
 {
     private readonly NodeHandle _node = new();
@@ -25,13 +27,13 @@ internal sealed partial class NodeHttp : IHttpApi
         _connections = new(loggers.CreateLogger(HandedOverConnections.Category), _tlsMemory);
     }
 
-    /// <param name="options">The node's.</param>
-    /// <param name="loggers">For Kestrel and the handlers.</param>
-    /// <param name="log">For the port of the metrics.</param>
-    /// <param name="onFatal">Told of an unexpected exception at the port of the metrics; null: it is only logged.</param>
-    /// <param name="etcd">Null: etcd's API is not served.</param>
-    /// <param name="monitoring">Sockets for health and metrics, in place of the port that the options name.</param>
-    /// <exception cref="ConfigurationException">The port of the metrics cannot be opened.</exception>
+    /// <param name="options">The node's options.</param>
+    /// <param name="loggers">The logger factory for Kestrel and the handlers.</param>
+    /// <param name="log">The logger for the metrics port.</param>
+    /// <param name="onFatal">Called with an unexpected exception from the metrics port. If null, the exception is only logged.</param>
+    /// <param name="etcd">Creates the etcd API, or is null if that API is not served.</param>
+    /// <param name="monitoring">The sockets for health checks and metrics, which replace the port in the options.</param>
+    /// <exception cref="ConfigurationException">The metrics port cannot be opened.</exception>
     public static async Task<NodeHttp> StartAsync(
         DEngineOptions options, ILoggerFactory loggers, ILogger log, Action<Exception>? onFatal, EtcdApiFactory? etcd, Listeners? monitoring = null)
     {
@@ -61,8 +63,8 @@ internal sealed partial class NodeHttp : IHttpApi
         }
     }
 
-    /// <summary>For an embedded node, whose application must outlive a fault of the metrics' port.</summary>
-    /// <param name="etcd">Null: etcd's API is not served.</param>
+    /// <summary>Returns the factory for an embedded node, whose application must survive a failure of the metrics port.</summary>
+    /// <param name="etcd">Creates the etcd API, or is null if that API is not served.</param>
     /// <param name="stopping">Cancelled when the application begins to stop.</param>
     public static HttpApiFactory Factory(EtcdApiFactory? etcd, CancellationToken stopping) => async (options, given) =>
     {
@@ -83,7 +85,10 @@ internal sealed partial class NodeHttp : IHttpApi
     /// <inheritdoc cref="NodeHandle.SetStopping"/>
     public void SetStopping() => _node.SetStopping();
 
-    /// <summary>Streams are ended only when their connections take no new ones, or their clients would open them again here.</summary>
+    /// <summary>
+    /// Drains the API's connections. Streams are ended only after their connections have stopped accepting new ones, because otherwise their clients would
+    /// reopen them on this node.
+    /// </summary>
     public async Task DrainAsync()
     {
         await _api!.SendClientsAwayAsync().ConfigureAwait(false);
@@ -99,15 +104,20 @@ internal sealed partial class NodeHttp : IHttpApi
         _node.Dispose();
     }
 
-    /// <summary>Probes that were written for etcd ask its port of metrics. Like every request there, one leaves its place after the answer.</summary>
+    /// <summary>
+    /// Serves an etcd health check on the metrics port, where probes that were written for etcd expect it. Like every request on that port, it releases its
+    /// connection slot after the response.
+    /// </summary>
     private static Task ServeEtcdCheckAsync(IEtcdApi etcd, HttpContext context)
     {
         context.Response.Headers.Connection = "close";
         return etcd.ServeGatewayAsync(context);
     }
 
-    /// <summary>Where the node itself can be reached from, its metrics can be too, and from nowhere else.</summary>
-    /// <exception cref="ConfigurationException">With the node's own port too, if that is taken as well.</exception>
+    /// <summary>
+    /// Opens the metrics port on the node's own listen addresses, so that the metrics are reachable from wherever the node is, and from nowhere else.
+    /// </summary>
+    /// <exception cref="ConfigurationException">The port cannot be opened. If the node's own port is in use as well, the exception reports both.</exception>
     private static async Task<Listeners> ListenForMonitoringAsync(DEngineOptions options)
     {
         try

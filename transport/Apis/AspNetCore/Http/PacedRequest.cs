@@ -8,7 +8,10 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace DEngine.Server.Http;
 
-/// <summary>The body of a request of HTTP/2, under a <see cref="ClientPace"/>. Only the time in which a handler waits for it counts.</summary>
+/// <summary>
+/// The body of an HTTP/2 request, with a minimum data rate enforced by <see cref="ClientPace"/>. Only the time that a handler spends waiting for the body
+/// counts.
+/// </summary>
 internal sealed class PacedRequest(HttpContext context) : PipeReader, IRequestBodyPipeFeature, IHttpMinRequestBodyDataRateFeature
 {
     private readonly PipeReader _body = context.Request.BodyReader;
@@ -32,7 +35,7 @@ internal sealed class PacedRequest(HttpContext context) : PipeReader, IRequestBo
         }
         catch (Exception reset) when (reset is ConnectionAbortedException or IOException and not Microsoft.AspNetCore.Http.BadHttpRequestException)
         {
-            // By this type the handlers know a client that has gone. The request's token is cancelled only a moment later.
+            // Handlers recognize a disconnected client by this exception type. The request's token is canceled only a moment later.
             throw new ConnectionResetException(reset.Message, reset);
         }
         finally

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace DEngine.Server.Http;
 
-/// <summary>The body of a response of HTTP/2. Each flush is under a <see cref="ClientPace"/>.</summary>
+/// <summary>The body of an HTTP/2 response, with a minimum data rate that <see cref="ClientPace"/> enforces for each flush.</summary>
 internal sealed class PacedResponse(HttpContext context) : PipeWriter, IHttpResponseBodyFeature, IHttpMinResponseDataRateFeature
 {
     private readonly IHttpResponseBodyFeature _response = context.Features.GetRequiredFeature<IHttpResponseBodyFeature>();

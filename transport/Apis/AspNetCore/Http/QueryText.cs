@@ -5,16 +5,16 @@ using System.Text.Unicode;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// The parameters behind the question mark, decoded to bytes: a key need not be text (<c>key=%FF</c>). An unknown or repeated parameter is a mistake, as in
-/// bodies.
+/// The parameters of a query string, decoded to bytes because a key need not be text (<c>key=%FF</c>). As in bodies, an unknown or repeated parameter is an
+/// error.
 /// </summary>
 internal sealed class QueryText : NamedFields
 {
     private readonly List<(string Name, byte[] Value)> _parameters = [];
 
-    /// <param name="query">As it came, with or without its question mark.</param>
-    /// <param name="allowed">The names there are.</param>
-    /// <exception cref="ApiException">Something else is in it.</exception>
+    /// <param name="query">The raw query string, with or without its question mark.</param>
+    /// <param name="allowed">The allowed parameter names.</param>
+    /// <exception cref="ApiException">The query string has an unknown, repeated or malformed parameter.</exception>
     public QueryText(string? query, params ReadOnlySpan<string> allowed)
     {
         ReadOnlySpan<char> rest = query.AsSpan().TrimStart('?');

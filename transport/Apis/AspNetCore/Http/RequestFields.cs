@@ -34,7 +34,7 @@ internal enum RequestFields
     DryRun = 262144,
 }
 
-/// <summary>What a body said. Only the fields that were <see cref="Given"/> mean anything.</summary>
+/// <summary>The parsed fields of a request body. Only the fields in <see cref="Given"/> are meaningful.</summary>
 internal sealed class RequestBody
 {
     public RequestFields Given { get; set; }
@@ -44,7 +44,7 @@ internal sealed class RequestBody
 
     public ReadOnlyMemory<byte> Value { get; set; }
 
-    /// <summary>Null: the key must not exist.</summary>
+    /// <summary>The expected value, or null if the key must not exist.</summary>
     public ReadOnlyMemory<byte>? Expected { get; set; }
 
     public uint NodeId { get; set; }
@@ -56,7 +56,7 @@ internal sealed class RequestBody
     /// <summary>The index of an entry, or a revision.</summary>
     public long Index { get; set; }
 
-    /// <summary>The id of a lease; 0: none.</summary>
+    /// <summary>The lease ID, or 0 for none.</summary>
     public long Lease { get; set; }
 
     public int Limit { get; set; }
@@ -68,44 +68,49 @@ internal sealed class RequestBody
     /// <summary>Nodes that leave in the same change.</summary>
     public IReadOnlyList<uint> Remove { get; set; } = [];
 
-    /// <summary>Numbers of nodes.</summary>
+    /// <summary>The node IDs in the field <c>give_up</c>.</summary>
     public IReadOnlyList<uint> GiveUp { get; set; } = [];
 
     /// <summary>The fields that were given as true.</summary>
     public RequestFields Switches { get; set; }
 
-    /// <summary>Whether values travel as base64.</summary>
+    /// <summary>Whether values are encoded as base64.</summary>
     public bool IsBase64 { get; set; }
 
     public bool Has(RequestFields field) => (Given & field) == field;
 }
 
-/// <summary>What may be written, in bytes, and what all requests may hold together.</summary>
+/// <summary>The size limits of keys and values, in bytes, and the memory budget that all requests share.</summary>
 internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBudget Memory)
 {
     private const long Framing = 4_096;
 
-    /// <summary>Small, but not empty: a watch of two long keys whose token has ended must be read, for its client to log in again.</summary>
+    /// <summary>
+    /// The budget for unauthenticated requests. It is small but not zero, because a watch with two long keys and an expired token must still be read, so that
+    /// its client learns to authenticate again.
+    /// </summary>
     private readonly ByteBudget _strangerMemory = new(1 << 20);
 
-    /// <summary>A body with one value, every other byte of which needs escaping; base64 is shorter.</summary>
+    /// <summary>The size limit of a body with one value, which allows for escaping of every other byte. Base64 is shorter.</summary>
     public long BodyBytesMax => (2L * ValueBytesMax) + (2L * KeyBytesMax) + Framing;
 
-    /// <summary>The same with two values.</summary>
+    /// <summary>The size limit of a body with two values, as in a compare-and-swap.</summary>
     public long SwapBodyBytesMax => BodyBytesMax + (2L * ValueBytesMax);
 
-    /// <summary>The same for the longest transaction, which is at least as long as a swap.</summary>
+    /// <summary>The size limit of a transaction's body, which is at least that of a compare-and-swap.</summary>
     public long TxnBodyBytesMax => (2 * Transactions.TransactionBytesMax) + (Transactions.PartsMax * 256L);
 
     public TxnRules Transactions { get; init; } = new(KeyBytesMax, ValueBytesMax);
 
-    /// <summary>For entries and events that are sent from the store.</summary>
+    /// <summary>The memory for entries and events that are streamed from the store.</summary>
     public AnswerRoom Room { get; init; } = new(16 << 20);
 
-    /// <summary>For answers of etcd's API that are gathered whole. Their readers may stall for long, and must not take the room of requests.</summary>
+    /// <summary>
+    /// The budget for etcd API responses that are buffered whole. Their readers may stall for a long time, and must not use up the budget for requests.
+    /// </summary>
     public ByteBudget GatheredMemory { get; init; } = Memory;
 
-    /// <summary>Of one such answer.</summary>
+    /// <summary>The size limit of one response that is buffered whole.</summary>
     public long GatheredBytesMax { get; init; } = AnswerLimit.MessageBytesMax;
 
     /// <inheritdoc cref="MemoryPlan.WindowBytesOf"/>
@@ -130,6 +135,9 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
             GatheredBytesMax = AnswerLimit.BytesOf(options),
         };
 
-    /// <summary>Where a long request takes its room. Some of etcd's methods are read without a login, and their callers must not take the room of users.</summary>
+    /// <summary>
+    /// Returns the budget that a large request is charged to. Some etcd methods are read without authentication, and their callers must not use up the budget
+    /// of authenticated users.
+    /// </summary>
     public ByteBudget MemoryFor(HttpContext context) => Callers.LacksLogin(context) ? _strangerMemory : Memory;
 }

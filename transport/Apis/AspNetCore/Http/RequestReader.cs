@@ -9,15 +9,18 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Reads bodies strictly: one JSON object, known fields only, each at most once and of the right kind. The content type is not looked at, so that a plain
+/// Reads request bodies strictly: one JSON object with only known fields, each at most once and of the right type. The content type is ignored, so that a plain
 /// <c>curl -d</c> works.
 /// </summary>
 internal static class RequestReader
 {
-    /// <summary>Bounds what a list costs to read. The engine has the exact limit of each order.</summary>
+    /// <summary>Bounds the cost of reading a list of node IDs. The engine enforces the exact limit of each admin request.</summary>
     private const int NodeNumbersMax = 1024;
 
-    /// <summary>Serializers write null for what is not set. Not so the limit of a deletion, whose absence would delete more.</summary>
+    /// <summary>
+    /// The fields for which null means absent, because serializers write null for fields that are not set. A delete's limit is excluded, because ignoring it
+    /// would delete more keys.
+    /// </summary>
     private const RequestFields Nullable = RequestFields.Encoding | RequestFields.TtlSecs | RequestFields.Lease;
 
     private static readonly (RequestFields Field, string Name)[] Names =
@@ -43,27 +46,27 @@ internal static class RequestReader
         (RequestFields.DryRun, "dry_run"),
     ];
 
-    /// <exception cref="ApiException">The body is not what the request needs; nothing was done.</exception>
+    /// <exception cref="ApiException">The body is not valid for this request. Nothing was executed.</exception>
     public static ValueTask<RequestBody> ReadAsync(HttpContext context, RequestFields required, RequestFields optional, RequestLimits limits, long bytesMax) =>
         ReadAsync(context, limits, bytesMax, (required, optional), static (json, limits, fields) => Parse(json, fields.required, fields.required | fields.optional, limits));
 
-    /// <exception cref="ApiException">The body is no transaction; nothing was done.</exception>
+    /// <exception cref="ApiException">The body is not a valid transaction. Nothing was executed.</exception>
     public static ValueTask<TxnRequest> ReadTxnAsync(HttpContext context, RequestLimits limits) =>
         ReadAsync(context, limits, limits.TxnBodyBytesMax, 0, static (json, limits, _) => TxnReader.Parse(json, limits.Transactions.OperationsMax));
 
-    /// <summary>Waits for the whole body, within the limits of memory, and parses it.</summary>
+    /// <summary>Waits for the whole body, within the memory limits, and parses it.</summary>
     public static async ValueTask<TBody> ReadAsync<TState, TBody>(
         HttpContext context, RequestLimits limits, long bytesMax, TState state, Func<ReadOnlySequence<byte>, RequestLimits, TState, TBody> parse)
     {
         if (context.Request.ContentLength > bytesMax)
             throw TooLarge(bytesMax);
 
-        // A short body takes no room, so its caller is not looked up.
+        // A short body is not charged to a budget, so its caller need not be looked up.
         ByteBudget memory = context.Request.ContentLength <= ByteBudget.FreeBytes ? limits.Memory : limits.MemoryFor(context);
         if (!memory.HasRoomFor(context.Request.ContentLength ?? 0))
             throw new ApiException(ApiError.NoRoom);
 
-        // What has come is counted, not what is announced: a few bodies that trickle would keep all others out.
+        // The bytes received are charged, not the announced length. Otherwise a few slow bodies would block all others.
         long held = 0;
         PipeReader reader = context.Request.BodyReader;
         try
@@ -90,7 +93,8 @@ internal static class RequestReader
         }
         catch (BadHttpRequestException)
         {
-            // A body that is too slow ends on the one thread that keeps the time of all connections, which thousands of answers would hold up.
+            // A body that is too slow fails on the single thread that runs the timeouts of all connections. Yield, because writing thousands of responses there
+            // would delay that thread.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             throw;
         }
@@ -100,7 +104,7 @@ internal static class RequestReader
         }
     }
 
-    /// <summary>The same for bytes at hand. The result keeps nothing of the buffer.</summary>
+    /// <summary>Parses a body that is already in memory. The result holds no reference to the buffer.</summary>
     public static RequestBody Parse(ReadOnlySequence<byte> json, RequestFields required, RequestFields allowed, RequestLimits limits)
     {
         json = WithoutMark(json);
@@ -128,7 +132,10 @@ internal static class RequestReader
         return body;
     }
 
-    /// <summary>Editors on Windows begin a file with a byte order mark, and Windows PowerShell saves it as UTF-16.</summary>
+    /// <summary>
+    /// Removes a byte order mark, and converts UTF-16 to UTF-8. Editors on Windows begin a file with a byte order mark, and Windows PowerShell saves files as
+    /// UTF-16.
+    /// </summary>
     public static ReadOnlySequence<byte> WithoutMark(ReadOnlySequence<byte> json)
     {
         SequenceReader<byte> start = new(json);
@@ -143,7 +150,7 @@ internal static class RequestReader
         }
     }
 
-    /// <summary>The refusal for what the JSON reader has thrown.</summary>
+    /// <summary>Converts an exception from the JSON reader to an invalid request error.</summary>
     public static ApiException Malformed(Exception error, string expected) => Invalid(error is JsonException e
         ? $"the body is not JSON at line {(e.LineNumber ?? 0) + 1}, byte {(e.BytePositionInLine ?? 0) + 1}: {FirstSentence(e.Message)}; expected {expected}"
         : "the body is not well-formed Unicode");
@@ -170,7 +177,7 @@ internal static class RequestReader
         _ = reader.Read();
 
         body.Value = Decode(texts.Value, "value", body.IsBase64);
-        // Not as one expression: a null array would turn into an empty, and present, expectation.
+        // This is not a conditional expression, because a null array would be converted to an empty expected value instead of to null.
         if (texts.Expected is { } expected)
             body.Expected = Decode(expected, "expected", body.IsBase64);
         return body;
@@ -331,7 +338,7 @@ internal static class RequestReader
     private static string Show(RequestFields fields) =>
         "{" + string.Join(", ", Names.Where(n => (fields & n.Field) != 0).Select(n => $"\"{n.Name}\"")) + "}";
 
-    /// <summary>Of several, the first.</summary>
+    /// <summary>Returns a field's name. If several flags are set, it returns the name of the first.</summary>
     private static string NameOf(RequestFields fields) => Names.First(n => (fields & n.Field) != 0).Name;
 
     private static string FirstSentence(string message)
@@ -346,7 +353,7 @@ internal static class RequestReader
 
     private static ApiException TooLarge(long bytesMax) => TooLarge($"the body exceeds {bytesMax} bytes, a limit derived from raft.limits.max_value_bytes");
 
-    /// <summary>What is text or base64, which only the whole body tells.</summary>
+    /// <summary>Holds the fields that may be text or base64 until the whole body has been read, and the encoding is known.</summary>
     private struct TextSlots
     {
         public byte[]? Value;

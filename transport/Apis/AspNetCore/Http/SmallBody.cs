@@ -5,13 +5,13 @@ namespace DEngine.Server.Http;
 /// <summary>Reads the body of an administrator's request, which is one short JSON object.</summary>
 internal static class SmallBody
 {
-    /// <summary>The longest names, written in escapes.</summary>
+    /// <summary>The size limit of a body, which allows for the longest names written with escapes.</summary>
     private const int BytesMax = 8 << 10;
 
-    /// <param name="context">Of the request.</param>
-    /// <param name="limits">The node's.</param>
+    /// <param name="context">The request's context.</param>
+    /// <param name="limits">The node's request limits.</param>
     /// <param name="names">The fields that the body may have.</param>
-    /// <param name="read">Must not keep the fields.</param>
+    /// <param name="read">Reads the result from the fields. It must not keep a reference to them.</param>
     public static ValueTask<T> ReadAsync<T>(HttpContext context, RequestLimits limits, string[] names, Func<JsonFields, T> read) =>
         RequestReader.ReadAsync(context, limits, BytesMax, (names, read), static (json, _, form) =>
         {

@@ -7,12 +7,12 @@ using Microsoft.AspNetCore.Connections;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// The input of an HTTP/1.1 connection without a login. Kestrel keeps the head of a request until its end has come, so a long head takes room that all such
-/// connections share, and the connection is closed if there is none.
+/// Limits the request headers on an unauthenticated HTTP/1.1 connection, by wrapping its input. Kestrel buffers a request's headers until they are complete, so
+/// large headers are charged to a budget that all such connections share. The connection is closed if the budget is exhausted.
 /// </summary>
 internal sealed class StrangerHeads(ConnectionContext connection, ConnectionLogin login, ByteBudget memory) : PipeReader
 {
-    /// <summary>Some 25 heads of the greatest length.</summary>
+    /// <summary>The shared budget, which is enough for about 25 requests with a request line and headers of the maximum size.</summary>
     public const long BytesMax = 1 << 20;
 
     private readonly PipeReader _input = connection.Transport.Input;
@@ -22,8 +22,11 @@ internal sealed class StrangerHeads(ConnectionContext connection, ConnectionLogi
     private long _headBytes;
     private long _share;
 
-    /// <param name="next">Is called with the output of <see cref="JsonRefusals"/>, which knows when a head has ended.</param>
-    /// <param name="memory">For the long heads of all connections.</param>
+    /// <param name="next">
+    /// The next step of the connection pipeline. The connection's transport must be a <see cref="JsonRefusals"/>, which knows when a request's headers have
+    /// ended.
+    /// </param>
+    /// <param name="memory">The budget for the large headers of all connections.</param>
     public static ConnectionDelegate Around(ConnectionDelegate next, ByteBudget memory) =>
         connection => connection.Features.Get<ConnectionLogin>() is { IsStranger: true } login ? new StrangerHeads(connection, login, memory).ServeAsync(next) : next(connection);
 
@@ -81,7 +84,7 @@ internal sealed class StrangerHeads(ConnectionContext connection, ConnectionLogi
         return read;
     }
 
-    /// <summary>A line that has not ended is examined and stays in the buffer.</summary>
+    /// <summary>Charges the headers that were read so far to the budget. This includes an incomplete line, which is examined but stays in the buffer.</summary>
     private void Count(long consumedBytes, long unendedBytes)
     {
         _headBytes += consumedBytes;

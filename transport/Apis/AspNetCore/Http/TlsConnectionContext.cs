@@ -13,18 +13,20 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// A decrypted connection as Kestrel wants it. The stream is read all the time, as Kestrel reads a socket: only so does a watch or a waiting lock learn that
-/// its client has gone.
+/// Adapts a decrypted TLS connection to Kestrel. The stream is read continuously, as Kestrel reads a socket, because only then can a watch or a waiting lock
+/// request notice that its client has disconnected.
 /// </summary>
 internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConnectionFeature, ITlsApplicationProtocolFeature
 {
-    /// <summary>The most that a TLS record holds.</summary>
+    /// <summary>The maximum payload of a TLS record.</summary>
     private const int RecordBytes = 16 << 10;
 
-    /// <summary>What a wide connection gathers for its client, and what TLS encrypts and sends at once.</summary>
+    /// <summary>For a wide connection, the size of the output buffer, and the number of bytes that TLS encrypts and sends in one write.</summary>
     private const int WidePipeBytes = 128 << 10, WideWriteBytes = 32 << 10;
 
-    /// <summary>The most that a wide connection holds beyond another: its pipe, and one write before and after its encryption.</summary>
+    /// <summary>
+    /// The most memory that a wide connection uses in addition to that of a normal one: its pipe, and one write both before and after encryption.
+    /// </summary>
     private const int WideBytes = WidePipeBytes + (2 * WideWriteBytes);
 
     private static readonly PipeOptions WideBuffers = new(
@@ -44,9 +46,10 @@ internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConne
     private volatile ConnectionAbortedException? _abortReason;
     private long _wideShare;
 
-    /// <param name="connection">Its handshake is done.</param>
+    /// <param name="connection">A connection whose handshake is complete.</param>
     /// <param name="wideMemory">
-    /// While it lasts, a connection of HTTP/2 is wide: it sends long answers with fewer system calls and changes of thread. Null: none is.
+    /// The budget for wide connections, or null for none. While it has capacity, an HTTP/2 connection is made wide: it gets larger buffers, and so sends large
+    /// responses with fewer system calls and thread switches.
     /// </param>
     public TlsConnectionContext(TlsConnection connection, ByteBudget? wideMemory)
     {
@@ -125,12 +128,12 @@ internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConne
                 _output.Reader.AdvanceTo(read.Buffer.End);
             }
 
-            // Without TLS's own end, clients take the last answer for cut off.
+            // Without a TLS close_notify, clients treat the last response as truncated.
             await TcpSockets.EndSendingAsync(_connection.Stream).WaitAsync(CloseTime).ConfigureAwait(false);
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error) || error is TimeoutException)
         {
-            // The receiving side sees the end too.
+            // The receive loop also notices that the connection has ended.
         }
         finally
         {
@@ -141,7 +144,7 @@ internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConne
         }
     }
 
-    /// <summary>Joins the pipe's pieces: each write is a record and a system call.</summary>
+    /// <summary>Coalesces the pipe's segments, because each write costs a TLS record and a system call.</summary>
     private async ValueTask WriteAsync(ReadOnlySequence<byte> bytes)
     {
         if (bytes.IsEmpty) return;

@@ -4,19 +4,19 @@ using DEngine.Load;
 
 namespace DEngine.Server.Http;
 
-/// <summary>The answer to <c>GET /top</c>: the load of the whole cluster.</summary>
-/// <param name="Seconds">That the rates are averaged over.</param>
-/// <param name="IsEstimate">The rates come from samples.</param>
+/// <summary>The response to <c>GET /top</c>, which describes the load of the whole cluster.</summary>
+/// <param name="Seconds">The interval over which the rates are averaged.</param>
+/// <param name="IsEstimate">Whether the rates are estimated from samples.</param>
 /// <param name="Nodes">The members that can have clients.</param>
-/// <param name="Total">Of the nodes that have answered.</param>
-/// <param name="Callers">The largest <see cref="TopRates.Share"/> first.</param>
-/// <param name="Prefixes">In the same order. A prefix includes the longer ones.</param>
-/// <param name="Data">Null: no node that has answered has keys.</param>
-/// <param name="Held">Null: all nodes that have answered run a release before 0.5.</param>
+/// <param name="Total">The total of the nodes that responded.</param>
+/// <param name="Callers">The heaviest callers, in descending order of <see cref="TopRates.Share"/>.</param>
+/// <param name="Prefixes">The heaviest prefixes, in descending order of share. A prefix's figures include those of longer prefixes.</param>
+/// <param name="Data">The size of the stored data, or null if no node that responded stores keys.</param>
+/// <param name="Held">The resources that owners hold, or null if all nodes that responded run a release before 0.5.</param>
 internal sealed record TopAnswer(
     double Seconds, bool IsEstimate, TopNode[] Nodes, TopRates Total, TopCaller[] Callers, TopPrefix[] Prefixes, TopData? Data, TopHeld? Held = null)
 {
-    /// <summary>So many rows for the most requests, bytes, time and errors. A row that is among several of them is there once.</summary>
+    /// <summary>The number of rows that are selected by requests, bytes, time and errors. A row that is selected by several measures appears once.</summary>
     private static readonly (Func<Tally, double> Of, int RowsMax)[] Measures =
         [(tally => tally.Count, 8), (tally => tally.Bytes, 5), (tally => tally.Seconds, 3), (tally => tally.Errors, 3)];
 
@@ -54,21 +54,23 @@ internal sealed record TopAnswer(
     }
 }
 
-/// <summary>The load of one second.</summary>
-/// <param name="Requests">That have ended.</param>
-/// <param name="Bytes">Of requests, answers and events.</param>
-/// <param name="Errors">Requests that have failed.</param>
-/// <param name="Mostly">The method with most of the <paramref name="Measure"/>.</param>
-/// <param name="Seconds">That requests have taken, added up.</param>
-/// <param name="Measure">"bytes", "time" or "requests": the one of which this has its largest share. Null: a release before 0.5 has answered.</param>
-/// <param name="Share">Of the cluster's total of that measure, from 0 to 1.</param>
-/// <param name="ErrorKinds">The errors by outcome, the most frequent first. Null: there is none.</param>
+/// <summary>A load, as rates per second.</summary>
+/// <param name="Requests">The number of completed requests.</param>
+/// <param name="Bytes">The bytes of requests, responses and events.</param>
+/// <param name="Errors">The number of failed requests.</param>
+/// <param name="Mostly">The method that accounts for the largest part of the <paramref name="Measure"/>.</param>
+/// <param name="Seconds">The total time that the requests took.</param>
+/// <param name="Measure">
+/// The measure in which this load has its largest share: "bytes", "time" or "requests". It is null in a response from a release before 0.5.
+/// </param>
+/// <param name="Share">This load's share of the cluster's total for that measure, from 0 to 1.</param>
+/// <param name="ErrorKinds">The errors by outcome, the most frequent first, or null if there are none.</param>
 internal sealed record TopRates(
     double Requests, double Bytes, double Errors, string? Mostly, double Seconds = 0, string? Measure = null, double Share = 0, TopError[]? ErrorKinds = null)
 {
     public static TopRates Of(Tally tally, Tally total)
     {
-        // Of equal shares the first counts, so a lone caller is known by the method that moves its bytes.
+        // If shares are equal, the first measure wins, so a lone caller is described by the method that transfers most of its bytes.
         (string Name, double Share, Dictionary<string, double>? Methods)[] measures =
         [
             ("bytes", ShareOf(tally.Bytes, total.Bytes), tally.MethodBytes), ("time", ShareOf(tally.Seconds, total.Seconds), tally.MethodSeconds),
@@ -84,16 +86,16 @@ internal sealed record TopRates(
     }
 }
 
-/// <summary>The requests of one second that have failed with one outcome.</summary>
+/// <summary>The number of requests per second that failed with one outcome.</summary>
 internal sealed record TopError(string Kind, double Errors);
 
 /// <summary>A member, with its load or with the reason why that is missing.</summary>
 internal sealed record TopNode(uint Id, string Address, TopRates? PerSecond, string? Problem, TopUse? Held = null);
 
-/// <summary>A user with its addresses, or an address whose requests have no login.</summary>
+/// <summary>The load of a user, with its addresses, or of an address whose requests are unauthenticated.</summary>
 internal sealed record TopCaller(string? User, string? Address, TopRates PerSecond, string[]? Addresses = null);
 
-/// <summary>The keys of a row: those with a prefix, or one key. Bytes that are no UTF-8 are in base64, which the encoding then says.</summary>
+/// <summary>The keys that a row covers: a prefix, or a single key. Bytes that are not valid UTF-8 are in base64, which the encoding then indicates.</summary>
 internal sealed record TopKeys(string? Prefix, string? Key, string? Encoding)
 {
     public static TopKeys Of(PrefixTally row)

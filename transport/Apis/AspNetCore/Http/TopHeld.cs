@@ -3,16 +3,16 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Who holds the connections, watches and calls of all nodes, the leases and the idempotency keys.</summary>
-/// <param name="Total">Of the nodes that have answered.</param>
+/// <summary>Lists the owners of the connections, watches and calls on all nodes, and of the leases and idempotency keys.</summary>
+/// <param name="Total">The total of the nodes that responded.</param>
 /// <param name="Owners">The owner with the largest share of a limit comes first.</param>
-/// <param name="Leases">Of the cluster.</param>
+/// <param name="Leases">The number of leases in the cluster.</param>
 internal sealed record TopHeld(TopUse Total, TopOwner[] Owners, int Leases)
 {
-    /// <summary>For each thing that can be held.</summary>
+    /// <summary>The maximum number of owners that are listed for each kind of resource.</summary>
     private const int RowsMax = 5;
 
-    /// <summary>Null: there are no nodes.</summary>
+    /// <summary>Combines the holdings of the nodes, or returns null if there are no nodes.</summary>
     public static TopHeld? Of(NodeHoldings[] nodes, DataSizes? data)
     {
         if (nodes.Length == 0) return null;
@@ -40,11 +40,14 @@ internal sealed record TopHeld(TopUse Total, TopOwner[] Owners, int Leases)
     }
 }
 
-/// <summary>The connections, watches and calls of HTTP/2 of a node or of all nodes, and their limits.</summary>
+/// <summary>The numbers of connections, watches and HTTP/2 calls of one node or of all nodes, and their limits.</summary>
 internal sealed record TopUse(int Connections, int ConnectionsMax, int Watches, int WatchesMax, int Calls = 0, long CallsMax = 0)
 {
     public static TopUse? Of(NodeHoldings? node) => node is null ? null : new(node.Connections, node.ConnectionsMax, node.Watches, node.WatchesMax, node.Calls, node.CallsMax);
 }
 
-/// <summary>A user with its addresses, or an address where there is no login. The row with neither has the leases and idempotency keys of no user.</summary>
+/// <summary>
+/// The resources of a user, with its addresses, or of an unauthenticated address. The row with neither counts the leases and idempotency keys that belong to no
+/// user.
+/// </summary>
 internal sealed record TopOwner(string? User, string? Address, string[]? Addresses, int Connections, int Watches, int Leases, int Calls = 0, long IdempotencyBytes = 0);

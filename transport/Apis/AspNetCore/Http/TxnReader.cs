@@ -4,20 +4,20 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Http;
 
-/// <summary>What the body of <c>/txn</c> said.</summary>
-/// <param name="Transaction">Not judged yet: the engine has the rules.</param>
-/// <param name="WantsBase64">Whether all values of the answer are base64.</param>
+/// <summary>The parsed body of a <c>/txn</c> request.</summary>
+/// <param name="Transaction">The transaction, which has not been validated yet. The engine does that.</param>
+/// <param name="WantsBase64">Whether all values in the response are encoded as base64.</param>
 internal sealed record TxnRequest(Txn Transaction, bool WantsBase64);
 
-/// <summary>Makes a <see cref="Txn"/> of a body.</summary>
+/// <summary>Parses a request body into a <see cref="Txn"/>.</summary>
 internal static class TxnReader
 {
     private const string Expected = """{"compare", "success", "failure"}""";
 
-    /// <summary>A transaction takes three levels of JSON: its object, a branch, an operation.</summary>
+    /// <summary>The maximum JSON depth. Each nested transaction takes three levels: its object, a branch and an operation.</summary>
     private const int JsonDepthMax = 3 * (StoreLimits.DepthMax + 1);
 
-    /// <summary>No condition or operation has 64 tokens, even with every option.</summary>
+    /// <summary>An upper bound on the JSON tokens of a condition or an operation, even with every option set.</summary>
     private const int TokensPerPart = 64;
 
     private static readonly string[] TxnNames = ["compare", "success", "failure"];
@@ -28,8 +28,8 @@ internal static class TxnReader
     private static readonly string[] DeleteNames = [.. KeyNames, "previous"];
     private static readonly string[] GetNames = [.. KeyNames, .. NamedFields.RangeOptionNames];
 
-    /// <summary>The result keeps nothing of the buffer.</summary>
-    /// <exception cref="ApiException">It is no transaction.</exception>
+    /// <summary>Parses a transaction. The result holds no reference to the buffer.</summary>
+    /// <exception cref="ApiException">The body is not a valid transaction.</exception>
     public static TxnRequest Parse(ReadOnlySequence<byte> json, int operationsMax = StoreLimits.OperationsMax)
     {
         json = RequestReader.WithoutMark(json);
@@ -48,7 +48,9 @@ internal static class TxnReader
         }
     }
 
-    /// <summary>Bounds the recursion, and the memory of the document, which has 12 bytes for each token.</summary>
+    /// <summary>
+    /// Checks the depth and the number of tokens. This bounds the recursion and the memory of the parsed document, which takes 12 bytes per token.
+    /// </summary>
     private static void Measure(ReadOnlySequence<byte> json, int operationsMax)
     {
         Utf8JsonReader reader = new(json);

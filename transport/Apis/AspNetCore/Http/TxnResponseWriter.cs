@@ -5,7 +5,7 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Http;
 
-/// <summary>The answer of <c>/txn</c>. It walks the transaction beside its result, to know which operations asked for entries.</summary>
+/// <summary>Writes the response of <c>/txn</c>. It walks the transaction together with its result, to know which operations requested entries.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The answer lives during one call, which disposes of it.")]
 internal sealed class TxnResponseWriter(TxnResult outcome, AnswerScope scope, RequestLimits limits)
 {
@@ -55,7 +55,7 @@ internal sealed class TxnResponseWriter(TxnResult outcome, AnswerScope scope, Re
             LeaseFields.WriteId(Json, "lease"u8, response.Lease);
         if (StoredPage.Of(scope, response.Unread) is { } stored)
         {
-            // The writer would put no comma behind it, and it is the last of its object.
+            // The JSON writer would not put a comma after this value, which is safe because it is the last property of its object.
             Json.WritePropertyName("previous"u8);
             await _answer.WriteItemsAsync(stored, limits.Room).ConfigureAwait(false);
         }
@@ -91,7 +91,7 @@ internal sealed class TxnResponseWriter(TxnResult outcome, AnswerScope scope, Re
         return WriteResultAsync(nested, response.Nested!);
     }
 
-    /// <summary>An empty list in the place of unavailable entries would say that the keys do not exist.</summary>
+    /// <summary>Writes an operation's entries. Unavailable entries are flagged, because an empty list would imply that the keys do not exist.</summary>
     private async ValueTask WriteEntriesAsync(string name, TxnResponse response, bool withValues)
     {
         if (!_hasValues)

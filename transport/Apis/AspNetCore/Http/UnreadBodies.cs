@@ -5,8 +5,9 @@ using Microsoft.AspNetCore.Http.Features;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Bodies whose requests were answered before they had come. Many clients read no answer until they have sent everything, so such a body is read and thrown
-/// away. That takes buffers, and Kestrel would do it for any number at once: here those that are too many get their answer and are closed (S3).
+/// Drains the bodies of requests that got their response before the body had arrived. Many clients do not read a response until they have sent everything, so
+/// such a body is read and discarded. That needs buffers, and Kestrel would do it for any number of requests at the same time. Here, requests beyond a limit
+/// get their response, and their connections are closed (S3).
 /// </summary>
 internal sealed class UnreadBodies
 {
@@ -30,12 +31,14 @@ internal sealed class UnreadBodies
         if (context.Items.ContainsKey(this) && await TryDrainAsync(context.Request).ConfigureAwait(false))
             return;
 
-        // Unlike an abort, the end of the output lets the answer leave first. On HTTP/2 Kestrel ends the one stream.
+        // Unlike an abort, completing the output lets the response be sent first. On HTTP/2, Kestrel ends only this stream.
         if (context.Features.Get<JsonRefusals>() is { } output)
             await output.CompleteAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Trailers, if only none, are there once the body has been read.</summary>
+    /// <summary>
+    /// Returns whether a request has a body that has not been read to its end. Trailers become available, even if there are none, once the body has been read.
+    /// </summary>
     private static bool IsUnread(HttpContext context) =>
         context.Features.GetRequiredFeature<IHttpRequestBodyDetectionFeature>().CanHaveBody && !context.Request.CheckTrailersAvailable();
 
@@ -48,14 +51,16 @@ internal sealed class UnreadBodies
         }
         catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)
         {
-            // A body that is malformed, too long or too slow still gets its answer.
+            // A request whose body is malformed, too long or too slow still gets its response.
             if (e is ConnectionResetException or SocketException or OperationCanceledException)
                 request.HttpContext.Abort();
             return false;
         }
     }
 
-    /// <summary>Decided before the headers leave: a connection that is to be closed says so, and takes no further request.</summary>
+    /// <summary>
+    /// Decides whether to drain the body, before the headers are sent. A connection that will be closed announces that, and so receives no further request.
+    /// </summary>
     private Task OnAnswer(HttpContext context)
     {
         if (!IsUnread(context))

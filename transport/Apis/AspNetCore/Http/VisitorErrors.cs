@@ -1,6 +1,6 @@
 namespace DEngine.Server.Http;
 
-/// <summary>Gives the log all of an error, and an application's visitor what concerns its own request.</summary>
+/// <summary>Middleware that logs an error in full, but tells the application's end user only what concerns their own request.</summary>
 internal sealed partial class VisitorErrors(ILogger logger, bool showsDetails)
 {
     public async Task InvokeAsync(HttpContext context, RequestDelegate next)
@@ -34,7 +34,7 @@ internal sealed partial class VisitorErrors(ILogger logger, bool showsDetails)
     {
         ApiError whole = ApiError.From(error);
 
-        // The visitor would take these for a fault of its own login.
+        // The end user would mistake these codes for a problem with their own credentials.
         if (whole.Status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden) whole = new ApiError(StatusCodes.Status500InternalServerError, "internal", whole.Message);
         bool isVisitors = error is InvalidRequestException { IsConfidential: false } && whole.Status is StatusCodes.Status400BadRequest or StatusCodes.Status413PayloadTooLarge;
         return showsDetails || isVisitors ? whole : whole with { Message = Told(whole.Status), Leader = null };

@@ -4,13 +4,18 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Requests of HTTP that stay open for long, by owner. The newest one of the owner that has most is aborted for another's request. Any thread.</summary>
+/// <summary>
+/// Tracks long-running HTTP requests by owner. At the limit, the newest request of the owner with the most requests can be aborted to admit another owner's
+/// request. Thread-safe.
+/// </summary>
 internal sealed class WaitingRequests
 {
     private readonly Lock _gate = new();
     private readonly Shares<Owner, Place> _shares = new();
 
-    /// <returns>To be disposed of before the request ends. Null: so many are open, and none gives way.</returns>
+    /// <returns>
+    /// The slot, which must be disposed before the request ends, or null if <paramref name="countMax"/> requests are open and none can be evicted.
+    /// </returns>
     public IDisposable? TryAdd(HttpContext context, Caller caller, AccessGate access, int countMax)
     {
         (Place place, Owner owner) = (new(this, context.Features.GetRequiredFeature<IHttpRequestLifetimeFeature>()), access.OwnerOf(caller));
@@ -22,13 +27,13 @@ internal sealed class WaitingRequests
         }
     }
 
-    /// <summary>A caller that lacks a required login evicts nothing.</summary>
+    /// <summary>Tries to evict a request to make room for the caller's. If authentication is enabled, an unauthenticated caller evicts nothing.</summary>
     private bool TryEvictFor(Caller caller, AccessGate access)
     {
         Owner owner = access.OwnerOf(caller);
         if (access.IsEnabled && owner.User is null) return false;
 
-        // Under the gate, because Kestrel uses the same feature for the next request as soon as this one has left its place.
+        // The abort happens under the lock, because Kestrel reuses the feature object for the next request as soon as this request has released its slot.
         lock (_gate)
         {
             if (_shares.FindToEvict(owner) is not { } evicted) return false;

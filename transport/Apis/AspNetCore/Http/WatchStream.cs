@@ -6,7 +6,10 @@ using DEngine.Network.Service;
 
 namespace DEngine.Server.Http;
 
-/// <summary>One watch as server-sent events, one for each revision. The status is sent with the first batch, so earlier errors are statuses.</summary>
+/// <summary>
+/// Sends one watch as server-sent events, with one event per revision. The HTTP status is sent with the first batch, so earlier errors are reported as status
+/// codes.
+/// </summary>
 internal sealed class WatchStream(
     HttpContext context, StoreService service, EngineMetrics metrics, IKeyValueClient client, bool wantsBase64, RequestLimits limits,
     CancellationToken cancellationToken) : IDisposable
@@ -16,10 +19,13 @@ internal sealed class WatchStream(
     private readonly JsonAnswer _answer = new(context, wantsBase64, limits.Memory, cancellationToken);
     private readonly EntryJson _format = new(wantsBase64) { AreEvents = true };
 
-    /// <summary>An event is partly sent. Only a broken connection keeps the client from taking that part for a revision.</summary>
+    /// <summary>
+    /// Whether an event has been partly sent. After an error, only aborting the connection then keeps the client from mistaking that part for a complete
+    /// revision.
+    /// </summary>
     private bool _isInsideEvent;
 
-    /// <summary>Whether each revision with changes says when it was made.</summary>
+    /// <summary>Whether each revision with changes includes its time.</summary>
     public bool WithTimes { get; init; }
 
     private Utf8JsonWriter Json => _answer.Json;
@@ -50,7 +56,7 @@ internal sealed class WatchStream(
             if (!context.Response.HasStarted && !Begin())
                 return;
 
-            // Progress must not name a revision that the node has not reached: a client would come back with it as one that it has seen.
+            // A progress event must not name a revision that the node has not reached, because a client would resume from it as if it had seen that revision.
             if (batch.Revision < options.FromRevision && batch.Revision > metrics.AppliedIndex)
                 _answer.WriteText(": waiting for the first revision\n\n"u8);
             else
@@ -60,7 +66,7 @@ internal sealed class WatchStream(
         }
     }
 
-    /// <returns>False: the request is HEAD, and has its answer.</returns>
+    /// <returns>False if the request is HEAD, whose response is already complete.</returns>
     private bool Begin()
     {
         context.Response.ContentType = ContentType;
@@ -76,7 +82,7 @@ internal sealed class WatchStream(
         bool hasTime = WithTimes && !_isInsideEvent && (batch.Unread is not null || batch.Events.Count > 0);
         RevisionTime? time = hasTime ? await client.GetTimeOfAsync(batch.Revision, cancellationToken).ConfigureAwait(false) : null;
 
-        // Before anything is written, so that a compaction is told as an error between two events.
+        // The events are looked up before anything is written, so that a compaction is reported as an error between two events.
         using AnswerScope? scope = batch.Unread is null ? null : new(service, limits.Room);
         StoredPage? stored = scope is null ? null : new(new EventList(scope, batch.Revision, batch.Unread!), batch.Unread!.Count);
         _ = stored?.List.Measure(static _ => 0, countMax: 1);

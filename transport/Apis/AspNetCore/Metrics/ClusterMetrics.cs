@@ -3,10 +3,10 @@ using DEngine.Engine;
 
 namespace DEngine.Server.Metrics;
 
-/// <summary>What a node has to be asked for: whether it is ready, and what it knows of the members if it leads.</summary>
+/// <summary>Writes the metrics that require a query to the node: whether it is ready and, if it is the leader, what it knows about the members.</summary>
 internal static class ClusterMetrics
 {
-    /// <summary>A loop that hangs costs these numbers, and not the page.</summary>
+    /// <summary>The timeout of the status query, so that a hung event loop loses only these metrics and not the whole page.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
     public static async Task WriteToAsync(PrometheusText page, ClusterView view, NodeReadiness judge, PeerRoundTrips roundTrips, CancellationToken cancellationToken)

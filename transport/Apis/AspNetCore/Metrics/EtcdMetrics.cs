@@ -4,14 +4,17 @@ using System.Globalization;
 namespace DEngine.Server.Metrics;
 
 /// <summary>
-/// A node's numbers under the names that etcd's alert rules and dashboard read. They have no label <c>node_id</c>, because those rules add nodes up by
-/// dropping <c>instance</c> alone.
+/// Exports a node's metrics under the names that etcd's alert rules and dashboard use. They have no <c>node_id</c> label, because those rules aggregate across
+/// nodes by dropping only <c>instance</c>.
 /// </summary>
 internal static class EtcdMetrics
 {
     private const string Quota = "dengine_store_quota_bytes";
 
-    /// <summary>By our name. Only keys and values count against the quota, so they are the database's size: history would raise false alarms.</summary>
+    /// <summary>
+    /// The etcd names for each DEngine metric. Only live keys and values count against the quota, so they are reported as the database size. Including the
+    /// history would raise false alerts.
+    /// </summary>
     private static readonly FrozenDictionary<string, string[]> Aliases = new Dictionary<string, string[]>
     {
         ["dengine_has_leader"] = ["etcd_server_has_leader"],
@@ -26,19 +29,19 @@ internal static class EtcdMetrics
         [Quota] = ["etcd_server_quota_backend_bytes"],
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
-    /// <summary>Writes a family of one node once more, if etcd has a name for it.</summary>
+    /// <summary>Writes one node's metric family again under its etcd names, if it has any.</summary>
     public static void WriteAlias(PrometheusText page, MetricFamily family)
     {
         if (!Aliases.TryGetValue(family.Name, out string[]? names)) return;
 
-        // A histogram has no series before its first measurement. In etcd it is there from the start.
+        // A histogram has no series before its first measurement, but in etcd it exists from the start.
         MetricSeries? series = family.Series.Values.FirstOrDefault() ?? (family.Kind == MetricKind.Histogram ? new MetricSeries(family.Bounds) : null);
         if (series is null) return;
         foreach (string name in names)
         {
             MetricKind kind = name.EndsWith("_total", StringComparison.Ordinal) ? MetricKind.Counter : MetricKind.Gauge;
 
-            // etcd's rules divide by the quota, so "none" cannot be 0.
+            // etcd's rules divide by the quota, so an unlimited quota is written as infinity instead of 0.
             if (family.Kind == MetricKind.Histogram) page.WriteDurations(name, family.Help, [("", series.Buckets.ToArray(), series.Value)]);
             else page.Write(name, $"etcd's name for {family.Name}", kind, family.Name == Quota && series.Value == 0 ? double.PositiveInfinity : series.Value);
         }
@@ -52,6 +55,6 @@ internal static class EtcdMetrics
             [.. roundTrips.Read().Select(member => (To(member.Id), member.Buckets, member.Seconds))]);
     }
 
-    /// <summary>etcd writes the ids of members in hexadecimal.</summary>
+    /// <summary>Formats the label that identifies a peer. etcd writes member IDs in hexadecimal.</summary>
     private static string To(uint member) => PrometheusText.Labels([new("To", member.ToString("x", CultureInfo.InvariantCulture))]);
 }

@@ -4,7 +4,7 @@ using DEngine.Server.Http;
 
 namespace DEngine.Server.Metrics;
 
-/// <summary>The meter <c>DEngine.Http</c>: a view of the <see cref="RequestMeter"/> by status of HTTP.</summary>
+/// <summary>Creates the meter <c>DEngine.Http</c>, which is a view of the <see cref="RequestMeter"/> by HTTP status code.</summary>
 internal static class HttpMeter
 {
     public static Meter Of(EngineMetrics node)

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace DEngine.Server.Metrics;
 
-/// <summary>What Prometheus calls the kind of a metric.</summary>
+/// <summary>The Prometheus type of a metric.</summary>
 internal enum MetricKind
 {
     Counter,
@@ -13,7 +13,7 @@ internal enum MetricKind
 /// <summary>One instrument's series, one for every combination of tags.</summary>
 internal sealed class MetricFamily(string name, Instrument instrument)
 {
-    /// <summary>For counts and bytes.</summary>
+    /// <summary>The default bucket bounds for histograms of counts and bytes.</summary>
     private static readonly double[] CountBounds = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 10_000, 100_000, 1_000_000, 10_000_000];
 
     public string Name { get; } = name;
@@ -22,13 +22,13 @@ internal sealed class MetricFamily(string name, Instrument instrument)
 
     public MetricKind Kind { get; } = KindOf(instrument);
 
-    /// <summary>Whether the instrument is asked at every page, and answers with totals.</summary>
+    /// <summary>Whether the instrument is observable, which means that it is polled at every scrape and reports totals.</summary>
     public bool IsObserved { get; } = instrument.IsObservable;
 
-    /// <summary>Whether measurements are changes, to be added up.</summary>
+    /// <summary>Whether measurements are deltas that must be summed.</summary>
     public bool IsAddedUp { get; } = !instrument.IsObservable && !IsGenericOf(instrument, typeof(Gauge<>));
 
-    /// <summary>Upper bounds of a histogram's buckets; null otherwise.</summary>
+    /// <summary>The upper bounds of the buckets, or null if the metric is not a histogram.</summary>
     public double[]? Bounds { get; } = KindOf(instrument) != MetricKind.Histogram ? null
         : AdvisedBounds(instrument) ?? (instrument.Unit is "s" or "seconds" ? EngineMetrics.SecondsBounds : CountBounds);
 
@@ -53,13 +53,13 @@ internal sealed class MetricFamily(string name, Instrument instrument)
     };
 }
 
-/// <summary>The numbers of one combination of tags.</summary>
+/// <summary>The values that were recorded for one combination of tags.</summary>
 internal sealed class MetricSeries(double[]? bounds)
 {
-    /// <summary>Not yet added up over the buckets; the last one is for what is beyond every bound.</summary>
+    /// <summary>The count of each bucket, which is not cumulative. The last bucket counts the values above all bounds.</summary>
     private readonly long[]? _buckets = bounds is null ? null : new long[bounds.Length + 1];
 
-    /// <summary>The value; of a histogram, the sum.</summary>
+    /// <summary>The current value or, for a histogram, the sum.</summary>
     public double Value { get; private set; }
 
     public ReadOnlySpan<long> Buckets => _buckets;
@@ -70,7 +70,7 @@ internal sealed class MetricSeries(double[]? bounds)
         if (_buckets is null || family.Bounds is not { } bounds)
             return;
 
-        // A bucket's bound belongs to it: 0.001 counts as "at most 0.001".
+        // A bucket's upper bound is inclusive: 0.001 counts as "at most 0.001".
         int at = Array.BinarySearch(bounds, value);
         _buckets[at < 0 ? ~at : at]++;
     }

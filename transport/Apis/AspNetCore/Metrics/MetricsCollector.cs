@@ -2,19 +2,24 @@ using System.Diagnostics.Metrics;
 
 namespace DEngine.Server.Metrics;
 
-/// <summary>Listens to the instruments of DEngine's meters and keeps their sums, so that a page can be written at any time. Any thread.</summary>
+/// <summary>
+/// Listens to the instruments of DEngine's meters and aggregates their measurements, so that a metrics page can be written at any time. Thread-safe.
+/// </summary>
 internal sealed class MetricsCollector : IDisposable
 {
     public const string MeterName = "DEngine";
 
-    /// <summary>Tag combinations of one instrument beyond so many are added up in one series without tags. An observed instrument bounds its own.</summary>
+    /// <summary>
+    /// The maximum number of tag combinations per instrument. Further combinations are merged into one series without tags. An observable instrument must limit
+    /// its own series.
+    /// </summary>
     private const int SeriesPerInstrumentMax = 256;
 
     private readonly Lock _lock = new();
     private readonly SortedDictionary<string, MetricFamily> _families = new(StringComparer.Ordinal);
     private readonly MeterListener _listener = new();
 
-    /// <param name="node">The one node to listen to, in a process that may have several; null: all of them.</param>
+    /// <param name="node">The node to listen to, in a process that may have several, or null for all nodes.</param>
     public MetricsCollector(EngineMetrics? node = null)
     {
         _listener.InstrumentPublished = (instrument, listener) =>
@@ -34,12 +39,12 @@ internal sealed class MetricsCollector : IDisposable
         _listener.Start();
     }
 
-    /// <summary>Asks the observed instruments, then writes every family.</summary>
+    /// <summary>Polls the observable instruments, and then writes every family.</summary>
     public void WriteTo(PrometheusText page)
     {
         lock (_lock)
         {
-            // Forgotten first: what an instrument no longer observes (a peer that is gone) must not stand there for ever.
+            // Observed series are cleared first, so that one that is no longer reported, such as that of a removed peer, does not stay forever.
             foreach (MetricFamily family in _families.Values.Where(f => f.IsObserved))
                 family.Series.Clear();
         }
@@ -86,7 +91,7 @@ internal sealed class MetricsCollector : IDisposable
         }
     }
 
-    /// <summary>Where an instrument's measurements go, and what its meter says of all of them: the node.</summary>
+    /// <summary>The family that receives an instrument's measurements, and the tags of its meter, which identify the node.</summary>
     private sealed record Source(MetricFamily Family, KeyValuePair<string, object?>[] MeterTags)
     {
         public string MeterLabels { get; } = PrometheusText.Labels([.. MeterTags]);

@@ -1,12 +1,14 @@
 namespace DEngine.Server.Metrics;
 
-/// <summary>A histogram of a leader's round trips to each member, with one measurement for each scrape. Any thread.</summary>
+/// <summary>A histogram of the leader's round-trip times to each member, with one measurement per scrape. Thread-safe.</summary>
 internal sealed class PeerRoundTrips
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<uint, (long[] Buckets, double Seconds)> _members = [];
 
-    /// <summary>Only a leader has round trips. A node that has led forgets the members that have left since.</summary>
+    /// <summary>
+    /// Records the current round-trip times, which only a leader has. It also drops removed members, even on a node that is no longer the leader.
+    /// </summary>
     public void Observe(EngineStatus node)
     {
         lock (_gate)

@@ -3,7 +3,7 @@ using DEngine.Network.Limits;
 
 namespace DEngine.Server.Metrics;
 
-/// <summary>What every dashboard asks of a process, under the names that they expect.</summary>
+/// <summary>Writes the standard process metrics, under the names that dashboards expect.</summary>
 internal static class ProcessMetrics
 {
     public static void WriteTo(PrometheusText page)

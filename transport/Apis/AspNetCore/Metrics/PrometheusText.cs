@@ -43,7 +43,7 @@ internal sealed class PrometheusText
             WriteSample(name, labels, value);
     }
 
-    /// <summary>Histograms of durations. A bucket does not include the ones before it, and the last has no bound.</summary>
+    /// <summary>Writes histograms of durations. The given bucket counts are not cumulative, and the last bucket has no upper bound.</summary>
     public void WriteDurations(string name, string help, IReadOnlyList<(string Labels, long[] Buckets, double Seconds)> histograms)
     {
         if (histograms.Count > 0)
@@ -52,7 +52,10 @@ internal sealed class PrometheusText
             WriteHistogram(name, EngineMetrics.SecondsBounds, labels, buckets, seconds);
     }
 
-    /// <summary>Letters, digits and underscores, with the unit and a counter's _total at the end: <c>raft.append (s)</c> is raft_append_seconds.</summary>
+    /// <summary>
+    /// Returns a Prometheus name: letters, digits and underscores, followed by the unit and, for a counter, _total. For example, <c>raft.append (s)</c> becomes
+    /// raft_append_seconds.
+    /// </summary>
     public static string NameOf(string name, string? unit, MetricKind kind)
     {
         StringBuilder made = new();
@@ -76,7 +79,7 @@ internal sealed class PrometheusText
         return made.ToString();
     }
 
-    /// <summary>Without braces, in the order of their names; empty when there are none.</summary>
+    /// <summary>Formats tags as labels, sorted by name and without braces. The result is empty if there are no tags.</summary>
     public static string Labels(ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
         if (tags.IsEmpty)

@@ -3,7 +3,7 @@ using DEngine.Store;
 
 namespace DEngine.Server.Metrics;
 
-/// <summary>The limit and the use of each quota. Both have the same labels, so one divides by the other.</summary>
+/// <summary>Writes the limit and the usage of each quota. Both have the same labels, so a query can divide one by the other.</summary>
 internal static class QuotaMetrics
 {
     public static void WriteTo(PrometheusText page, NodeStore store)

@@ -4,12 +4,12 @@ using DEngine.Store;
 namespace DEngine.Server.Metrics;
 
 /// <summary>
-/// The views of the <see cref="RequestMeter"/> that exist only at <c>/metrics</c>: the durations, and the names of gRPC that etcd's rules read.
-/// gRPC's series have no <c>node_id</c>, as <see cref="EtcdMetrics"/> explains.
+/// Writes the views of the <see cref="RequestMeter"/> that exist only at <c>/metrics</c>: the durations, and the gRPC metrics that etcd's rules use. The gRPC
+/// series have no <c>node_id</c>, as <see cref="EtcdMetrics"/> explains.
 /// </summary>
 internal static class RequestMetrics
 {
-    /// <summary>By their numbers, as gRPC for Go spells them.</summary>
+    /// <summary>The names of the gRPC status codes, indexed by code, as gRPC for Go spells them.</summary>
     private static readonly string[] GrpcCodes =
     [
         "OK", "Canceled", "Unknown", "InvalidArgument", "DeadlineExceeded", "NotFound", "AlreadyExists", "PermissionDenied", "ResourceExhausted",
@@ -20,7 +20,7 @@ internal static class RequestMetrics
     {
         RequestSeries[] all = [.. node.Requests.Series];
 
-        // A quota's refusal is held back on purpose, and would set off the alerts on slow requests.
+        // A quota rejection is delayed on purpose, and would trigger the alerts for slow requests.
         RequestSeries[] timed = [.. all.Where(series => series.Method.Kind == MethodKind.Timed && series.Outcome != RequestOutcome.Quota)];
         page.WriteDurations("dengine_request_duration_seconds", "Time from request arrival to response, excluding requests that wait by design", Durations(
             timed, method => PrometheusText.Labels([new("node_id", node.NodeId), new("face", RequestSummary.NameOf(method.Face)), new("method", method.Name)])));

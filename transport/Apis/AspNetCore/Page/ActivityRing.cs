@@ -5,12 +5,15 @@ using DEngine.Store;
 
 namespace DEngine.Server.Page;
 
-/// <summary>A node's counters at one moment. The page makes rates, means and marks of the differences between two.</summary>
+/// <summary>A node's counters at one moment. The web UI derives rates, averages and markers from the differences between two samples.</summary>
 internal readonly record struct ActivitySample(
     long AtMs, long Writes, long Reads, long Commits, double CommitSeconds, long Syncs, long TimedSyncs, double SyncSeconds, long Term, uint Leader, long SnapshotIndex,
     Dictionary<string, long>? Errors = null);
 
-/// <summary>Keeps five minutes of counters, so that a page has its plots when it opens. It reads what the loop publishes anyway, and never wakes it. Any thread.</summary>
+/// <summary>
+/// Keeps five minutes of counters, so that the web UI can show its plots as soon as it opens. It reads values that the event loop publishes anyway, and never
+/// wakes the loop. Thread-safe.
+/// </summary>
 internal sealed class ActivityRing : IDisposable
 {
     public const int SamplesMax = 301;
@@ -20,14 +23,14 @@ internal sealed class ActivityRing : IDisposable
     private readonly long _startedAt = Environment.TickCount64;
     private Timer? _timer;
 
-    /// <summary>Differs after a restart, when time and counters begin anew.</summary>
+    /// <summary>An ID that changes at each restart, when the time and the counters start over.</summary>
     public string Run { get; } = Guid.NewGuid().ToString("N");
 
     public long NowMs => Environment.TickCount64 - _startedAt;
 
     public void Start(ClusterView view)
     {
-        // The log that a start applies again is no new writes.
+        // Entries that are replayed from the log at startup must not count as new writes.
         long replayed = view.Metrics.LastIndex;
         _timer = new Timer(_ => Add(SampleOf(view, replayed)), null, TimeSpan.Zero, TimeSpan.FromSeconds(1));
     }
@@ -60,7 +63,10 @@ internal sealed class ActivityRing : IDisposable
             leader?.NodeId ?? 0, numbers.SnapshotIndex, ErrorsOf(numbers.Requests));
     }
 
-    /// <summary>By outcome; null: there has been none. A health check that fails is no request of a caller.</summary>
+    /// <summary>
+    /// Counts the failed requests by outcome, or returns null if there have been none. Failed health checks are not counted, because they are not client
+    /// requests.
+    /// </summary>
     private static Dictionary<string, long>? ErrorsOf(RequestMeter requests) => requests.Series
         .Where(static series => series.Outcome != RequestOutcome.Ok && series.Method.Kind != MethodKind.Probe)
         .AggregateBy(static series => RequestSummary.NameOf(series.Outcome), 0L, static (sum, series) => sum + series.Count)

@@ -5,7 +5,7 @@ using DEngine.Store.Browsing;
 
 namespace DEngine.Server.Page;
 
-/// <summary>The page's lists of keys, versions, leases and locks. In each, <c>from</c> names the first row.</summary>
+/// <summary>Serves the web UI's lists of keys, versions, leases and locks. In each list, <c>from</c> specifies the first row.</summary>
 internal sealed class BrowseApi(NodeHandle node, RequestLimits limits)
 {
     public Task ReadableAsync(HttpContext context) => WriteAsync(context, node.Require().Store.Browsing.ReadableBy(Callers.Of(context)), PageJson.Default.KeyIntervalArray);
@@ -15,7 +15,7 @@ internal sealed class BrowseApi(NodeHandle node, RequestLimits limits)
         QueryText query = new(context.Request.QueryString.Value, "prefix", "from");
         byte[] prefix = query.Find("prefix") ?? [];
 
-        // Here it is what follows the prefix: two long keys would not fit into a URL.
+        // Here "from" is only the part of the key after the prefix, because two long keys would not fit in a URL.
         byte[] from = [.. prefix, .. query.Find("from") ?? []];
         return ListAsync(context, store => store.Keys(prefix, from), PageJson.Default.ListingKeyRow);
     }

@@ -2,13 +2,15 @@ using DEngine.Server.Http;
 
 namespace DEngine.Server.Page;
 
-/// <summary>Serves the files of the live page, which are resources of this assembly and named by their paths.</summary>
+/// <summary>Serves the files of the web UI, which are resources of this assembly, named by their paths.</summary>
 internal static class PageFiles
 {
     private const string Folder = "/ui/";
     private const string Index = Folder + "index.html";
 
-    /// <summary>With trusted types the browser refuses to make markup of any string, even if a script of ours asked for it.</summary>
+    /// <summary>
+    /// The content security policy. With Trusted Types, the browser refuses to turn any string into markup, even if one of our own scripts tries to.
+    /// </summary>
     private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
         + "form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
@@ -17,7 +19,7 @@ internal static class PageFiles
 
     public static Task ServeAsync(HttpContext context)
     {
-        // All links are relative to /ui, so that a proxy may put a path in front.
+        // All links are relative to /ui, so that a proxy can add a path prefix.
         string path = context.Request.Path.Value!;
         if (path is Folder or Index)
         {

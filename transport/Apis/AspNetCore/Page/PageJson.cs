@@ -3,7 +3,7 @@ using DEngine.Store.Browsing;
 
 namespace DEngine.Server.Page;
 
-/// <summary>What the page reads. Keys and values are always base64.</summary>
+/// <summary>The JSON types that the web UI reads. Keys and values are always base64.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
 [JsonSerializable(typeof(ActivitySample[]))]
 [JsonSerializable(typeof(KeyInterval[]))]

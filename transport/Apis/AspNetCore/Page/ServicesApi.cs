@@ -3,7 +3,9 @@ using DEngine.Server.Http;
 
 namespace DEngine.Server.Page;
 
-/// <summary>The page's list of the services and databases that its user may inspect. It omits their states, so its cost does not grow with them.</summary>
+/// <summary>
+/// Serves the web UI's list of the services and databases that its user may inspect. It omits their states, so its cost does not grow with them.
+/// </summary>
 internal sealed class ServicesApi(NodeHandle node)
 {
     private const int RowsMax = 5;
@@ -12,7 +14,7 @@ internal sealed class ServicesApi(NodeHandle node)
     {
         NodeParts parts = node.Require();
 
-        // Without a leader each waits for one, so they wait together.
+        // The reports are gathered concurrently, because without a leader each of them waits for one.
         MachineReport[] reports = await Task.WhenAll(parts.Inspector.ServicesFor(Callers.Of(context))
             .Select(name => MachineReport.GatherAsync(context, parts, name, RowsMax, withState: false))).ConfigureAwait(false);
         context.Response.Headers.CacheControl = "no-store";

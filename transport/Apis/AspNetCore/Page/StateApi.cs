@@ -7,13 +7,19 @@ using DEngine.Server.Http;
 
 namespace DEngine.Server.Page;
 
-/// <summary>What an open page asks for twice a second: the node, the members, and the samples that it lacks. Only an administrator is told any names.</summary>
+/// <summary>
+/// Serves the state that an open web UI polls twice a second: the node, the members, and the samples that it does not have yet. Only an administrator gets any
+/// names.
+/// </summary>
 internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
 {
-    /// <summary>Open like the leader's metrics of its members, because a follower's monitoring port has no login to pass on.</summary>
+    /// <summary>
+    /// The path of the member list. Like the leader's member metrics, it needs no authentication, because a follower's monitoring port has no credentials to
+    /// pass on.
+    /// </summary>
     public const string MembersPath = "/ui/members";
 
-    /// <summary>A cluster may have thousands of quotas, and the page asks twice a second.</summary>
+    /// <summary>The maximum number of quotas in a response. A cluster may have thousands, and the web UI polls twice a second.</summary>
     private const int QuotasShownMax = 20;
 
     public async Task StateAsync(HttpContext context)
@@ -59,8 +65,8 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
     }
 
     /// <summary>
-    /// What waits for an operator, without names. Only the leader runs handlers and writes the archive, so a follower passes the leader's answer on. A leader
-    /// of release 0.5 gives none, and the follower then says what it knows itself.
+    /// Writes the problems that need an operator's attention, without names. Only the leader runs handlers and writes the archive, so a follower passes on the
+    /// leader's report. A leader that runs release 0.5 sends none, and the follower then reports what it knows itself.
     /// </summary>
     private static void WriteTroubles(Utf8JsonWriter json, NodeParts parts, JsonElement? ofLeader)
     {
@@ -81,7 +87,9 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
         json.WriteEndObject();
     }
 
-    /// <summary>The limits that are closest to being used up. A limit of 0 is always used up, and would only push the others out.</summary>
+    /// <summary>
+    /// Writes the quotas that are closest to their limits. A limit of 0 is sorted last, because it is always exhausted and would displace the others.
+    /// </summary>
     private static void WriteQuotas(Utf8JsonWriter json, NodeParts parts)
     {
         QuotaUse[] uses = [.. QuotaReport.Of(parts.Store.Service)];
@@ -89,7 +97,7 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
         QuotaApi.Write(json, uses.OrderByDescending(static use => use.Limit == 0 ? 0 : (double)use.Used / use.Limit).Take(QuotasShownMax));
     }
 
-    /// <summary>These are in the metrics too, so the monitoring port may show them.</summary>
+    /// <summary>Writes the node's resource usage. These numbers are in the metrics too, so the monitoring port may show them.</summary>
     private static void WriteUse(Utf8JsonWriter json, NodeParts parts)
     {
         EngineMetrics metrics = parts.View.Metrics;
@@ -103,7 +111,10 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
         json.WriteNumber("failed_migrations"u8, parts.Databases.FindFailedMigrations().Count());
     }
 
-    /// <summary>The page offers only the views that have something for its user. The monitoring port has no caller, and no such views.</summary>
+    /// <summary>
+    /// Writes which views the web UI offers, which are only those that have content for its user. The monitoring port has no caller, and so offers none of
+    /// them.
+    /// </summary>
     private static void WriteViews(Utf8JsonWriter json, NodeParts parts, Caller? caller)
     {
         AccessGate access = parts.Logins.Access;

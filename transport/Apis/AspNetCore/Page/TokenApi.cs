@@ -3,14 +3,14 @@ using DEngine.Server.Http;
 
 namespace DEngine.Server.Page;
 
-/// <summary>Gives an open page a new token for one that is still valid, so that the page need not keep the password.</summary>
+/// <summary>Gives an open web UI a new token in exchange for one that is still valid, so that it need not keep the password.</summary>
 internal sealed class TokenApi(NodeHandle node)
 {
     public async Task RenewAsync(HttpContext context)
     {
         NodeParts parts = node.Require();
 
-        // Such a node would not hear of a withdrawal.
+        // A node without a leader would not learn that the token has been revoked.
         if (parts.View.Leader is null) throw new ApiException(ApiError.NotReady("cannot renew the token while this node has no leader"));
         if (!parts.Logins.Access.IsEnabled && !await parts.Logins.Access.CatchUpAsync(context.RequestAborted).ConfigureAwait(false))
             throw new ApiException(ApiError.NotReady("cannot renew the token until this node has caught up with the leader"));

@@ -5,7 +5,7 @@ using DEngine.Protocol.Members;
 
 namespace DEngine.Server.Http;
 
-/// <summary>The members, the leader, and what load balancers ask.</summary>
+/// <summary>Serves the routes for membership, leadership and load balancer health checks.</summary>
 internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
 {
     public async Task ClusterAsync(HttpContext context)
@@ -56,7 +56,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         await WriteChangedAsync(context, MemberOrders.ChangeOrder([], body.NodeIds)).ConfigureAwait(false);
     }
 
-    /// <summary>An operator's order: a voter whose directory was wiped is replaced by the node that is there now under its number.</summary>
+    /// <summary>Handles the admin request that replaces a voter whose data directory was wiped with the node that now runs under its ID.</summary>
     public async Task ReplaceAsync(HttpContext context)
     {
         RequestBody body = await RequestReader.ReadAsync(
@@ -67,7 +67,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         await ApiResponse.WriteAsync(context, body.NodeId, static (json, id) => json.WriteNumber("node_id"u8, id)).ConfigureAwait(false);
     }
 
-    /// <summary>An operator's order: the cluster may use what is new in the version that all nodes run.</summary>
+    /// <summary>Handles the admin request that lets the cluster use the new features of the release that all nodes run.</summary>
     public async Task UpgradeAsync(HttpContext context)
     {
         _ = await RequestReader.ReadAsync(context, RequestFields.None, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
@@ -83,7 +83,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         }).ConfigureAwait(false);
     }
 
-    /// <summary>An operator's order: this node goes on although acknowledged writes may be lost.</summary>
+    /// <summary>Handles the admin request that lets this node continue although acknowledged writes may be lost.</summary>
     public async Task AcceptLossAsync(HttpContext context)
     {
         RequestBody body = await RequestReader.ReadAsync(
@@ -102,8 +102,9 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     }
 
     /// <summary>
-    /// Alive: the process runs and answers. A node that must not run has ended instead. While another node contradicts this one's state the answer is an error,
-    /// so that no client is sent here. An archive that is behind shows in the answer and is no error, because a restart would not help it.
+    /// Serves the liveness check, which succeeds if the process runs and responds. A node that must not run exits instead. The check fails during an unresolved
+    /// digest mismatch with another node, so that no clients are sent here. A lagging archive is reported in the response but is not an error, because a
+    /// restart would not help.
     /// </summary>
     public async Task HealthAsync(HttpContext context)
     {
@@ -118,7 +119,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         }).ConfigureAwait(false);
     }
 
-    /// <summary>Ready: requests are answered rather than refused or kept waiting.</summary>
+    /// <summary>Serves the readiness check, which succeeds if requests would be served instead of rejected or kept waiting.</summary>
     public async Task ReadyAsync(HttpContext context)
     {
         NodeParts parts = node.RequireReady();
@@ -132,7 +133,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
 
     public static string NameOf(NodeRole role) => JsonNamingPolicy.SnakeCaseLower.ConvertName(role.ToString());
 
-    /// <summary>Ready, and in this role.</summary>
+    /// <summary>Succeeds only if the node is ready and has the given role.</summary>
     private async Task RoleAsync(HttpContext context, NodeRole role)
     {
         NodeParts parts = node.RequireReady();
@@ -249,7 +250,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         });
     }
 
-    /// <summary>As text: many readers of JSON hold numbers of 64 bits for shorter ones.</summary>
+    /// <summary>Formats a digest as text, because many JSON parsers lose precision on 64-bit numbers.</summary>
     private static string Hex(ulong digest) => digest.ToString("x16", CultureInfo.InvariantCulture);
 
     private static void WriteNumberOrNull(Utf8JsonWriter json, ReadOnlySpan<byte> name, long? number)
@@ -269,8 +270,8 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     }
 
     /// <summary>
-    /// The engine of this node, which leads: only a leader can do <paramref name="what"/>. While there is none, nothing is wrong with the request: it is worth
-    /// repeating.
+    /// Returns this node's membership component, or throws if the node is not the leader, because only the leader can do <paramref name="what"/>. While there
+    /// is no leader, the error is transient, and the request can be retried.
     /// </summary>
     private async Task<MemberOrders> RequireLeaderAsync(HttpContext context, string what)
     {

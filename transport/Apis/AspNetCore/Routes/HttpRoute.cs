@@ -1,12 +1,14 @@
 
 namespace DEngine.Server.Http;
 
-/// <summary>What answers a path. HEAD goes where GET goes.</summary>
-/// <param name="Method">The one method allowed; null: any.</param>
-/// <param name="Handler">May throw <see cref="ApiException"/> and what the engine throws: the dispatcher turns them into answers.</param>
+/// <summary>The handler of a path. A route for GET also serves HEAD.</summary>
+/// <param name="Method">The only HTTP method that is allowed, or null for any.</param>
+/// <param name="Handler">
+/// Handles the request. It may throw <see cref="ApiException"/> and the engine's exceptions, which the dispatcher converts to responses.
+/// </param>
 internal sealed record HttpRoute(string? Method, Func<HttpContext, Task> Handler)
 {
-    /// <summary>The value of the header Allow.</summary>
+    /// <summary>The value of the Allow header.</summary>
     public string? Allowed => Method == HttpMethods.Get ? "GET, HEAD" : Method;
 
     public bool Allows(string method) => Method is null || HttpMethods.Equals(method, Method) || (HttpMethods.IsGet(Method) && HttpMethods.IsHead(method));

@@ -6,15 +6,16 @@ using DEngine.StateMachines;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Shows what is inside one state machine. That is the application's secret, so these routes exist only beside <c>/snapshot</c>, which has always given the same
-/// state away, and never on the monitoring port or in the application's own web server. The engine checks the caller's right.
+/// Serves the routes that show the contents of one state machine. That data is confidential to the application, so these routes exist only where
+/// <c>/snapshot</c> does, which exposes the same state. They are never on the monitoring port or in the application's own web server. The engine checks the
+/// caller's permissions.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
 internal sealed class InspectionApi(NodeHandle node)
 {
     public const int TimersDefault = 10, TimersMax = 1000;
 
-    /// <summary>Each download keeps an old version of a state alive for as long as its client takes.</summary>
+    /// <summary>The maximum number of concurrent downloads. Each keeps an old version of a state alive until its client has finished.</summary>
     private const int DownloadsMax = 4;
 
     private readonly SemaphoreSlim _downloads = new(DownloadsMax);

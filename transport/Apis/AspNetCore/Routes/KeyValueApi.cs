@@ -9,7 +9,7 @@ using DEngine.Store;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Keys and values over HTTP. Every node answers; the engine forwards to the leader what only the leader can do.</summary>
+/// <summary>Serves keys and values over HTTP. Every node accepts requests, and the engine forwards to the leader what only the leader can do.</summary>
 internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadConsistencyOptions reads)
 {
     private const int ScanLimitDefault = 100;
@@ -116,7 +116,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         await EntriesResponse.WriteAsync(context, page, scope, withValues: !options.KeysOnly, wantsBase64, limits).ConfigureAwait(false);
     }
 
-    /// <summary>What is left of a range behind the last key of the page before.</summary>
+    /// <summary>Returns the part of a range that follows <paramref name="after"/>, the last key of the previous page.</summary>
     private static KeyRange Behind(KeyRange keys, byte[] after, RangeOptions options)
     {
         if (options.OrderBy != RangeOrder.Key)
@@ -138,7 +138,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         KeyRange keys = query.FindKeys() ?? KeyRange.All;
         KeyRange rest = after.Length == 0 ? keys : Behind(keys, after, options);
 
-        // A range counts the bytes of its page otherwise, and a plain scan keeps the pages that it has always had.
+        // A range read counts the bytes of a page differently, so a plain scan uses ScanAsync to keep the page boundaries that it has always had.
         bool isScan = query.Names.All(static name => name is "prefix" or "limit" or "after" or "consistency" or "encoding");
         return isScan
             ? ((EngineClient)client).ScanAsync(keys.Start, after, options.Limit, scope, options.Consistency, cancellationToken)
@@ -159,7 +159,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         return (page.Entries is [var entry] ? entry : null, page.Unread);
     }
 
-    /// <summary>Null: as configured.</summary>
+    /// <summary>Returns the consistency that the request specifies, or null to use the configured default.</summary>
     private ReadConsistency? Consistency(QueryText query)
     {
         if (ConsistencyNames.Find(query) is not { } consistency)

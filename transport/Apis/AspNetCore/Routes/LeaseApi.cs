@@ -6,10 +6,10 @@ using DEngine.Store;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Leases over HTTP. In every answer <c>ttl_secs</c> is the time that the lease has left.</summary>
+/// <summary>Serves leases over HTTP. In every response, <c>ttl_secs</c> is the lease's remaining time.</summary>
 internal sealed class LeaseApi(RequestLimits limits)
 {
-    /// <summary>What a lease, or a key of one, takes in memory beside the key's bytes.</summary>
+    /// <summary>The memory that a lease, or one of its keys, uses in addition to the key's bytes.</summary>
     private const int ItemBytes = 64;
 
     public async Task GrantAsync(HttpContext context, IKeyValueClient client)
@@ -75,7 +75,10 @@ internal sealed class LeaseApi(RequestLimits limits)
         await answer.EndAsync().ConfigureAwait(false);
     }
 
-    /// <summary>The client reads a page at a time. The first is read before anything is written, so that its error is still a status.</summary>
+    /// <summary>
+    /// Lists all leases, which <paramref name="client"/> reads one page at a time. The first page is read before anything is written, so that an error can
+    /// still set the status code.
+    /// </summary>
     public async Task ListAsync(HttpContext context, IKeyValueClient client)
     {
         _ = new QueryText(context.Request.QueryString.Value);

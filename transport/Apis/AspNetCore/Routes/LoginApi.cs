@@ -3,10 +3,12 @@ using System.Text.Json;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Gives a token for a user's password. It is the token of etcd's Authenticate, at a node that need not serve etcd's API.</summary>
+/// <summary>
+/// Exchanges a user's password for a token. It is the same token that etcd's Authenticate returns, but this route works without the etcd API.
+/// </summary>
 internal sealed class LoginApi(NodeHandle node, RequestLimits limits)
 {
-    /// <summary>The longest name and password, written in escapes.</summary>
+    /// <summary>The size limit of a body, which allows for the longest name and password written with escapes.</summary>
     private const int BodyBytesMax = 8 << 10;
 
     public async Task LoginAsync(HttpContext context)
@@ -17,7 +19,7 @@ internal sealed class LoginApi(NodeHandle node, RequestLimits limits)
         await ApiResponse.WriteAsync(context, token, static (json, token) => json.WriteString("token"u8, token)).ConfigureAwait(false);
     }
 
-    /// <summary>The error repeats nothing of the body, for it is logged.</summary>
+    /// <summary>Parses the credentials. The error message quotes nothing from the body, because it is logged.</summary>
     private static (string User, string Password) Parse(ReadOnlySequence<byte> json)
     {
         ApiError mistake = ApiError.InvalidRequest("""expected {"user":"NAME","password":"PASSWORD"}""");

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace DEngine.Server.Http;
 
-/// <summary>The application's state machines: how they are, and an operator's orders about them.</summary>
+/// <summary>Serves the status of the application's state machines, and the admin requests for them.</summary>
 internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
 {
     private const int TextsBytesMax = 8 << 10;
@@ -121,7 +121,10 @@ internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
     /// <summary>Reads a body that has exactly these fields, all of them strings.</summary>
     private ValueTask<string[]> ReadTextsAsync(HttpContext context, string[] names) => ReadAsync(context, names, body => Array.ConvertAll(names, name => TextIn(body, name)));
 
-    /// <summary>Reads which failed commands an order is for; no index: all. A body must say so, or a forgotten index would drop them all.</summary>
+    /// <summary>
+    /// Reads which failed commands an admin request applies to. A null index means all of them. The body must request that explicitly, because otherwise a
+    /// forgotten index would drop them all.
+    /// </summary>
     private ValueTask<(string Name, long? Index)> ReadChoiceAsync(HttpContext context) => ReadAsync(context, ["name", "index", "all"], static body =>
         body.FindNumber("index", min: 1) is var index && (index is null) == body.Flag("all")
             ? (TextIn(body, "name"), index)

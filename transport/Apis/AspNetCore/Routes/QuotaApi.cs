@@ -6,7 +6,7 @@ using DEngine.Store;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Quotas over HTTP.</summary>
+/// <summary>Serves quotas over HTTP.</summary>
 internal sealed class QuotaApi(NodeHandle node, RequestLimits limits)
 {
     private static readonly string[] DeleteNames = ["user", "prefix"];
@@ -26,7 +26,7 @@ internal sealed class QuotaApi(NodeHandle node, RequestLimits limits)
         Quota quota = await SmallBody.ReadAsync(context, limits, SetNames, Read).ConfigureAwait(false);
         await QuotaOrders.SetAsync(Store, Callers.Of(context), quota, context.RequestAborted).ConfigureAwait(false);
 
-        // A follower has the answer before it has applied the entry. The quota is set, so a failure to catch up is no error.
+        // A follower gets the result before it has applied the entry. The quota is already set, so a failure to catch up is not an error.
         _ = await Store.Service.Access.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, QuotaReport.Of(Store.Service).Where(use => (use.Kind, use.Name) == (quota.Kind, quota.Name)), Write).ConfigureAwait(false);
     }

@@ -3,7 +3,7 @@ using DEngine.Store;
 
 namespace DEngine.Server.Http;
 
-/// <summary>A role's permissions on services. Users, roles and permissions on keys are served by etcd's API, which has no words for services.</summary>
+/// <summary>Serves a role's permissions on services. Users, roles and key permissions are served by the etcd API, which has no concept of services.</summary>
 internal sealed class RoleApi(RequestLimits limits)
 {
     private static readonly string[] RevokeNames = ["role", "service", "message"], GrantNames = [.. RevokeNames, "access"];

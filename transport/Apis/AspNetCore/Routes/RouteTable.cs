@@ -3,7 +3,9 @@ using DEngine.Store;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Collects routes. Each is added with what its caller needs while authentication is on, and that is checked before the body is read.</summary>
+/// <summary>
+/// Collects routes. Each is added with the access level that its caller needs while authentication is enabled, which is checked before the body is read.
+/// </summary>
 internal sealed class RouteTable(NodeHandle node)
 {
     private readonly Dictionary<string, HttpRoute> _routes = [];
@@ -15,8 +17,8 @@ internal sealed class RouteTable(NodeHandle node)
     public void ForUsers(string path, HttpRoute route) =>
         Add(path, route, context => node.Require().Logins.Access.DemandLoginAsync(Callers.Of(context), path, context.RequestAborted));
 
-    /// <param name="path">Of the route.</param>
-    /// <param name="route">Passes <see cref="Callers.AdministratorOf"/> on to the engine.</param>
+    /// <param name="path">The route's path.</param>
+    /// <param name="route">The route, whose handler passes <see cref="Callers.AdministratorOf"/> on to the engine.</param>
     /// <param name="isJudgedAgain">See <see cref="Administrator"/>.</param>
     public void ForRoot(string path, HttpRoute route, bool isJudgedAgain = true) =>
         Add(path, route, context => Callers.DemandRootAsync(context, node.Require().Logins, path, isJudgedAgain, context.RequestAborted));
@@ -25,7 +27,7 @@ internal sealed class RouteTable(NodeHandle node)
     public void ForRescuer(string path, HttpRoute route) =>
         Add(path, route, context => Callers.DemandRescuerAsync(context, node.Require().Logins, node.Require().View, path));
 
-    /// <summary>The handler gets the store as the caller, which checks each call against the caller's permissions.</summary>
+    /// <summary>Adds a route whose handler gets a store client that acts as the caller, and checks each call against the caller's permissions.</summary>
     public void ForStore(string path, string method, Func<HttpContext, IKeyValueClient, Task> handler, bool mayWatch = false)
     {
         _routes.Add(path, new HttpRoute(method, context =>

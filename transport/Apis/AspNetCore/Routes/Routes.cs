@@ -4,10 +4,10 @@ using DEngine.Server.Page;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Every path, who may ask for it, and what answers it.</summary>
+/// <summary>Defines every path, who may access it, and its handler.</summary>
 internal static class Routes
 {
-    /// <summary>On the node's own port.</summary>
+    /// <summary>Returns the routes of the node's own port.</summary>
     public static Dictionary<string, HttpRoute> Api(NodeHandle node, RequestLimits limits, ReadConsistencyOptions reads)
     {
         KeyValueApi keys = new(node, limits, reads);
@@ -78,7 +78,7 @@ internal static class Routes
         return new(routes.Routes);
     }
 
-    /// <summary>On the port for metrics and health, when there is one. It knows no logins, so its page has no keys.</summary>
+    /// <summary>Returns the routes of the optional port for metrics and health checks. That port has no authentication, so its web UI shows no keys.</summary>
     public static Dictionary<string, HttpRoute> MonitoringPort(NodeHandle node, RequestLimits limits)
     {
         Dictionary<string, HttpRoute> routes = Monitoring(node, new ClusterApi(node, limits), hangsUp: () => true);
@@ -88,7 +88,7 @@ internal static class Routes
         return routes;
     }
 
-    /// <summary>Metrics and health, wherever they are served.</summary>
+    /// <summary>Returns the routes for metrics and health checks, for any port that serves them.</summary>
     public static Dictionary<string, HttpRoute> Monitoring(NodeHandle node, ClusterApi cluster, Func<bool> hangsUp) => new()
     {
         ["/metrics"] = Check(context => MetricsAsync(context, node), hangsUp),
@@ -115,7 +115,10 @@ internal static class Routes
         routes.ForUsers("/ui/services", Get(new ServicesApi(node).ListAsync));
     }
 
-    /// <summary>Health checks have a few places of their own, and leave them after one answer. Which place one has is not known here.</summary>
+    /// <summary>
+    /// Creates a health check route. Health checks have a few reserved connection slots, which they must release after one response. The slot that a connection
+    /// holds is not known here, so <paramref name="hangsUp"/> decides whether to close it.
+    /// </summary>
     private static HttpRoute Check(Func<HttpContext, Task> handler, Func<bool> hangsUp) => Get(context =>
     {
         if (hangsUp())
@@ -127,10 +130,13 @@ internal static class Routes
 
     private static HttpRoute Post(Func<HttpContext, Task> handler) => new(HttpMethods.Post, handler);
 
-    /// <summary>A feature of a later version: every method gets the reason.</summary>
+    /// <summary>Creates a route for a feature that is not implemented yet. It responds to every HTTP method with the reason.</summary>
     private static HttpRoute Later(string reason) => new(null, _ => throw new ApiException(ApiError.NotImplemented(reason)));
 
-    /// <summary>An operator's order. What the engine refuses is well-formed, and conflicts with the state of the cluster.</summary>
+    /// <summary>
+    /// Creates the route of an admin request. A request that the engine rejects is well-formed but conflicts with the cluster's state, so it is reported as a
+    /// conflict.
+    /// </summary>
     private static HttpRoute Order(Func<HttpContext, Task> handler) => Post(async context =>
     {
         try

@@ -8,7 +8,9 @@ using DEngine.StateMachines;
 
 namespace DEngine.Server.Http;
 
-/// <summary>The exposed commands, queries and events of the application's services, for callers in any language. All JSON is in the plain form.</summary>
+/// <summary>
+/// Serves the exposed commands, queries and events of the application's services, for callers in any language. All JSON is in the plain form.
+/// </summary>
 internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
 {
     public const string MessageRoute = "/machines/NAME/MESSAGE";
@@ -17,7 +19,9 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
     private const string Root = "/machines/";
     private const string KeyHeader = "Idempotency-Key";
 
-    /// <summary>The route of a path that names a service; null: it is no such path. A message may be called "events" too, so the method decides.</summary>
+    /// <summary>
+    /// Returns the route for a path that names a service, or null for any other path. A message may also be named "events", so the HTTP method decides.
+    /// </summary>
     public static string? RouteOf(HttpRequest request) => NamesIn(request) is not (_, var message) ? null
         : message == "events" && !HttpMethods.IsPost(request.Method) ? EventsRoute
         : MessageRoute;
@@ -68,7 +72,7 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
         return key;
     }
 
-    /// <summary>A message without members needs no body.</summary>
+    /// <summary>Returns a message's JSON. An empty body is read as an empty object, because a message without members needs no body.</summary>
     private static byte[] BodyOf(ReadOnlySequence<byte> body) => RequestReader.WithoutMark(body) is { IsEmpty: false } json ? json.ToArray() : "{}"u8.ToArray();
 
     private static ReadOnlyMemory<byte> JsonOf(EventPage page, string service, ServiceGateway gateway)
@@ -100,7 +104,7 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
 
     private static ApiException Invalid(string message) => new(ApiError.InvalidRequest(message));
 
-    /// <summary>The answer to a read may be long, so it counts until its client has taken it.</summary>
+    /// <summary>Writes the response to a read. It may be large, so it is charged to the memory budget until the client has received it.</summary>
     private async Task WriteReadAsync(HttpContext context, ReadOnlyMemory<byte> json)
     {
         long held = 0;
@@ -115,7 +119,9 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
         }
     }
 
-    /// <summary>Runs a handler with the names in its path, and gives the errors that only services have their answers.</summary>
+    /// <summary>
+    /// Runs a handler with the service and message names from its path, and converts the errors that are specific to services into responses.
+    /// </summary>
     private async Task WithErrorsAsync(HttpContext context, Func<ServiceGateway, RequestContext, string, string, Task> handler)
     {
         (string service, string message) = NamesIn(context.Request)!.Value;
@@ -129,7 +135,7 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
         }
         catch (ApplyFailedException thrown)
         {
-            // Not through the dispatcher, which would log a text that may quote the caller's values.
+            // This bypasses the dispatcher, which would log a message that may quote the caller's values.
             await ApiResponse.WriteErrorAsync(context, new ApiError(StatusCodes.Status422UnprocessableEntity, ServiceAnswer.Failure.HandlerThrew, thrown.Message)).ConfigureAwait(false);
         }
         catch (EventsLostException lost)

@@ -5,7 +5,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Everything replicated as one stream of bytes, for a backup, or into the archive.</summary>
+/// <summary>Serves backups: streams all replicated state to the caller, or writes it to the archive.</summary>
 internal sealed class SnapshotApi(NodeHandle node, RequestLimits limits)
 {
     public async Task BackUpAsync(HttpContext context)

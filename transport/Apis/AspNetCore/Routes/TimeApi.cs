@@ -4,10 +4,10 @@ using DEngine.Store;
 
 namespace DEngine.Server.Http;
 
-/// <summary>The revision at a time, and the times of revisions, over HTTP.</summary>
+/// <summary>Serves the HTTP routes that map a time to a revision, and revisions to their times.</summary>
 internal static class TimeApi
 {
-    /// <summary>Of one request. So many fit into a URL, however large they are.</summary>
+    /// <summary>The maximum number of revisions in one request. This many fit in a URL, however large the numbers are.</summary>
     public const int RevisionsMax = 400;
 
     public static async Task RevisionAtAsync(HttpContext context, IKeyValueClient client)
@@ -44,7 +44,7 @@ internal static class TimeApi
         }).ConfigureAwait(false);
     }
 
-    /// <summary>Writes the field "time" into the object that is open. It is null if the time is not known.</summary>
+    /// <summary>Writes the property "time" into the current object. Its value is null if the time is not known.</summary>
     public static void WriteTime(Utf8JsonWriter json, RevisionTime? time)
     {
         if (time is not { } known)

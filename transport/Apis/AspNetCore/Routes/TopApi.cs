@@ -8,12 +8,15 @@ using DEngine.Store;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Who and what loads the cluster. The node that is asked collects the others' figures on behalf of its caller, whom each of them judges again.</summary>
+/// <summary>
+/// Reports which callers and keys cause the cluster's load. The node that receives the request collects the other nodes' figures on behalf of its caller, and
+/// each of them authorizes that caller again.
+/// </summary>
 internal sealed class TopApi(NodeHandle node)
 {
     public const string Path = "/top";
 
-    /// <summary>Longer than a node without a leader takes to judge its caller.</summary>
+    /// <summary>The timeout for another node's response. It is longer than a node without a leader takes to authorize the caller.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     public async Task TopAsync(HttpContext context)
@@ -31,13 +34,13 @@ internal sealed class TopApi(NodeHandle node)
     {
         EngineStatus status = await view.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
 
-        // Every replica has all keys, so one is enough for their sizes. A witness has none, and no clients either.
+        // Every replica has all keys, so one is enough to report their sizes. A witness has neither keys nor clients.
         return TopAnswer.Of(await Task.WhenAll(status.Members.Where(member => member.Role != NodeRole.Witness).Select(async member => member.Id == view.NodeId
             ? (member, await OwnLoadAsync(view, store, withData: true).ConfigureAwait(false), null)
             : await AskAsync(context, view, member, withData: !store.HasKeys).ConfigureAwait(false))).ConfigureAwait(false));
     }
 
-    /// <summary>A witness knows no users, so it cannot tell an administrator, and shows nothing of its own.</summary>
+    /// <summary>Returns this node's load. A witness stores no users, so it cannot identify an administrator, and reports an empty load.</summary>
     private async Task<NodeLoad> OwnLoadAsync(ClusterView view, NodeStore store, bool withData)
     {
         EngineMetrics metrics = view.Metrics;

@@ -5,12 +5,15 @@ using DEngine.Store;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Watches over HTTP: what a request asks for, and whether it may begin. <see cref="WatchStream"/> sends the events.</summary>
+/// <summary>Parses a watch request over HTTP, and checks whether the watch may start. <see cref="WatchStream"/> sends the events.</summary>
 internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
 {
     public const string LastEventHeader = "Last-Event-ID";
 
-    /// <summary>Names the history that revisions belong to. A client that sends it back when it resumes cannot go on in another one unawares.</summary>
+    /// <summary>
+    /// The header that identifies the lineage to which revisions belong. A client that sends it back when it resumes cannot unknowingly continue in a different
+    /// lineage.
+    /// </summary>
     public const string HistoryHeader = "DEngine-History";
 
     private static readonly string[] Names = ["key", "prefix", "start", "end", "from_revision", "previous", "skip_puts", "skip_deletes", "encoding", "times"];
@@ -51,7 +54,10 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
         context.Response.Headers[HistoryHeader] = name;
     }
 
-    /// <summary>A node may lag behind what a client has seen, but the cluster does so only if it has gone back.</summary>
+    /// <summary>
+    /// Checks that the cluster has reached the revision that the client has seen. One node may lag behind that revision, but the whole cluster does only if it
+    /// has been rolled back.
+    /// </summary>
     private static async Task ConfirmHistoryAsync(IKeyValueClient client, KeyRange keys, long seen, CancellationToken cancellationToken)
     {
         try
@@ -66,7 +72,7 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
         }
         catch (RevisionCompactedException)
         {
-            // The watch needs only the revision after it, and says itself if that is gone.
+            // The watch needs only the next revision, and reports an error itself if that has been compacted too.
         }
     }
 
