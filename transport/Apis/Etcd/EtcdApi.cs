@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Connections;
 
 namespace DEngine.Etcd;
 
-/// <summary>etcd's API at one node. Each of its two halves is built when the first client asks for it.</summary>
+/// <summary>The etcd API of one node. The gRPC server and the JSON gateway are each created on first use.</summary>
 internal sealed class EtcdApi : IEtcdApi
 {
     private readonly Lazy<JsonGateway> _gateway;

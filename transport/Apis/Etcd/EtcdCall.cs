@@ -8,9 +8,9 @@ using LongResponse = DEngine.Server.Http.LongResponse;
 
 namespace DEngine.Etcd;
 
-/// <summary>What one call works with.</summary>
-/// <param name="Parts">They check no right: <see cref="Serving.AccessBinder"/> does.</param>
-/// <param name="Client">The store, on behalf of the caller.</param>
+/// <summary>The components that one etcd API call uses.</summary>
+/// <param name="Parts">The node's components. They do not check permissions, which <see cref="Serving.AccessBinder"/> does.</param>
+/// <param name="Client">The store client, which acts on behalf of the caller.</param>
 /// <param name="Node">The node that serves the call.</param>
 internal readonly record struct EtcdCall(NodeParts Parts, IKeyValueClient Client, EtcdNode Node)
 {
@@ -26,22 +26,29 @@ internal readonly record struct EtcdCall(NodeParts Parts, IKeyValueClient Client
 
     public NodeBackups Backups => Parts.Backups;
 
-    /// <summary>What is behind <see cref="Client"/>.</summary>
+    /// <summary>The store operations that underlie <see cref="Client"/>.</summary>
     public StoreCalls Store => StoreCalls.Of(Client);
 
-    /// <summary>For a read that is not "serializable". Never eventual, whatever the node's default is: etcd's clients rely on it.</summary>
+    /// <summary>
+    /// The consistency of a read that is not "serializable". It is never eventual, whatever the node's default is, because etcd clients rely on that.
+    /// </summary>
     public ReadConsistency Linearizable => Keys.StrongConsistency;
 
-    /// <summary>This node serves a serializable read alone. The read sees every write that the node has acknowledged, because it applies them first.</summary>
+    /// <summary>
+    /// Returns the consistency of a read. A serializable read is served by this node alone. It sees every write that this node has acknowledged, because the
+    /// node applies a write before acknowledging it.
+    /// </summary>
     public ReadConsistency ConsistencyOf(bool isSerializable) => isSerializable ? ReadConsistency.Eventual : Linearizable;
 
-    /// <summary>Holds the call's entries, or the view that they are sent from, until the call ends.</summary>
+    /// <summary>Creates a scope that holds the call's entries, or the read view that they are sent from, until the call ends.</summary>
     public AnswerScope ScopeOf(ServerCallContext context) => LongResponse.ScopeOf(context.GetHttpContext(), Keys.Service, Node.Limits);
 
-    /// <summary>The header of an answer, with the newest revision that this node has applied.</summary>
+    /// <summary>Creates a response header with the newest revision that this node has applied.</summary>
     public ResponseHeader Header() => Header(Keys.Revision);
 
-    /// <summary>A member's id is its node id. The cluster's id is drawn when the cluster is formed, and anew after a restore.</summary>
+    /// <summary>
+    /// Creates a response header. The member ID is the node ID. The cluster ID is generated at random when the cluster is formed, and again after a restore.
+    /// </summary>
     public ResponseHeader Header(long revision) =>
         new() { ClusterId = View.History.Root, MemberId = View.NodeId, Revision = revision, RaftTerm = (ulong)View.Metrics.Term };
 }

@@ -8,18 +8,18 @@ using Grpc.Core;
 
 namespace DEngine.Etcd;
 
-/// <summary>etcd's errors. Its clients compare the whole text, so never change one.</summary>
+/// <summary>Creates etcd's errors. etcd clients compare the whole message text, so never change one.</summary>
 internal static partial class EtcdErrors
 {
     public const string CompactedText = "etcdserver: mvcc: required revision has been compacted";
 
-    /// <summary>The trailer that has DEngine's own message, which says more than etcd's text.</summary>
+    /// <summary>The trailer that carries DEngine's own message, which is more detailed than etcd's text.</summary>
     private const string DetailTrailer = "dengine-detail-bin";
 
-    /// <summary>An error with a text of etcd's, which is given without "etcdserver: ".</summary>
+    /// <summary>Creates an error with one of etcd's texts. Pass the text without the prefix "etcdserver: ".</summary>
     public static RpcException Of(StatusCode code, string text) => new(new Status(code, "etcdserver: " + text));
 
-    /// <summary>An error for which etcd has no text.</summary>
+    /// <summary>Creates an error for which etcd has no text.</summary>
     public static RpcException Own(StatusCode code, string message) => new(new Status(code, "dengine: " + message));
 
     public static RpcException Invalid(string text) => Of(StatusCode.InvalidArgument, text);
@@ -28,7 +28,7 @@ internal static partial class EtcdErrors
 
     public static RpcException Stopped() => Of(StatusCode.Unavailable, "server stopped");
 
-    /// <summary>The outcome of a write is unknown. No client of etcd repeats a write after it.</summary>
+    /// <summary>Creates the error for a write whose outcome is unknown. No etcd client retries a write after this error.</summary>
     public static RpcException TimedOut() => Of(StatusCode.Unavailable, "request timed out");
 
     public static RpcException TooLarge() => Invalid("request is too large");
@@ -59,7 +59,7 @@ internal static partial class EtcdErrors
         _ => Own(StatusCode.InvalidArgument, mistake.Message),
     };
 
-    /// <summary>The error that a client gets for whatever a service has thrown. An unexpected exception is logged.</summary>
+    /// <summary>Converts an exception from a service to the error that the client receives. An unexpected exception is logged.</summary>
     public static RpcException From(Exception error, EtcdNode node, HttpContext context)
     {
         switch (error)
@@ -67,7 +67,7 @@ internal static partial class EtcdErrors
             case RpcException known:
                 return known;
             case DEngineException refusal:
-                // The status does not tell a quota from a request that is too large.
+                // The status code does not distinguish an exceeded quota from a request that is too large.
                 if (refusal.IsOfQuota) RequestNotes.Of(context)?.Outcome = RequestOutcomes.Of(refusal);
                 return new RpcException(Translate(refusal, node, context).Status, new Metadata { { DetailTrailer, Encoding.UTF8.GetBytes(refusal.Message) } });
             case OperationCanceledException or ObjectDisposedException or IOException when node.Stopping.IsCancellationRequested:
@@ -90,7 +90,7 @@ internal static partial class EtcdErrors
 
     private static RpcException Translate(DEngineException refusal, EtcdNode node, HttpContext context) => refusal.Code switch
     {
-        // etcd has no quotas, and its words for a full store would send an operator to compact and defragment.
+        // etcd has no such quotas, and its message for a full store would lead an operator to compact and defragment.
         _ when refusal.IsOfQuota => Own(StatusCode.ResourceExhausted, refusal.Message),
         ErrorCodes.TooLarge => TooLarge(),
         ErrorCodes.Overloaded => TooManyRequests(),

@@ -5,19 +5,23 @@ using Grpc.Core;
 
 namespace DEngine.Etcd;
 
-/// <summary>The node as etcd's services see it. Any thread.</summary>
+/// <summary>Gives the etcd services access to the node. Thread-safe.</summary>
 internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerFactory loggers)
 {
-    /// <summary>The release of etcd whose API is served. Kubernetes trusts progress requests from 3.5.13 on, and kubeadm 1.34 refuses less than 3.5.24.</summary>
+    /// <summary>
+    /// The etcd release whose API is served. Kubernetes trusts progress requests from 3.5.13 on, and kubeadm 1.34 rejects versions before 3.5.24.
+    /// </summary>
     public const string Version = "3.5.24";
 
     /// <summary>The metadata by which a client asks for an error instead of a wait while there is no leader.</summary>
     private const string RequireLeader = "hasleader";
 
-    /// <summary>For what needs no caller, such as health. Calls use <see cref="Enter(HttpContext, bool, bool)"/>.</summary>
+    /// <summary>
+    /// The node handle, for operations that need no caller, such as health checks. API calls use <see cref="Enter(HttpContext, bool, bool)"/>.
+    /// </summary>
     public NodeHandle Handle => handle;
 
-    /// <summary>Shared with the node's HTTP API.</summary>
+    /// <summary>The request limits, which are shared with the node's HTTP API.</summary>
     public RequestLimits Limits => limits;
 
     public ClientAddresses ClientAddresses { get; } = new();
@@ -34,14 +38,14 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
     /// <inheritdoc cref="Enter(HttpContext, bool, bool)"/>
     public EtcdCall Enter(ServerCallContext context, bool followsEtcd = true, bool mayWatch = false) => Enter(context.GetHttpContext(), followsEtcd, mayWatch);
 
-    /// <summary>Gives a call the node's parts and its store. Every call, by gRPC or as JSON, begins here.</summary>
-    /// <remarks>A node that is stopping still serves what has reached it, for etcd's clients never repeat a write that was refused.</remarks>
-    /// <param name="context">Of the call.</param>
+    /// <summary>Returns the node's components and a store client for a call. Every call, over gRPC or JSON, begins here.</summary>
+    /// <remarks>A node that is stopping still serves the calls that have reached it, because etcd clients never retry a rejected write.</remarks>
+    /// <param name="context">The call's context.</param>
     /// <param name="followsEtcd">
     /// False for d-engine's service, whose reads obey raft.read_consistency.allow_client_override, and whose writes do not wait until this node applies them.
     /// </param>
-    /// <param name="mayWatch">The call opens watches, which count as its connection's.</param>
-    /// <exception cref="RpcException">The node is starting, or knows no leader and the client demands one.</exception>
+    /// <param name="mayWatch">Whether the call opens watches, which are then attributed to its connection.</param>
+    /// <exception cref="RpcException">The node is starting, or it knows of no leader and the client requires one.</exception>
     public EtcdCall Enter(HttpContext context, bool followsEtcd = true, bool mayWatch = false)
     {
         NodeParts parts = handle.Parts ?? throw EtcdErrors.Own(StatusCode.Unavailable, handle.Progress.Reason);

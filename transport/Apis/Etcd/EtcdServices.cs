@@ -4,7 +4,7 @@ using Grpc.Core;
 
 namespace DEngine.Etcd;
 
-/// <summary>etcd's services at one node. gRPC and the JSON gateway call the same methods.</summary>
+/// <summary>The etcd services of one node. gRPC and the JSON gateway call the same methods.</summary>
 internal sealed class EtcdServices(EtcdNode node)
 {
     private readonly KeyValueService _keys = new(node);
@@ -17,8 +17,8 @@ internal sealed class EtcdServices(EtcdNode node)
     private readonly AuthService _auth = new(node);
 
     /// <summary>
-    /// Hands every method to a binder. A handler needs the <see cref="HttpContext"/> and the cancellation token of its call's context, and may throw whatever
-    /// <see cref="EtcdErrors.From"/> translates.
+    /// Registers every method with a binder. A handler needs the <see cref="HttpContext"/> and the cancellation token of its call's context, and may throw any
+    /// exception that <see cref="EtcdErrors.From"/> translates.
     /// </summary>
     public void Bind(ServiceBinderBase binder)
     {

@@ -4,8 +4,9 @@ using Google.Protobuf.Reflection;
 namespace DEngine.Etcd;
 
 /// <summary>
-/// The descriptors of all that is served. Protobuf builds those of a file at their first use, and keeps a cache for that without a lock. If two threads build
-/// files at once, one may fail, and that file's methods then fail until the process ends. So one thread builds them all, before the first request is read.
+/// The Protobuf descriptors of all served services. Protobuf builds a file's descriptors on first use, with a cache that has no lock. If two threads build
+/// files concurrently, one may fail, and that file's methods then fail until the process exits. One thread therefore builds them all before the first request
+/// is read.
 /// </summary>
 internal static class ProtoFiles
 {
@@ -20,7 +21,7 @@ internal static class ProtoFiles
         ];
     });
 
-    /// <summary>Those that gRPC's reflection lists.</summary>
+    /// <summary>The services that gRPC reflection lists.</summary>
     public static IEnumerable<ServiceDescriptor> Services => Built.Value;
 
     public static void Build() => _ = Built.Value;

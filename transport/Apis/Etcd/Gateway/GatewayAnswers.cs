@@ -8,10 +8,10 @@ using Microsoft.AspNetCore.WebUtilities;
 
 namespace DEngine.Etcd.Gateway;
 
-/// <summary>The gateway's answers and errors, in the forms that the clients of etcd 3.4 and of later versions read.</summary>
+/// <summary>Writes the gateway's responses and errors, in the formats that clients of etcd 3.4 and later versions read.</summary>
 internal static class GatewayAnswers
 {
-    /// <summary>A longer answer leaves in parts, for its JSON is charged to no budget.</summary>
+    /// <summary>A response larger than this is sent in parts, because its JSON is not charged to any memory budget.</summary>
     private const int PartBytes = 32 << 10;
 
     private const string DetailHeader = "DEngine-Detail";
@@ -22,7 +22,10 @@ internal static class GatewayAnswers
         : answer.CalculateSize() > PartBytes ? SendInPartsAsync(context, answer)
         : SendAsync(context, StatusCodes.Status200OK, json => ProtoJsonWriter.WriteFields(json, answer));
 
-    /// <summary>The body is etcd's, whose clients compare its text. So DEngine's own words for the cause go into a header, in printable ASCII.</summary>
+    /// <summary>
+    /// Writes an error. The body must match etcd's, because clients compare its text. DEngine's own description of the cause therefore goes into a header, in
+    /// printable ASCII.
+    /// </summary>
     public static Task WriteErrorAsync(HttpContext context, Status error, int? httpStatus = null, string? cause = null)
     {
         if (cause is not null) context.Response.Headers[DetailHeader] = string.Concat(cause.Take(DetailLengthMax).Select(static c => c is >= ' ' and <= '~' ? c : '?'));
@@ -36,7 +39,7 @@ internal static class GatewayAnswers
         });
     }
 
-    /// <summary>The last line of a stream.</summary>
+    /// <summary>Writes an error as the last line of a stream.</summary>
     public static Task WriteStreamErrorAsync(HttpContext context, Status error)
     {
         int httpStatus = HttpStatusOf(error.StatusCode);

@@ -5,7 +5,7 @@ namespace DEngine.Etcd.Gateway;
 /// <summary>Presents a request of the gateway to a service as a gRPC call.</summary>
 internal sealed class GatewayCallContext : ServerCallContext
 {
-    /// <summary>Where <c>GetHttpContext</c> of Grpc.AspNetCore looks.</summary>
+    /// <summary>The key under which <c>GetHttpContext</c> of Grpc.AspNetCore looks up the context.</summary>
     private const string HttpContextKey = "__HttpContext";
 
     private readonly HttpContext _http;
@@ -26,7 +26,7 @@ internal sealed class GatewayCallContext : ServerCallContext
 
     protected override DateTime DeadlineCore => DateTime.MaxValue;
 
-    /// <summary>Services read the headers of the <see cref="HttpContext"/>.</summary>
+    /// <summary>Always empty, because services read the headers from the <see cref="HttpContext"/>.</summary>
     protected override Metadata RequestHeadersCore => Metadata.Empty;
 
     protected override Metadata ResponseTrailersCore => field ??= [];
@@ -39,6 +39,6 @@ internal sealed class GatewayCallContext : ServerCallContext
 
     protected override ContextPropagationToken CreatePropagationTokenCore(ContextPropagationOptions? options) => throw new NotSupportedException();
 
-    /// <summary>The headers wait for the first answer, which decides the HTTP status.</summary>
+    /// <summary>Does nothing. The headers are sent with the first response, which determines the HTTP status.</summary>
     protected override Task WriteResponseHeadersAsyncCore(Metadata responseHeaders) => Task.CompletedTask;
 }

@@ -1,6 +1,6 @@
 namespace DEngine.Etcd.Gateway;
 
-/// <summary>What etcd answers beside its services. <c>/readyz</c> is the node's own, whose status means the same.</summary>
+/// <summary>Serves etcd's version and health endpoints. <c>/readyz</c> is served by the node's own route, whose status has the same meaning.</summary>
 internal static class GatewayHealth
 {
     public static Func<HttpContext, EtcdNode, Task>? Find(string path) => path switch
@@ -17,7 +17,7 @@ internal static class GatewayHealth
         json.WriteString("etcdcluster"u8, $"{Version.Parse(EtcdNode.Version).ToString(2)}.0");
     });
 
-    /// <summary>Ready; with <c>?serializable=true</c> only alive, which needs no leader.</summary>
+    /// <summary>Reports readiness. With <c>?serializable=true</c>, it reports only liveness, which needs no leader.</summary>
     private static async Task HealthAsync(HttpContext context, EtcdNode node)
     {
         string? reason = await WhyNotAsync(node, needsLeader: context.Request.Query["serializable"] != "true", context.RequestAborted).ConfigureAwait(false);
@@ -41,13 +41,13 @@ internal static class GatewayHealth
 
     private static int StatusOf(string? reason) => reason is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
 
-    /// <returns>Null: it is healthy.</returns>
+    /// <returns>The reason why the node is unhealthy, or null if it is healthy.</returns>
     private static async Task<string?> WhyNotAsync(EtcdNode node, bool needsLeader, CancellationToken cancellationToken)
     {
         if (node.Handle.Parts is not { } parts) return needsLeader ? node.Handle.Progress.Reason : null;
         if (needsLeader && node.Stopping.IsCancellationRequested) return "This node is stopping.";
 
-        // As for /healthz, a node whose state another one contradicts is not alive.
+        // As for /healthz, a node with an unresolved digest mismatch does not count as alive.
         return needsLeader || parts.View.Metrics.DoubtIndex > 0 ? (await parts.Readiness.GetReadinessAsync(cancellationToken).ConfigureAwait(false)).Reason : null;
     }
 }

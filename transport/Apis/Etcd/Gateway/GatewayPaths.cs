@@ -2,10 +2,10 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Gateway;
 
-/// <summary>The gRPC method behind each path of the gateway.</summary>
+/// <summary>Maps each path of the gateway to its gRPC method.</summary>
 internal static class GatewayPaths
 {
-    /// <summary>Clients of etcd 3.3 and 3.2 use the last two.</summary>
+    /// <summary>The accepted path prefixes. Clients of etcd 3.3 and 3.2 use the last two.</summary>
     private static readonly string[] Prefixes = ["/v3/", "/v3beta/", "/v3alpha/"];
 
     private static readonly (string Service, (string Path, string Method)[] Routes)[] Services =
@@ -45,13 +45,15 @@ internal static class GatewayPaths
         ]),
     ];
 
-    /// <summary>Each whole path, with the full name of its method.</summary>
+    /// <summary>Every full path, with the full name of its method.</summary>
     public static IEnumerable<(string Path, string Method)> All =>
         from prefix in Prefixes
         from service in Services
         from route in service.Routes
         select (prefix + route.Path, $"/{service.Service}/{route.Method}");
 
-    /// <summary>Whether a call waits for other clients, and keeps its connection meanwhile. Keepalives are not among these: watches must not crowd them out.</summary>
+    /// <summary>
+    /// Returns whether a call holds its connection while it waits for other clients. Keepalives are excluded, so that watches cannot crowd them out.
+    /// </summary>
     public static bool Waits(IMethod method) => method.Name is "Watch" or "Observe" or "Lock" or "Campaign";
 }

@@ -9,7 +9,7 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Gateway;
 
-/// <summary>etcd's services as JSON over HTTP. It only translates: a path leads to the method that gRPC calls too.</summary>
+/// <summary>Serves etcd's services as JSON over HTTP. It only translates: each path leads to the same method that gRPC calls.</summary>
 internal sealed class JsonGateway
 {
     private const string MetadataPrefix = "Grpc-Metadata-";
@@ -41,7 +41,7 @@ internal sealed class JsonGateway
         }
     }
 
-    /// <summary>Also notes the outcome of the request.</summary>
+    /// <summary>Converts an exception to a gRPC status, and records the request's outcome.</summary>
     private static Status Translate(Exception error, EtcdNode node, HttpContext context)
     {
         Status status = (error switch
@@ -91,7 +91,7 @@ internal sealed class JsonGateway
 
     private sealed record Handler(Func<HttpContext, Task> Serve, RequestMethod Counted);
 
-    /// <summary>Makes a handler of HTTP for each method.</summary>
+    /// <summary>Creates an HTTP handler for each method.</summary>
     private sealed class Binder(EtcdNode node) : ServiceBinderBase
     {
         public Dictionary<string, Handler> Handlers { get; } = [];
@@ -119,7 +119,7 @@ internal sealed class JsonGateway
 
         private void Add(IMethod method, Func<HttpContext, Task> serve) => Handlers.Add(method.FullName, new(serve, EtcdCounting.MethodOf(RequestFace.Gateway, method)));
 
-        /// <summary>An empty body is an empty request.</summary>
+        /// <summary>Reads a request message. An empty body is an empty request.</summary>
         [UnconditionalSuppressMessage("Trimming", "IL2091", Justification = "A message's parser keeps its constructor.")]
         private async ValueTask<TRequest> ReadAsync<TRequest>(HttpContext context, IMethod method)
         {
@@ -150,12 +150,15 @@ internal sealed class JsonGateway
             await LineChunks.EndStreamAsync(context).ConfigureAwait(false);
         }
 
-        /// <summary>A connection without a login takes no place from users: it is closed as soon as another needs its slot.</summary>
+        /// <summary>
+        /// Reserves a slot for a call that waits. An unauthenticated connection takes none of the users' slots, because it is closed as soon as another
+        /// connection needs its connection slot.
+        /// </summary>
         private IDisposable? TakePlace(HttpContext context, IMethod method)
         {
             if (!GatewayPaths.Waits(method) || node.Handle.Parts is not { } parts) return null;
 
-            // Looking at the caller's token proves its connection.
+            // Resolving the caller marks the connection as authenticated if its token is valid.
             _ = Callers.OfEtcd(context, parts.Logins);
             return context.Features.Get<ConnectionLogin>() is { IsStranger: true } ? null : node.Limits.Held.Take(context, parts.View, parts.Logins);
         }

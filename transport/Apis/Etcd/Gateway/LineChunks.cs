@@ -5,12 +5,12 @@ using DEngine.Server.Http;
 namespace DEngine.Etcd.Gateway;
 
 /// <summary>
-/// Makes each line of a stream one chunk of HTTP/1.1, because some clients parse each chunk by itself. Kestrel would begin a chunk at each flush, and a long line
-/// has many.
+/// Sends each line of a stream as one HTTP/1.1 chunk, because some clients parse each chunk separately. Kestrel would begin a new chunk at each flush, and a
+/// long line is flushed many times.
 /// </summary>
 internal static class LineChunks
 {
-    /// <summary>A line of so many bytes follows.</summary>
+    /// <summary>Begins the chunk for a line of <paramref name="length"/> bytes.</summary>
     public static async ValueTask BeginAsync(HttpContext context, long length)
     {
         if (!context.Response.HasStarted)
@@ -26,7 +26,7 @@ internal static class LineChunks
         context.Response.BodyWriter.Write("\r\n"u8);
     }
 
-    /// <summary>The line has been written.</summary>
+    /// <summary>Ends the chunk after its line has been written.</summary>
     public static void End(HttpContext context)
     {
         if (HasChunks(context)) context.Response.BodyWriter.Write("\r\n"u8);

@@ -13,7 +13,7 @@ internal sealed class LongJson
 {
     private readonly ArrayBufferWriter<byte> _text = new();
 
-    /// <summary>Where in the text the items of each list belong.</summary>
+    /// <summary>The positions in the text at which the items of each list are inserted.</summary>
     private readonly List<(int Position, LongAnswer.StoredField Stored)> _gaps = [];
 
     private LongJson(LongAnswer lists, IMessage message, ReadOnlySpan<byte> before, ReadOnlySpan<byte> behind)
@@ -25,7 +25,8 @@ internal sealed class LongJson
         {
             if (lists.Find(owner, field) is not { } stored) return false;
 
-            // The writer would put no comma behind a gap that is no array. The only one, the previous entry of a put, is the last of its object.
+            // The JSON writer would not put a comma after a gap that is not an array. The only such gap, the previous entry of a put, is the last property of
+            // its object.
             json.WritePropertyName(field.Name);
             if (field.IsRepeated) json.WriteStartArray();
             json.Flush();
@@ -38,7 +39,7 @@ internal sealed class LongJson
         _text.Write(behind);
     }
 
-    /// <summary>The answer of a unary call.</summary>
+    /// <summary>Sends the response of a unary call.</summary>
     public static async Task AnswerAsync(LongAnswer lists, IMessage message, HttpContext context)
     {
         context.Response.ContentType = ApiResponse.Json;
@@ -48,7 +49,7 @@ internal sealed class LongJson
         await output.FlushAsync().ConfigureAwait(false);
     }
 
-    /// <summary>The next line of a stream.</summary>
+    /// <summary>Sends the next line of a stream.</summary>
     public static async Task WriteLineAsync(LongAnswer lists, IMessage message, HttpContext context, CancellationToken cancellationToken)
     {
         LongJson line = new(lists, message, "{\"result\":"u8, "}\n"u8);
@@ -59,7 +60,7 @@ internal sealed class LongJson
         await output.FlushAsync().ConfigureAwait(false);
     }
 
-    /// <summary>With the commas between its items.</summary>
+    /// <summary>Returns the exact size of a list's JSON, including the commas between its items.</summary>
     private static long BytesOf(LongAnswer.StoredField stored) =>
         stored.List.Measure(new Format(stored.Item, isExact: true).BytesOf, stored.Part.Count).Bytes + stored.Part.Count - 1;
 
@@ -76,11 +77,11 @@ internal sealed class LongJson
         output.Write(_text.WrittenSpan[written..]);
     }
 
-    /// <param name="type">Of the items.</param>
-    /// <param name="isExact">An exact length costs as much as writing the item without its values.</param>
+    /// <param name="type">The message type of the items.</param>
+    /// <param name="isExact">Whether sizes must be exact. Computing an exact size costs as much as writing the item without its values.</param>
     private sealed class Format(ItemMessage type, bool isExact) : IItemFormat
     {
-        /// <summary>The names and numbers of an entry, about.</summary>
+        /// <summary>The approximate size of an entry's property names and numbers.</summary>
         private const int FactsBytes = 160;
 
         private readonly ArrayBufferWriter<byte> _outline = new();

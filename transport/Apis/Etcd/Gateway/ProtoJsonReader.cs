@@ -12,24 +12,24 @@ using Grpc.Core;
 namespace DEngine.Etcd.Gateway;
 
 /// <summary>
-/// Reads a request as etcd's gateway does: fields by either spelling, numbers bare or quoted, null for absent, unknown fields ignored. Protobuf's own parser
-/// will not do: it rounds a bare lease id to 53 bits, and takes a misspelt enum for the first one.
+/// Reads a request as etcd's gateway does: fields may use either spelling, numbers may be bare or quoted, null means absent, and unknown fields are ignored.
+/// Protobuf's own parser is unsuitable, because it rounds a bare lease ID to 53 bits, and reads a misspelled enum name as the first value.
 /// </summary>
 internal static class ProtoJsonReader
 {
-    /// <summary>A nested transaction takes three levels, and the store refuses those that are too deep by its own rule.</summary>
+    /// <summary>The maximum JSON depth. A nested transaction takes three levels, and the store applies its own limit to the nesting.</summary>
     private const int DepthMax = 128;
 
-    /// <summary>No condition or operation has 64 tokens, even with every field.</summary>
+    /// <summary>An upper bound on the JSON tokens of a condition or an operation, even with every field set.</summary>
     private const int TokensPerPart = 64;
 
     /// <summary>Reads the next value of a body into an empty message.</summary>
-    /// <param name="bytes">What has come; afterwards what follows the value.</param>
-    /// <param name="isLast">The body ends with these bytes.</param>
-    /// <param name="message">Untouched unless there is a value.</param>
+    /// <param name="bytes">The bytes received so far. On return, it holds the bytes that follow the value.</param>
+    /// <param name="isLast">Whether the body ends with these bytes.</param>
+    /// <param name="message">The message to fill. It is unchanged unless a complete value is available.</param>
     /// <param name="partsMax">See <see cref="TxnRules.PartsMax"/>.</param>
-    /// <returns>False: there is no whole value.</returns>
-    /// <exception cref="RpcException">It is no JSON, or not such a message.</exception>
+    /// <returns>False if the bytes do not contain a complete value.</returns>
+    /// <exception cref="RpcException">The value is not valid JSON, or not a valid message of this type.</exception>
     public static bool TryRead(ref ReadOnlySequence<byte> bytes, bool isLast, IMessage message, int partsMax = StoreLimits.PartsMax)
     {
         SequenceReader<byte> start = new(bytes);
@@ -52,7 +52,10 @@ internal static class ProtoJsonReader
         }
     }
 
-    /// <summary>Bounds the recursion, and the memory of the document, which has 12 bytes for each token of the next value.</summary>
+    /// <summary>
+    /// Checks the depth and the number of tokens of the next value. This bounds the recursion and the memory of the parsed document, which takes 12 bytes per
+    /// token.
+    /// </summary>
     private static void Measure(Utf8JsonReader reader, in RequestShape shape)
     {
         for (int tokens = 1; reader.Read(); tokens++)

@@ -6,12 +6,15 @@ using Google.Protobuf.Reflection;
 
 namespace DEngine.Etcd.Gateway;
 
-/// <summary>Writes an answer as etcd's gateway does: the fields' own names, 64-bit numbers as strings, no zero values, and no spaces, for scripts match on it.</summary>
+/// <summary>
+/// Writes a response as etcd's gateway does: with the original field names, 64-bit numbers as strings, no zero values, and no spaces, because scripts match on
+/// the text.
+/// </summary>
 internal static class ProtoJsonWriter
 {
-    /// <param name="json">Inside the message's object.</param>
-    /// <param name="message">What to write.</param>
-    /// <param name="tryWrite">Is asked for each field, also of inner messages. True: it has written that field itself.</param>
+    /// <param name="json">A writer that is positioned inside the message's object.</param>
+    /// <param name="message">The message to write.</param>
+    /// <param name="tryWrite">Called for each field, including those of nested messages. It returns true if it has written the field itself.</param>
     public static void WriteFields(Utf8JsonWriter json, IMessage message, Func<IMessage, FieldDescriptor, bool>? tryWrite = null)
     {
         foreach (FieldDescriptor field in message.Descriptor.Fields.InFieldNumberOrder())

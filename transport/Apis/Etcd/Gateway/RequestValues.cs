@@ -10,7 +10,9 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace DEngine.Etcd.Gateway;
 
-/// <summary>The requests of a stream: JSON values, one after the other, in a body that may stay open for hours. Its end is the client's half-close.</summary>
+/// <summary>
+/// Reads the requests of a stream, which are consecutive JSON values in a body that may stay open for hours. The end of the body is the client's half-close.
+/// </summary>
 internal sealed class RequestValues<T> : IAsyncStreamReader<T>, IAsyncDisposable
     where T : class
 {
@@ -32,7 +34,7 @@ internal sealed class RequestValues<T> : IAsyncStreamReader<T>, IAsyncDisposable
 
     public T Current { get; private set; } = null!;
 
-    /// <summary>The longest request of a stream names two keys.</summary>
+    /// <summary>The size limit of one request. The longest request of a stream names two keys.</summary>
     private long ValueBytesMax => (4L * _limits.KeyBytesMax) + (4 << 10);
 
     public Task<bool> MoveNext(CancellationToken cancellationToken)
@@ -45,7 +47,9 @@ internal sealed class RequestValues<T> : IAsyncStreamReader<T>, IAsyncDisposable
         }
     }
 
-    /// <summary>A service may return while its read waits. That read has to end before the body is used again.</summary>
+    /// <summary>
+    /// Cancels any pending read, and waits for it. A service may return while its read is pending, and that read must end before the body is used again.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         lock (_gate) _isDisposed = true;
@@ -87,7 +91,9 @@ internal sealed class RequestValues<T> : IAsyncStreamReader<T>, IAsyncDisposable
         }
     }
 
-    /// <summary>Kestrel's body cannot be read again after a read that a token has cancelled, so the read is woken instead.</summary>
+    /// <summary>
+    /// Reads from the body. Cancellation uses CancelPendingRead, because Kestrel's body cannot be read again after a token has canceled a read.
+    /// </summary>
     private async ValueTask<ReadResult> ReadBytesAsync(CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();

@@ -3,7 +3,7 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Gateway;
 
-/// <summary>The answers of a stream, each a line <c>{"result":{…}}</c> that leaves at once.</summary>
+/// <summary>Writes the responses of a stream, each as a line <c>{"result":{…}}</c> that is flushed immediately.</summary>
 internal sealed class ResponseLines<T>(ServerCallContext call) : IServerStreamWriter<T>
     where T : class
 {

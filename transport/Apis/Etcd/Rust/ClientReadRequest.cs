@@ -3,12 +3,12 @@ using DEngine.Etcd.Serving;
 
 namespace DEngine.Etcd.Rpc.Rust;
 
-/// <summary>d-engine's read has no limit on the number of its keys. So the node keeps them encoded, and takes them out as it reads them.</summary>
+/// <summary>A d-engine read may have any number of keys. The node therefore keeps them encoded, and decodes them as it reads them.</summary>
 internal sealed partial class ClientReadRequest
 {
     private byte[] _encoded = [];
 
-    /// <summary>Reads all but <see cref="Keys"/>, in whose place there is <see cref="KeysInChunks"/>.</summary>
+    /// <summary>Parses all fields except <see cref="Keys"/>. Use <see cref="KeysInChunks"/> to get the keys.</summary>
     public void ReadWithoutKeys(ReadOnlySequence<byte> bytes)
     {
         for (WireFields fields = new(bytes); fields.MoveNext();)
@@ -24,7 +24,7 @@ internal sealed partial class ClientReadRequest
         for (ReadOnlySequence<byte> rest = new(_encoded); Take(ref rest, size) is { Count: > 0 } keys;) yield return keys;
     }
 
-    /// <summary>The keys from a position in the encoding on, each with the position behind it.</summary>
+    /// <summary>Returns the keys from a position in the encoded message onward, each with the position that follows it.</summary>
     public IEnumerable<(ReadOnlyMemory<byte> Key, int Next)> KeysFrom(int position)
     {
         for (ReadOnlySequence<byte> rest = new(_encoded.AsMemory(position)); Take(ref rest, size: 1) is [var key];) yield return (key, _encoded.Length - (int)rest.Length);

@@ -12,12 +12,12 @@ using WatchRequest = DEngine.Etcd.Rpc.Rust.WatchRequest;
 
 namespace DEngine.Etcd.Rust;
 
-/// <summary>The client service of the Rust library d-engine. Every node serves it, so no answer sends a client to the leader.</summary>
+/// <summary>The client service of the Rust library d-engine. Every node serves it, so no response redirects a client to the leader.</summary>
 internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftClientServiceBase
 {
     private static readonly RangeOptions Counting = new() { CountOnly = true };
 
-    /// <summary>Hands the methods of both of d-engine's services to a binder.</summary>
+    /// <summary>Registers the methods of both d-engine services with a binder.</summary>
     public static void Bind(ServiceBinderBase binder, EtcdNode node)
     {
         RaftClientService.BindService(binder, new RustClientService(node));
@@ -31,7 +31,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         return new ClientResponse { WriteResult = new() { Succeeded = succeeded } };
     });
 
-    /// <summary>All keys are read at one revision. Those that do not exist are left out.</summary>
+    /// <summary>Reads all requested keys at one revision. Keys that do not exist are omitted.</summary>
     public override Task<ClientResponse> HandleClientRead(ClientReadRequest request, ServerCallContext context) => AnswerAsync(() => ReadAsync(request, context));
 
     public override async Task<ScanResponse> HandleClientScan(ScanRequest request, ServerCallContext context)
@@ -56,7 +56,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         {
             await foreach (WatchBatch batch in call.Client.WatchAsync(keys, options, ending.Token).ConfigureAwait(false))
             {
-                // The first batch says that the watch has begun. Clients learn that from the headers, and then scan.
+                // The first batch signals that the watch is established. Clients learn that from the response headers, and then scan.
                 if (revision is null)
                     await context.WriteResponseHeadersAsync([]).ConfigureAwait(false);
                 else if (batch.Unread is { } unread)
@@ -98,7 +98,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         switch (command)
         {
             case { CompareAndSwap: { HasExpectedValue: true } swap } when call.Keys.Service.HasHistory:
-                // In d-engine a swap leaves the key's time to live as it is.
+                // In d-engine, a compare-and-swap leaves the key's TTL unchanged.
                 Txn replace = Txn.If(Txn.Value(KeyRange.Key(swap.Key.Memory)).Is(swap.ExpectedValue.Memory))
                     .Then(Txn.Put(swap.Key.Memory, swap.NewValue.Memory, new PutOptions { KeepLease = true }));
                 return (await client.CommitAsync(replace, null, cancellationToken).ConfigureAwait(false)).Succeeded;
@@ -112,7 +112,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
                 _ = await client.PutAsync(insert.Key.Memory, insert.Value.Memory, cancellationToken).ConfigureAwait(false);
                 return true;
             case { Insert: { } insert }:
-                // The store refuses a time beyond its limit; the bound only keeps it from overflowing first.
+                // The store rejects a TTL above its limit. This bound only prevents an overflow before that check.
                 TimeSpan timeToLive = TimeSpan.FromSeconds((long)Math.Min(insert.TtlSecs, (StoreLimits.TimeToLiveMsMax / 1000) + 1));
                 _ = await client.PutAsync(insert.Key.Memory, insert.Value.Memory, timeToLive, cancellationToken).ConfigureAwait(false);
                 return true;
@@ -121,7 +121,10 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         }
     }
 
-    /// <summary>d-engine's clients expect the refusal of a read or write inside its answer. It has no code for logins, so those are gRPC's.</summary>
+    /// <summary>
+    /// Runs a read or write, and returns a rejection inside the response, where d-engine clients expect it. d-engine has no codes for authentication and
+    /// permission errors, so those remain gRPC errors.
+    /// </summary>
     private static async Task<ClientResponse> AnswerAsync(Func<Task<ClientResponse>> serve)
     {
         try
@@ -168,7 +171,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
 
         KeyList? pairs = null;
 
-        // A first query confirms the state, before the view is opened. The keys are asked for afterwards, which checks the caller's rights (A1).
+        // An initial query confirms the state before the read view is opened. The keys are queried afterwards, which checks the caller's permissions (A1).
         foreach (List<ReadOnlyMemory<byte>> keys in request.KeysInChunks(StoreLimits.OperationsMax))
         {
             if (pairs is null) _ = await call.Store.CommitAsync(Txn.Do(), consistency, context.CancellationToken).ConfigureAwait(false);

@@ -5,10 +5,10 @@ using static DEngine.Etcd.Rpc.Rust.NodeMeta.Types;
 
 namespace DEngine.Etcd.Rust;
 
-/// <summary>Tells clients of the Rust library d-engine the members and the leader. Its calls between nodes are not served.</summary>
+/// <summary>Reports the members and the leader to clients of the Rust library d-engine. That library's calls between nodes are not served.</summary>
 internal sealed class RustClusterService(EtcdNode node) : ClusterManagementService.ClusterManagementServiceBase
 {
-    /// <summary>Clients read from every node that is listed, so witnesses are left out.</summary>
+    /// <summary>Lists the members. Witnesses are omitted, because clients read from every node that is listed.</summary>
     public override async Task<ClusterMembership> GetClusterMetadata(MetadataRequest request, ServerCallContext context)
     {
         ClusterView view = node.Enter(context).View;

@@ -4,7 +4,7 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>etcd's service Auth, over <see cref="StoreAuth"/>.</summary>
+/// <summary>Implements etcd's Auth service on top of <see cref="StoreAuth"/>.</summary>
 internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
 {
     private const string RootRole = "root";
@@ -123,7 +123,7 @@ internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
         }
         catch (InvalidRequestException refusal) when (refusal.Code == ErrorCodes.TooLarge)
         {
-            // Users and roles have no room. etcd's text would blame the request's bytes.
+            // The size limit for users and roles has been reached. etcd's text would wrongly blame the size of the request.
             throw EtcdErrors.Own(StatusCode.InvalidArgument, refusal.Message);
         }
     }

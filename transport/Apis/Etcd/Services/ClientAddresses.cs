@@ -7,23 +7,24 @@ using DEngine.Server.Http;
 namespace DEngine.Etcd.Services;
 
 /// <summary>
-/// Finds the addresses at which clients reach the members. Only a node itself knows its <c>advertise_address</c>, so each is asked for its list of members,
-/// in which every release with etcd's API names its own. Any thread.
+/// Finds the addresses at which clients reach the members. Only a node itself knows its <c>advertise_address</c>, so each member is asked for its member list,
+/// in which every release with the etcd API reports its own address. Thread-safe.
 /// </summary>
 internal sealed class ClientAddresses
 {
-    /// <summary>Marks such a request, so that the node which gets it asks no further nodes.</summary>
+    /// <summary>Marks a member list request from another node, so that the receiving node does not query further nodes.</summary>
     private const string AskedByNodeHeader = "DEngine-Asked-By-Node";
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
 
-    /// <summary>The last question to each member. Callers share it, so a flood of lists is no flood of questions.</summary>
+    /// <summary>The latest query to each member. Callers share it, so a flood of member list requests does not cause a flood of queries.</summary>
     private Dictionary<(uint Id, string Address), Question> _questions = [];
 
     /// <summary>
-    /// HOST:PORT by the id of each member that serves clients. A member that does not answer has the address that it last gave, or else that for its peers.
+    /// Returns HOST:PORT for each member that serves clients, by member ID. For a member that does not respond, it returns the address that the member last
+    /// reported, or else its peer address.
     /// </summary>
     public async Task<Dictionary<uint, string>> FindAsync(ClusterView view, IEnumerable<EngineMember> members, HttpContext context)
     {
@@ -36,7 +37,7 @@ internal sealed class ClientAddresses
         return found;
     }
 
-    /// <returns>Null: the member has not answered.</returns>
+    /// <returns>The member's client address, or null if it did not respond.</returns>
     private static async Task<string?> AskAsync(ClusterView view, EngineMember member)
     {
         if (!NodeAddress.TryParse(member.Address, out NodeAddress address)) return null;
@@ -54,7 +55,7 @@ internal sealed class ClientAddresses
         }
     }
 
-    /// <returns>Null: another node has answered at the member's address.</returns>
+    /// <returns>The member's client address, or null if it is invalid or a different node responded at the member's address.</returns>
     private static string? OwnAddressIn(JsonElement list, ulong cluster, uint id)
     {
         JsonElement header = list.GetProperty("header");
@@ -80,8 +81,8 @@ internal sealed class ClientAddresses
         }
     }
 
-    /// <param name="Answer">The member's.</param>
-    /// <param name="Known">The address to show without an answer.</param>
-    /// <param name="WasSilent">The member has not answered the question before, so no caller waits for this one.</param>
+    /// <param name="Answer">The member's response.</param>
+    /// <param name="Known">The address to use if there is no response.</param>
+    /// <param name="WasSilent">Whether the member did not respond to the previous query, in which case no caller waits for this one.</param>
     private sealed record Question(Task<string?> Answer, string Known, bool WasSilent);
 }

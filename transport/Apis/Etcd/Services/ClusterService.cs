@@ -7,10 +7,12 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>etcd's service Cluster, as orders to the engine. A member's id is its node id, and its one address serves peers and clients.</summary>
+/// <summary>
+/// Implements etcd's Cluster service as admin requests to the engine. A member's ID is its node ID, and its single address serves both peers and clients.
+/// </summary>
 internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
 {
-    /// <summary>etcdctl gives up after 5 s, and would never show why an order has waited.</summary>
+    /// <summary>How long an admin request may wait. etcdctl gives up after 5 s, and would otherwise never show why the request was waiting.</summary>
     private static readonly TimeSpan OrderPatience = TimeSpan.FromSeconds(3);
 
     public override async Task<MemberListResponse> MemberList(MemberListRequest request, ServerCallContext context)
@@ -23,8 +25,8 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
     }
 
     /// <summary>
-    /// etcd adds a member before it runs. Here a node runs first, and has its id from its configuration. It may have joined as a learner by itself, and is then
-    /// not refused.
+    /// Adds a member. etcd adds a member before it runs, but here a node must run first, and has its ID from its configuration. The request is not rejected if
+    /// the node has already joined as a learner by itself.
     /// </summary>
     public override async Task<MemberAddResponse> MemberAdd(MemberAddRequest request, ServerCallContext context)
     {
@@ -77,7 +79,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         return new MemberPromoteResponse { Header = call.Header(), Members = { all } };
     }
 
-    /// <summary>Gives an order. A refusal has etcd's text where etcd has one for its cause.</summary>
+    /// <summary>Submits an admin request. A rejection uses etcd's text if etcd has one for its cause.</summary>
     public static Task<bool> OrderAsync(EtcdCall call, MemberOrder order, ServerCallContext context) =>
         call.Members.OrderAsync(Callers.AdministratorOf(context.GetHttpContext()), order, OrderPatience, (status, reason) => (order.Kind, status) switch
         {
@@ -111,7 +113,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
             + "start it with an unused node_id, and list the current "
             + "members and the node itself (role = \"learner\") in its initial_cluster");
 
-        // The order would take a member's id at a new address for a move.
+        // The engine would treat an existing member's ID with a new address as a move of that member.
         return members.Any(member => member.Id == id) ? throw EtcdErrors.Of(StatusCode.FailedPrecondition, "member ID already exist") : id;
     }
 
@@ -123,7 +125,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
             : throw EtcdErrors.Invalid("given member URLs are invalid");
     }
 
-    /// <summary>A witness has no data, so clients are not sent to it.</summary>
+    /// <summary>Describes the members. A witness gets no client URL, because it has no data.</summary>
     private static async Task<Member[]> DescribeAsync(EtcdCall call, IEnumerable<EngineMember> members, ServerCallContext context)
     {
         EngineMember[] ordered = [.. members.OrderBy(member => member.Id)];

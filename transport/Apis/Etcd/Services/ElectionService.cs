@@ -7,7 +7,7 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>etcd's service Election. It has the keys of a <see cref="KeyLeadership"/>, so candidates of both stand in one queue.</summary>
+/// <summary>Implements etcd's Election service. It uses the same keys as a <see cref="KeyLeadership"/>, so the candidates of both share one queue.</summary>
 internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
 {
     public override async Task<CampaignResponse> Campaign(CampaignRequest request, ServerCallContext context)
@@ -45,7 +45,7 @@ internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
         return new LeaderResponse { Header = call.Header(), Kv = Answers.KeyValueOf(leader) };
     }
 
-    /// <summary>Says nothing while there is no leader.</summary>
+    /// <summary>Streams the election's leader. It sends nothing while the election has no leader.</summary>
     public override async Task Observe(LeaderRequest request, IServerStreamWriter<LeaderResponse> responseStream, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context, mayWatch: true);
@@ -66,6 +66,6 @@ internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
         ? throw Refusal("\"leader\" field must be provided")
         : Txn.If(Txn.CreateRevision(Requests.RangeOf(leader.Key, ByteString.Empty)).Is(leader.Rev));
 
-    /// <summary>etcd passes on the errors of its client library, which have no code.</summary>
+    /// <summary>Creates an error with the status Unknown, because etcd passes on the errors of its client library, which have no code.</summary>
     private static RpcException Refusal(string text) => new(new Status(StatusCode.Unknown, text));
 }

@@ -4,7 +4,9 @@ using ServingStatus = Grpc.Health.V1.HealthCheckResponse.Types.ServingStatus;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>gRPC's health check. As in etcd it does not depend on a leader, so that a probe does not restart the nodes of a cluster that has lost its majority.</summary>
+/// <summary>
+/// Implements gRPC's health service. As in etcd, it does not depend on a leader, so that a probe does not restart the nodes of a cluster that has lost quorum.
+/// </summary>
 internal sealed class HealthService(EtcdNode node) : Health.HealthBase
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);

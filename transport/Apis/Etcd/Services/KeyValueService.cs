@@ -9,16 +9,19 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>etcd's service KV. A revision above the store's last change is in the future here, although the store itself reads at any applied index.</summary>
+/// <summary>
+/// Implements etcd's KV service. A revision after the store's last change counts as a future revision here, although the store itself can read at any applied
+/// index.
+/// </summary>
 internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
 {
-    /// <summary>Of one message of a stream, unless it has a single entry. Clients of gRPC take 4 MiB by default.</summary>
+    /// <summary>The size limit of one message of a stream, unless it has a single entry. gRPC clients accept 4 MiB by default.</summary>
     private const int ChunkBytesMax = 1 << 20;
 
     private static readonly FrozenDictionary<ReadConsistency, RangeOptions> PlainGets =
         Enum.GetValues<ReadConsistency>().ToFrozenDictionary(consistency => consistency, consistency => new RangeOptions { Consistency = consistency });
 
-    /// <summary>Even the get of one key is a query, which gives the entry and the header's revision from one state.</summary>
+    /// <summary>Reads a range. Even a read of one key is a query, so that the entry and the header's revision come from the same state.</summary>
     public override async Task<RangeResponse> Range(RangeRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
@@ -31,7 +34,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         return response;
     }
 
-    /// <summary>Messages with entries of one revision. Only the last has the header, the count and "more".</summary>
+    /// <summary>Streams the entries of a range, all read at one revision. Only the last message has the header, the count and "more".</summary>
     public override async Task RangeStream(RangeRequest request, IServerStreamWriter<RangeStreamResponse> responseStream, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
@@ -93,11 +96,11 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         EtcdCall call = node.Enter(context);
         RangeRequest[] ranges = [.. Requests.RangesIn(request)];
 
-        // A transaction of conditions alone is linearizable, for it has no way to ask for that.
+        // A transaction with only conditions is linearizable, because it has no way to specify a consistency.
         ReadConsistency consistency = call.ConsistencyOf(ranges.Length > 0 && HasOnlySerializableReads(request));
         if (Array.Exists(ranges, range => range.Revision > 0 && range.Revision > call.Keys.Revision))
         {
-            // The store is to refuse such a read if its branch is taken, and to write nothing.
+            // A read of a future revision must make the store reject the transaction, and write nothing, but only if its branch is taken.
             long revision = await call.Store.GetRevisionAsync(consistency, context.CancellationToken).ConfigureAwait(false);
             foreach (RangeRequest range in ranges.Where(range => range.Revision > revision)) range.Revision = long.MaxValue;
         }
@@ -105,7 +108,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         return await CommitAsync(call, request, consistency, context).ConfigureAwait(false);
     }
 
-    /// <summary>Nothing is left to wait for when the store has answered, so "physical" changes nothing.</summary>
+    /// <summary>Compacts the history. The "physical" option has no effect, because nothing remains to wait for once the store has replied.</summary>
     public override async Task<CompactionResponse> Compact(CompactionRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
@@ -119,7 +122,10 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
     private static bool HasOnlySerializableReads(TxnRequest request) => request.Success.Concat(request.Failure)
         .All(static op => op.RequestTxn is { } nested ? HasOnlySerializableReads(nested) : op.RequestRange is { Serializable: true });
 
-    /// <summary>As in etcd, the future begins after this node's revision for a serializable read, and after the cluster's for any other request.</summary>
+    /// <summary>
+    /// Throws if a revision is in the future. As in etcd, it is compared with this node's revision for a serializable read, and with the cluster's for any
+    /// other request.
+    /// </summary>
     private static async Task ThrowIfFutureAsync(EtcdCall call, long revision, ReadConsistency consistency, ServerCallContext context)
     {
         if (revision > await call.Store.GetRevisionAsync(consistency, context.CancellationToken).ConfigureAwait(false)) throw EtcdErrors.FutureRevision();
@@ -148,11 +154,12 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         }
         catch (InvalidRequestException refusal) when (refusal.Code == ErrorCodes.TooLarge && request.CalculateSize() <= call.Store.Rules.TransactionBytesMax)
         {
-            // Its work is too large. etcd's text would blame the request's bytes.
+            // The transaction needs too much work. etcd's text would wrongly blame the size of the request.
             throw EtcdErrors.Own(StatusCode.InvalidArgument, refusal.Message);
         }
 
-        // From here on a write is done. Where its answer cannot be made, only an unknown outcome does not deny that.
+        // From here on, a write has been applied. If its response cannot be built, an unknown outcome is the only error that does not imply that the write
+        // failed.
         if (result.AreValuesUnavailable) throw EtcdErrors.TimedOut();
         try
         {

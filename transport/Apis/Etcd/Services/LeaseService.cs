@@ -9,13 +9,13 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>etcd's service Lease.</summary>
+/// <summary>Implements etcd's Lease service.</summary>
 internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
 {
-    /// <summary>What etcd grants at least, with its default timeouts.</summary>
+    /// <summary>The minimum TTL that etcd grants with its default timeouts.</summary>
     private const long SecondsMin = 2;
 
-    /// <summary>What a key or a lease of a list takes beside its bytes.</summary>
+    /// <summary>The memory that a key or a lease in a list uses in addition to the key's bytes.</summary>
     private const int ItemBytes = 64;
 
     public override async Task<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, ServerCallContext context)
@@ -34,7 +34,10 @@ internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
         return new LeaseRevokeResponse { Header = call.Header(reply.StoreRevision) };
     }
 
-    /// <summary>A client renews all its leases on one stream. The renewals run side by side, so that they share entries of the log, and are answered in order.</summary>
+    /// <summary>
+    /// Renews leases. A client renews all its leases on one stream. The renewals run concurrently, so that they share log entries, and the responses are sent
+    /// in order.
+    /// </summary>
     public override async Task LeaseKeepAlive(
         IAsyncStreamReader<LeaseKeepAliveRequest> requestStream, IServerStreamWriter<LeaseKeepAliveResponse> responseStream, ServerCallContext context)
     {
@@ -84,7 +87,7 @@ internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
         };
     }
 
-    /// <summary>As in etcd, the lease that ends first comes first.</summary>
+    /// <summary>Lists the leases. As in etcd, the lease that expires first comes first.</summary>
     public override async Task<LeaseLeasesResponse> LeaseLeases(LeaseLeasesRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
@@ -99,7 +102,10 @@ internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
         return new LeaseLeasesResponse { Header = call.Header(), Leases = { leases.Select(lease => new LeaseStatus { ID = lease.Id }) } };
     }
 
-    /// <summary>Another API may have granted a fraction of a second. It is rounded down, so that no client counts on more, but 0 would say that the lease is gone.</summary>
+    /// <summary>
+    /// Converts a TTL to whole seconds, because another API may have granted a fraction. It rounds down, so that no client relies on more time than it has, but
+    /// never to 0, which would mean that the lease is gone.
+    /// </summary>
     private static long SecondsOf(TimeSpan timeToLive) => Math.Max(1, timeToLive.Ticks / TimeSpan.TicksPerSecond);
 
     /// <summary>Ends a stream, idle or not, when the node has known no leader for longer than an election takes. Its client then tries another node.</summary>

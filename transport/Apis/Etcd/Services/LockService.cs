@@ -6,7 +6,7 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>etcd's service Lock. It has the keys of a <see cref="KeyLock"/>, so the two exclude each other.</summary>
+/// <summary>Implements etcd's Lock service. It uses the same keys as a <see cref="KeyLock"/>, so the two exclude each other.</summary>
 internal sealed class LockService(EtcdNode node) : Rpc.Locks.Lock.LockBase
 {
     public override async Task<LockResponse> Lock(LockRequest request, ServerCallContext context)

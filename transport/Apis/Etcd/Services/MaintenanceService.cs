@@ -10,10 +10,10 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>etcd's service Maintenance.</summary>
+/// <summary>Implements etcd's Maintenance service.</summary>
 internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.MaintenanceBase
 {
-    /// <summary>The store has no file of its own, so its size is that of its keys, values and history.</summary>
+    /// <summary>Reports the node's status. The store has no database file, so the reported size is that of its keys, values and history.</summary>
     public override async Task<StatusResponse> Status(StatusRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
@@ -37,7 +37,7 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
         return response;
     }
 
-    /// <summary>An alarm is a condition of this node, and ends with its cause.</summary>
+    /// <summary>Lists the alarms. An alarm reflects a condition of this node, and clears when its cause ends.</summary>
     public override Task<AlarmResponse> Alarm(AlarmRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
@@ -52,7 +52,7 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
         };
     }
 
-    /// <summary>etcd's maintenance jobs call this on every member, so it succeeds without a leader too, and does nothing then.</summary>
+    /// <summary>Defragments the store. etcd maintenance jobs call this on every member, so it also succeeds without a leader, and then does nothing.</summary>
     public override async Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
@@ -80,14 +80,17 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
         {
             Header = call.Header(Math.Max(1, store.Revision)),
 
-            // Clients take 0 for no hash, and that is the CRC of no keys. Any other stays what earlier releases give.
+            // Clients treat 0 as no hash, but 0 is the CRC of an empty store. Any other value stays the same as in earlier releases.
             Hash = Math.Max(1, hash.GetCurrentHashAsUInt32()),
             CompactRevision = store.CompactRevision,
             HashRevision = revision,
         };
     }
 
-    /// <summary>Has every acknowledged write. Only without a leader it is this node's own state, because etcd's procedure for a lost majority begins with this call.</summary>
+    /// <summary>
+    /// Streams a backup that contains every acknowledged write. Only if there is no leader does it send this node's local state instead, because etcd's
+    /// recovery procedure for a lost quorum begins with this call.
+    /// </summary>
     public override async Task Snapshot(SnapshotRequest request, IServerStreamWriter<SnapshotResponse> responseStream, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);

@@ -5,12 +5,12 @@ using DEngine.Server.Http;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>Asks a node for its id, which etcd's request to add a member does not carry.</summary>
+/// <summary>Asks a node for its ID, which etcd's request to add a member does not contain.</summary>
 internal static class NodeProbe
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
-    /// <returns>Null: no node with the HTTP API answers there.</returns>
+    /// <returns>The node's ID, or null if no node with the HTTP API responds at that address.</returns>
     public static async Task<uint?> IdAtAsync(ClusterView view, NodeAddress address, CancellationToken cancellationToken)
     {
         using CancellationTokenSource patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

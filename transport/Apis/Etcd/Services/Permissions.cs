@@ -7,13 +7,13 @@ namespace DEngine.Etcd.Services;
 /// <summary>Translates between etcd's permissions and the store's.</summary>
 internal static class Permissions
 {
-    /// <summary>In a permission etcd writes it for the start and for the end of all keys.</summary>
+    /// <summary>A single zero byte, which etcd uses in a permission for both the start and the end of the key space.</summary>
     private static readonly ByteString Zero = ByteString.CopyFrom(0);
 
-    /// <summary>As in etcd, the root role shows that it may do everything.</summary>
+    /// <summary>The permission that is shown for the root role, which allows everything, as in etcd.</summary>
     public static Permission OfRoot => new() { PermType = PermissionType.Readwrite, RangeEnd = Zero };
 
-    /// <returns>Null: it has an unknown type, or holds no key.</returns>
+    /// <returns>The permission, or null if its type is unknown or its range is empty.</returns>
     public static KeyPermission? Read(Permission given) => (KeysOf(given.Key, given.RangeEnd), given.PermType) switch
     {
         ({ } keys, PermissionType.Read) => new(keys, KeyAccess.Read),
@@ -22,8 +22,8 @@ internal static class Permissions
         _ => null,
     };
 
-    /// <summary>No key is empty, so a range from the least key is one from the start.</summary>
-    /// <returns>Null: the range holds no key.</returns>
+    /// <summary>Converts etcd's key and range end to a range. No key is empty, so a range from the smallest possible key is a range from the start.</summary>
+    /// <returns>The range, or null if it is empty.</returns>
     public static KeyRange? KeysOf(ByteString key, ByteString end)
     {
         if (end.IsEmpty) return key.IsEmpty ? default(KeyRange?) : KeyRange.Key(key.Memory);

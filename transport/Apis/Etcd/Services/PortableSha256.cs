@@ -3,7 +3,7 @@ using static System.Numerics.BitOperations;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>SHA-256 (FIPS 180-4) for a machine without OpenSSL. It only serves as the checksum that etcd's clients expect behind a snapshot.</summary>
+/// <summary>SHA-256 (FIPS 180-4) for a machine without OpenSSL. It is used only for the checksum that etcd clients expect after a snapshot.</summary>
 internal sealed class PortableSha256
 {
     private const int BlockBytes = 64, Rounds = 64;
@@ -27,7 +27,7 @@ internal sealed class PortableSha256
         }
     }
 
-    /// <summary>The hash. Nothing may be appended afterwards.</summary>
+    /// <summary>Returns the hash. Nothing may be appended afterwards.</summary>
     public byte[] Finish()
     {
         byte[] padding = new byte[1 + (-(_length + 1 + sizeof(long)) & (BlockBytes - 1)) + sizeof(long)];
@@ -39,7 +39,7 @@ internal sealed class PortableSha256
         return hash;
     }
 
-    /// <summary>The first 32 bits behind the point.</summary>
+    /// <summary>Returns the first 32 bits of a number's fractional part.</summary>
     private static uint FractionOf(double root) => (uint)(root % 1 * (1L << 32));
 
     private void Compress()

@@ -5,7 +5,7 @@ using V1Alpha = Grpc.Reflection.V1Alpha;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>gRPC's reflection, in both of its versions.</summary>
+/// <summary>Implements both versions of gRPC reflection.</summary>
 internal static class ReflectionService
 {
     public static void Bind(ServiceBinderBase binder)

@@ -7,12 +7,14 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>Sends a backup as the answers of etcd's call Snapshot, followed by the <see cref="EtcdTrailer"/>. Only asynchronous writes are possible.</summary>
+/// <summary>Sends a backup as the responses of etcd's Snapshot call, followed by the <see cref="EtcdTrailer"/>. It supports only asynchronous writes.</summary>
 internal sealed class SnapshotBlobs(IServerStreamWriter<SnapshotResponse> responses, EtcdCall call) : Stream
 {
     private const int BlobBytesMax = 32 << 10;
 
-    /// <summary>A node writes only two backups at a time, and HTTP/2 does not cut off a client that has stopped reading.</summary>
+    /// <summary>
+    /// The timeout for sending one blob. A node writes only two backups at a time, and HTTP/2 does not disconnect a client that has stopped reading.
+    /// </summary>
     private static readonly TimeSpan BlobPatience = TimeSpan.FromMinutes(1);
 
     private readonly IncrementalHash? _systemHash = OpenSsl.IsMissing ? null : IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -33,7 +35,7 @@ internal sealed class SnapshotBlobs(IServerStreamWriter<SnapshotResponse> respon
         set => throw new NotSupportedException();
     }
 
-    /// <summary>The length is not known before the end, so each blob says only that the hash remains.</summary>
+    /// <summary>Sends bytes as blobs. The total length is not known until the end, so each blob reports only the size of the hash as remaining.</summary>
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         if (_systemHash is null) _portableHash.Append(buffer.Span);

@@ -5,7 +5,7 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>etcd's service Watch.</summary>
+/// <summary>Implements etcd's Watch service.</summary>
 internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
 {
     public override async Task Watch(IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
@@ -20,7 +20,7 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
         }
         catch (DEngineException error) when (PassingErrors.OfRead(error) && !node.Stopping.IsCancellationRequested)
         {
-            // etcd's clients give their watches up at "no leader", which they must ask for, and resume them after any other text of this code.
+            // etcd clients abandon their watches on "no leader", an error that they must opt in to. They resume them after any other Unavailable error.
             bool hasNoLeader = error is NoLeaderException || (error is NotReadyException && call.View.Leader is null);
             throw hasNoLeader && EtcdNode.RequiresLeader(context.GetHttpContext())
                 ? EtcdErrors.NoLeader()
@@ -29,8 +29,8 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
     }
 
     /// <summary>
-    /// Gives a new stream the time that an open one has. The streams of a leader that stops reach the other nodes just while they elect, and "no leader"
-    /// would make their clients give the watches up: Kubernetes then lists all objects of a kind again.
+    /// Waits for an election to finish, which gives a new stream the same time as an open one. When a leader stops, its streams reach the other nodes during
+    /// the election, and "no leader" would make their clients abandon the watches. Kubernetes would then list all objects of a kind again.
     /// </summary>
     private async Task OutlastElectionAsync(NodeReadiness readiness, TimeSpan patience, CancellationToken cancellationToken)
     {
@@ -42,7 +42,7 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && !node.Stopping.IsCancellationRequested)
         {
-            // The stream is refused next, unless the node has a leader by now.
+            // The caller rejects the stream next, unless the node has a leader by now.
         }
     }
 }

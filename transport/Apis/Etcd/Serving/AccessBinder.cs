@@ -5,14 +5,14 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Serving;
 
-/// <summary>Puts the check of its caller before each method, for gRPC and the gateway. A method that is not named here needs the root role.</summary>
+/// <summary>Wraps each method, for gRPC and the gateway, with a check of its caller. A method that is not listed here requires the root role.</summary>
 internal sealed class AccessBinder(ServiceBinderBase inner, EtcdNode node) : ServiceBinderBase
 {
     /// <summary>
-    /// Refuses a caller without a login before its request is read. A stream of watches is let in: etcd's clients log in again only if the refusal is the
-    /// answer to one watch.
+    /// Rejects an unauthenticated caller before its request is read. A watch stream is let through, because etcd clients authenticate again only if the
+    /// rejection is the response to an individual watch.
     /// </summary>
-    /// <exception cref="RpcException">The call is refused.</exception>
+    /// <exception cref="RpcException">The call is rejected.</exception>
     public static async Task DemandLoginAsync(EtcdNode node, IMethod method, HttpContext context)
     {
         if (node.Handle.Parts is not { Logins.Access.IsEnabled: true } || IsOpen(method) || method.ServiceName == "etcdserverpb.Watch") return;
@@ -50,7 +50,9 @@ internal sealed class AccessBinder(ServiceBinderBase inner, EtcdNode node) : Ser
 
     private static bool NeedsNoCheck(IMethod method) => IsOpen(method) || UsesOnlyStore(method);
 
-    /// <summary>Clients ask for the members' addresses before they log in: Patroni does, and so does the native client.</summary>
+    /// <summary>
+    /// Returns whether a method needs no authentication. Clients such as Patroni and the native client request the members' addresses before they authenticate.
+    /// </summary>
     private static bool IsOpen(IMethod method) => (method.ServiceName, method.Name)
         is ("grpc.health.v1.Health" or "grpc.reflection.v1.ServerReflection" or "grpc.reflection.v1alpha.ServerReflection", _)
         or ("etcdserverpb.Auth", "Authenticate" or "AuthStatus")
@@ -58,7 +60,7 @@ internal sealed class AccessBinder(ServiceBinderBase inner, EtcdNode node) : Ser
         or ("d_engine.client.RaftClientService", "WatchMembership")
         or ("d_engine.server.cluster.ClusterManagementService", "GetClusterMetadata" or "DiscoverLeader");
 
-    /// <summary>All that these tell or change goes through <see cref="EtcdCall.Client"/>, which checks the caller's permissions.</summary>
+    /// <summary>Returns whether a method reads and changes data only through <see cref="EtcdCall.Client"/>, which checks the caller's permissions.</summary>
     private static bool UsesOnlyStore(IMethod method) => (method.ServiceName, method.Name)
         is ("etcdserverpb.KV", "Range" or "RangeStream" or "Put" or "DeleteRange" or "Txn")
         or ("etcdserverpb.Watch", "Watch")

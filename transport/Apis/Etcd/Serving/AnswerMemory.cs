@@ -5,13 +5,13 @@ using Grpc.Core;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// The room of one answer that is gathered whole, from when it is read until the client has taken it. Keys and events take none: they have a
-/// loan, or are a <see cref="LongAnswer"/>. Once it has taken room, it is a feature of its request.
+/// Reserves memory for one response that is buffered whole, from when its data is read until the client has received it. Keys and events are not charged here,
+/// because they already have a reservation or are streamed as a <see cref="LongAnswer"/>. Once it has reserved memory, it is a feature of its request.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The response disposes of the share.")]
 internal sealed class AnswerMemory(EtcdNode node, ServerCallContext context)
 {
-    /// <summary>What an entry takes beside its key and value, as objects and on the wire.</summary>
+    /// <summary>The memory that an entry uses in addition to its key and value, as objects and on the wire.</summary>
     public const int EntryBytes = 256;
 
     private long _bytes;
@@ -19,7 +19,7 @@ internal sealed class AnswerMemory(EtcdNode node, ServerCallContext context)
 
     public static long BytesOf(in KeyValueEntry entry) => EntryBytes + entry.Key.Length + entry.Value.Length;
 
-    /// <exception cref="RpcException">There is no room.</exception>
+    /// <exception cref="RpcException">The response is too large, or the memory budget is exhausted.</exception>
     public void Add(long bytes)
     {
         _bytes += bytes;

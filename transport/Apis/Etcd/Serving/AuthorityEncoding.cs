@@ -3,14 +3,14 @@ using System.Text;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// Decodes <c>:authority</c> into a valid host name, whatever it holds. etcdctl 3.4 sends a whole URL there, and client 3.5.0 a list of endpoints. Kestrel resets
-/// such a stream, and has no switch for that. Nothing here reads the name.
+/// Decodes <c>:authority</c> into a valid host name, whatever it contains. etcdctl 3.4 sends a whole URL there, and client 3.5.0 sends a list of endpoints.
+/// Kestrel would reset such a stream, and has no option to allow it. The node never uses the name.
 /// </summary>
 internal sealed class AuthorityEncoding : Encoding
 {
     private static readonly AuthorityEncoding Instance = new();
 
-    /// <summary>For Kestrel's <c>RequestHeaderEncodingSelector</c>.</summary>
+    /// <summary>Selects this encoding for <c>:authority</c>. It is meant for Kestrel's <c>RequestHeaderEncodingSelector</c>.</summary>
     public static Encoding? Select(string header) => header == ":authority" ? Instance : null;
 
     public override int GetChars(byte[] bytes, int byteIndex, int byteCount, char[] chars, int charIndex)

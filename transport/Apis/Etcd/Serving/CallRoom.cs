@@ -10,40 +10,43 @@ using Microsoft.Extensions.Primitives;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// Bounds the streams of HTTP/2 that a refusal does not free. Kestrel keeps a stream whose client has not ended its request for a while after the answer. So
-/// a connection that has too many of them, or too many calls without a login, is closed. Any thread.
+/// Limits the HTTP/2 streams that a rejection does not free. If a client has not ended its request, Kestrel keeps the stream for a while after the response. A
+/// connection that has too many such streams, or too many unauthenticated calls, is therefore closed. Thread-safe.
 /// </summary>
-/// <param name="heap">Returns null while the node is starting.</param>
+/// <param name="heap">Returns the node's heap accounting, or null while the node is starting.</param>
 internal sealed class CallRoom(Func<HeapAccount?> heap)
 {
-    /// <summary>A login, and the call before it whose end is still under way.</summary>
+    /// <summary>The calls that every unauthenticated connection may have: a login, and the previous call, which may still be ending.</summary>
     private const int StrangerFreeCalls = 2;
 
-    /// <summary>What all connections without a login share beyond that.</summary>
+    /// <summary>The further calls that all unauthenticated connections share.</summary>
     private const int StrangerCallsMax = 512;
 
-    /// <summary>On a small node they share less: one in so many of its calls.</summary>
+    /// <summary>On a small node, the shared unauthenticated calls are also limited to the node's call limit divided by this number.</summary>
     private const int StrangerCallsShare = 4;
 
-    /// <summary>The half-open streams that any other connection may have, in addition to <see cref="HalfOpenCallsMax"/>.</summary>
+    /// <summary>The half-open streams that every authenticated connection may have, in addition to the shared <see cref="HalfOpenCallsMax"/>.</summary>
     private const int HalfOpenFreeCalls = 16;
 
-    /// <summary>The objects of one header beside its text.</summary>
+    /// <summary>The memory that one header's objects use in addition to its text.</summary>
     private const int HeaderOverheadBytes = 96;
 
-    /// <summary>Kestrel's, which has no setting.</summary>
+    /// <summary>How long Kestrel keeps a half-open stream after the response. It is not configurable.</summary>
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(5);
 
     private readonly Pool _strangers = new(StrangerFreeCalls);
     private readonly Pool _halfOpen = new(HalfOpenFreeCalls);
 
-    /// <summary>What all connections with a login share.</summary>
+    /// <summary>The further half-open streams that all authenticated connections share.</summary>
     private int HalfOpenCallsMax => heap()?.HalfOpenCallsMax ?? MemoryPlan.HalfOpenCallsMax;
 
-    /// <summary>A call with long headers counts as several, for HTTP/2 can repeat a header of kilobytes with one byte.</summary>
+    /// <summary>
+    /// Returns the number of calls that a call counts as. A call with large headers counts as several, because HTTP/2 can repeat a header of several kilobytes
+    /// with one byte.
+    /// </summary>
     public static int WeightOf(HttpContext context)
     {
-        // The target is kept twice: whole, and as path and query.
+        // The request target is stored twice: whole, and as path and query.
         long bytes = 2L * sizeof(char) * context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Length;
         foreach ((string name, StringValues values) in context.Request.Headers)
         {
@@ -60,7 +63,7 @@ internal sealed class CallRoom(Func<HeapAccount?> heap)
         return http2(connection);
     };
 
-    /// <summary>What one connection holds.</summary>
+    /// <summary>Counts the calls of one connection.</summary>
     internal sealed class Share(CallRoom room, ConnectionContext connection)
     {
         private readonly ConnectionLogin? _login = connection.Features.Get<ConnectionLogin>();
@@ -75,31 +78,36 @@ internal sealed class CallRoom(Func<HeapAccount?> heap)
 
         public bool IsOnTrial => _login?.IsOnTrial == true;
 
-        /// <summary>Counts a call without a login, whatever the result. False: there is no room, and the connection is closed.</summary>
+        /// <summary>
+        /// Counts an unauthenticated call, whatever the result. Returns false if the limit is exceeded, in which case the connection is closed.
+        /// </summary>
         /// <param name="weight">See <see cref="WeightOf"/>.</param>
-        /// <param name="nodeCallsMax">The limit of all calls, with or without a login.</param>
+        /// <param name="nodeCallsMax">The node's limit on all calls, authenticated or not.</param>
         public bool TryBeginAsStranger(int weight, long nodeCallsMax) =>
             room._strangers.Add(ref _strangerCalls.Value, weight) <= Math.Min(StrangerCallsMax, nodeCallsMax / StrangerCallsShare) || Close();
 
-        /// <summary>For a stream that renews leases. False: the connection has one open already.</summary>
+        /// <summary>Registers a stream that renews leases. Returns false if the connection already has one open.</summary>
         public bool TryBeginFirstKeepAlive() => !Interlocked.Exchange(ref _hasKeepAlive, true);
 
         public void EndFirstKeepAlive() => Volatile.Write(ref _hasKeepAlive, false);
 
-        /// <summary>A call has been answered.</summary>
+        /// <summary>Records that a call's response has been sent.</summary>
         /// <param name="context">The call.</param>
         /// <param name="weight">See <see cref="WeightOf"/>.</param>
-        /// <param name="isStranger">It was counted by <see cref="TryBeginAsStranger"/>.</param>
+        /// <param name="isStranger">Whether the call was counted by <see cref="TryBeginAsStranger"/>.</param>
         public void End(HttpContext context, int weight, bool isStranger)
         {
-            // Trailers, if only none, are there once the client has ended its request.
+            // Trailers become available, even if there are none, once the client has ended its request.
             bool isKept = !context.Request.CheckTrailersAvailable() && !context.RequestAborted.IsCancellationRequested;
             if (isKept && !isStranger && room._halfOpen.Add(ref _halfOpenCalls.Value, weight) > room.HalfOpenCallsMax) _ = Close();
             if (isKept) _ = ReleaseLaterAsync(isStranger ? room._strangers : room._halfOpen, isStranger ? _strangerCalls : _halfOpenCalls, weight);
             else if (isStranger) _ = room._strangers.Add(ref _strangerCalls.Value, -weight);
         }
 
-        /// <summary>Static, so that its timer does not keep a closed connection and all its streams on the heap.</summary>
+        /// <summary>
+        /// Releases a call after Kestrel has dropped its stream. The method is static, so that its timer does not keep a closed connection and all its streams
+        /// on the heap.
+        /// </summary>
         private static async Task ReleaseLaterAsync(Pool pool, StrongBox<int> calls, int weight)
         {
             await Task.Delay(DrainTime).ConfigureAwait(false);
@@ -113,12 +121,12 @@ internal sealed class CallRoom(Func<HeapAccount?> heap)
         }
     }
 
-    /// <summary>Each connection has a few calls free, so that others cannot shut it out. All share a bound for the rest.</summary>
+    /// <summary>Counts calls. Each connection has a few of its own, so that others cannot starve it, and all connections share a limit for the rest.</summary>
     private sealed class Pool(int freeCalls)
     {
         private int _sharedCalls;
 
-        /// <returns>The shared calls of all connections; 0 if this connection needs none of them.</returns>
+        /// <returns>The number of shared calls that all connections use, or 0 if this connection uses none of them.</returns>
         public int Add(ref int connectionCalls, int calls)
         {
             int after = Interlocked.Add(ref connectionCalls, calls);

@@ -8,7 +8,7 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Serving;
 
-/// <summary>Describes etcd's calls, by gRPC and as JSON, for the node's <see cref="RequestMeter"/>.</summary>
+/// <summary>Describes etcd calls, over gRPC and JSON, for the node's <see cref="RequestMeter"/>.</summary>
 internal static class EtcdCounting
 {
     public static RequestMethod MethodOf(RequestFace face, IMethod method) => RequestMethod.Of(face, method.FullName[1..], KindOf(method), face != RequestFace.Grpc ? null : method.Type switch
@@ -19,7 +19,7 @@ internal static class EtcdCounting
         _ => "bidi_stream",
     });
 
-    /// <summary>etcd's codes are coarse, so some of its fixed texts decide.</summary>
+    /// <summary>Maps a status to an outcome. etcd's status codes are coarse, so some outcomes depend on its fixed message texts.</summary>
     public static RequestOutcome OutcomeOf(Status status) => (status.StatusCode, status.Detail) switch
     {
         (StatusCode.OK, _) => RequestOutcome.Ok,
@@ -38,7 +38,7 @@ internal static class EtcdCounting
         _ => RequestOutcome.InvalidRequest,
     };
 
-    /// <summary>The first key that a request names.</summary>
+    /// <summary>Returns the first key that a request names.</summary>
     public static ReadOnlyMemory<byte> KeyOf(object? request) => request switch
     {
         PutRequest put => put.Key.Memory,
@@ -55,7 +55,10 @@ internal static class EtcdCounting
         _ => default,
     };
 
-    /// <summary>Adds the bytes of a stream's answers to its call. Those of a <see cref="LongAnswer"/> go past the stream, and are added where they are written.</summary>
+    /// <summary>
+    /// Wraps a stream so that the bytes of its responses are added to its call. A <see cref="LongAnswer"/> bypasses the stream, so its bytes are added where
+    /// they are written.
+    /// </summary>
     public static IServerStreamWriter<T> Counted<T>(IServerStreamWriter<T> responses, RequestNotes notes) => new CountedWriter<T>(responses, notes);
 
     private static MethodKind KindOf(IMethod method) => (method.ServiceName, method.Name) switch

@@ -9,8 +9,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// Sends the answers of one commit in one piece. Kestrel flushes each, and that is a system call here and another at the client. So they wait in a pipe whose
-/// reader queues up on the pool behind the handlers that are still to answer. A connection with TLS has such a pipe already.
+/// Coalesces the responses of one commit into one write. Kestrel flushes each response, which costs a system call here and another at the client. The responses
+/// therefore wait in a pipe whose reader is queued on the thread pool after the handlers that have yet to respond. A TLS connection already has such a pipe.
 /// </summary>
 internal static class GatheredAnswers
 {
@@ -51,7 +51,7 @@ internal static class GatheredAnswers
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {
-            // Kestrel's reader sees the end too.
+            // Kestrel's reader also notices that the connection has ended.
         }
         finally
         {

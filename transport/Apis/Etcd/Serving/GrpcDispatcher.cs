@@ -18,14 +18,17 @@ using Microsoft.AspNetCore.Http.Features;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// Hands each request of HTTP/2 to its gRPC method, or else to the HTTP API, without routing or middleware, and keeps the calls within the node's limits.
+/// Dispatches each HTTP/2 request to its gRPC method, or else to the HTTP API, without routing or middleware. It also keeps the calls within the node's limits.
 /// </summary>
 internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttpApplication<GrpcDispatcher.Slot>
 {
     private const string ContentType = "application/grpc";
     private const string KeepAlivePath = "/etcdserverpb.Lease/LeaseKeepAlive";
 
-    /// <summary>Beyond the limit of calls, so that a full node is not taken for dead and an administrator gets in. Calls that may stay for long get half of it.</summary>
+    /// <summary>
+    /// The calls that are allowed beyond the call limit, so that a full node still passes health checks and admits an administrator. Long-running calls may use
+    /// only half of them.
+    /// </summary>
     private const int ReserveCalls = MemoryPlan.ReserveCalls;
 
     private static readonly Status TooManyRequests = EtcdErrors.TooManyRequests().Status;
@@ -35,12 +38,12 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
     private readonly CallOwners _owners = node.Handle.Calls;
 
-    /// <summary>By their <see cref="CallRoom.WeightOf"/>.</summary>
+    /// <summary>The number of open calls, each weighted by <see cref="CallRoom.WeightOf"/>.</summary>
     private int _calls;
     private long _callsMax;
     private Action<long>? _evictStreams;
 
-    /// <summary>A node that is starting refuses calls at once.</summary>
+    /// <summary>The node's call limit. There is none while the node is starting, because it then rejects calls immediately.</summary>
     private long CallsMax => _callsMax > 0 ? _callsMax : node.Handle.Parts?.View.Options is { } options ? _callsMax = MemoryPlan.CallsOf(options) : long.MaxValue;
 
     public Slot CreateContext(IFeatureCollection contextFeatures)
@@ -100,7 +103,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         context.Http.Uninitialize();
     }
 
-    /// <returns>By how many calls the heap's limit is exceeded, with this call; 0 or less if it fits.</returns>
+    /// <returns>The number of calls by which the heap limit is exceeded, including this call. It is 0 or less if the call fits.</returns>
     private long ChargeHeap(Slot call)
     {
         // Streams must not prevent the renewal of leases.
@@ -122,12 +125,15 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     {
         Status status = call.Http.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Status ?? call.Refusal;
 
-        // What a handler throws after its client has left is no fault of the node.
+        // An exception that a handler throws after its client has disconnected is not a failure of the node.
         if (status.StatusCode is StatusCode.Unknown or StatusCode.Internal && call.Http.RequestAborted.IsCancellationRequested) status = Status.DefaultCancelled;
         call.Notes.End(node.Handle, method, call.Notes.Outcome ?? EtcdCounting.OutcomeOf(status), method == UnroutedHttp ? ApiError.NoRoom.Status : (int)status.StatusCode);
     }
 
-    /// <summary>The token is looked at with the headers. A client may open thousands of streams before it sends a request on the first.</summary>
+    /// <summary>
+    /// Returns whether the call's connection is unauthenticated. The token is checked as soon as the headers arrive, because a client may open thousands of
+    /// streams before it sends a request on the first.
+    /// </summary>
     private bool IsStranger(Slot call, bool isGrpc)
     {
         if (!call.Connection.IsStranger) return false;
@@ -135,7 +141,9 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         return call.Connection.IsStranger;
     }
 
-    /// <summary>A call belongs to its connection's owner. A certificate names that owner only when a request is looked at.</summary>
+    /// <summary>
+    /// Returns the call's owner, which is the owner of its connection. A certificate identifies that owner only once the caller of a request has been resolved.
+    /// </summary>
     private Owner OwnerOf(Slot call, bool isGrpc)
     {
         if (!call.IsStranger && call.Connection.Owner.User is null && node.Handle.Parts is { Logins.Access.IsEnabled: true }) _ = CallerOf(call, isGrpc);
@@ -144,7 +152,9 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
     private Caller CallerOf(Slot call, bool isGrpc) => isGrpc && node.Handle.Parts is { } parts ? Callers.OfEtcd(call.Http, parts.Logins) : Callers.Of(call.Http);
 
-    /// <summary>A call that gives way takes a moment to end, so its successor begins in the reserve too.</summary>
+    /// <summary>
+    /// Returns whether a call may exceed the call limit. An evicted call takes a moment to end, so the call that replaces it also starts in the reserve.
+    /// </summary>
     private bool MayExceed(Slot call, bool isGrpc, long excess)
     {
         HttpRequest request = call.Http.Request;
@@ -162,7 +172,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         await ServeAsync(method, context).ConfigureAwait(false);
         StatusCode status = context.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Status.StatusCode ?? StatusCode.Unknown;
 
-        // By OpenTelemetry's conventions a caller's mistake is no error of the server's span.
+        // By OpenTelemetry's conventions, a caller's error does not mark the server's span as failed.
         bool hasFailed = status is StatusCode.Unknown or StatusCode.DeadlineExceeded or StatusCode.Unimplemented or StatusCode.Internal or StatusCode.Unavailable or StatusCode.DataLoss;
         EngineActivities.End(span?.SetTag("rpc.grpc.status_code", (int)status), status, hasFailed ? StatusCode.OK : status);
     }
@@ -173,7 +183,8 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         if (context.Features.Get<IServerCallContextFeature>()?.ServerCallContext is { Status: { StatusCode: StatusCode.Unknown, DebugException: { } fault } } call)
             Explain(fault, call, context);
 
-        // The library leaves a unary answer unflushed, and its room is given back when the request ends. An error has only headers, which must end the stream.
+        // A unary response that holds memory is flushed here, because the library leaves it unflushed, and its memory is released when the request ends. An
+        // error is not flushed, because it has only headers, which must end the stream.
         if (!context.Response.HasStarted || (context.Features.Get<AnswerMemory>() is null && context.Features.Get<AnswerScope>() is not { IsFree: false })) return;
         try
         {
@@ -185,7 +196,9 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         }
     }
 
-    /// <summary>Gives a fault outside a handler the status that it would get inside one. The library would only say "Exception was thrown by handler".</summary>
+    /// <summary>
+    /// Gives an exception from outside a handler the status that it would get inside one. The library would only report "Exception was thrown by handler".
+    /// </summary>
     private void Explain(Exception fault, ServerCallContext call, HttpContext context)
     {
         if (context.RequestAborted.IsCancellationRequested) return;
@@ -215,36 +228,39 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         return Task.CompletedTask;
     }
 
-    /// <summary>Kept with a stream of Kestrel's, which serves one call after the other.</summary>
+    /// <summary>The state of a call. It is stored with a Kestrel stream object, which is reused for one call after another.</summary>
     internal sealed record Slot(DefaultHttpContext Http, MemoryShare RequestMemory, CallRoom.Share Connection)
     {
         public int Weight { get; set; }
 
         public long Bytes => (long)Weight * MemoryPlan.CallBytes;
 
-        /// <summary>Where <see cref="Bytes"/> are counted; null if the call began while the node was starting.</summary>
+        /// <summary>The account that <see cref="Bytes"/> is charged to, or null if the call began while the node was starting.</summary>
         public HeapAccount? Heap { get; set; }
 
         public HeapUse HeapUse { get; set; }
 
         public RequestNotes Notes { get; } = new();
 
-        /// <summary>Null: the HTTP API counts the request.</summary>
+        /// <summary>The method under which the call is counted, or null if the HTTP API counts the request.</summary>
         public RequestMethod? Method { get; set; }
 
-        /// <summary>How the call has ended if it has not reached its handler.</summary>
+        /// <summary>The call's final status if it did not reach its handler.</summary>
         public Status Refusal { get; set; }
 
-        /// <summary>Counts the call for its owner. It is kept for the next call, which is likely to have the same one.</summary>
+        /// <summary>Counts the call for its owner. It is kept for the next call, which is likely to have the same owner.</summary>
         public CallOwners.Holder? Holder { get; set; }
 
-        /// <summary>Among the streams that may give way; null: it is none of them.</summary>
+        /// <summary>The call's entry among the evictable streams, or null if it cannot be evicted.</summary>
         public IHttpRequestLifetimeFeature? Stream { get; set; }
 
-        /// <summary>A process renews all its leases over this stream. So it never gives way, and may begin in the reserve.</summary>
+        /// <summary>
+        /// Whether this is the connection's first keepalive stream. A process renews all its leases over that stream, so it is never evicted, and may start in
+        /// the reserve.
+        /// </summary>
         public bool IsFirstKeepAlive { get; set; }
 
-        /// <summary>The call began on a connection without a login.</summary>
+        /// <summary>Whether the call began on an unauthenticated connection.</summary>
         public bool IsStranger { get; set; }
     }
 }

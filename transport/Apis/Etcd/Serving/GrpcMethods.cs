@@ -14,7 +14,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DEngine.Etcd.Serving;
 
-/// <summary>The handler of each gRPC method by its path, as Grpc.AspNetCore builds it.</summary>
+/// <summary>Maps each gRPC method's path to the handler that Grpc.AspNetCore builds for it.</summary>
 internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvider<EtcdServices>, IGrpcServiceActivator<EtcdServices>, IDisposable
 {
     private readonly EtcdNode _node;
@@ -27,7 +27,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
         (_node, _services) = (node, services);
         ServiceCollection parts = [];
 
-        // The library would log every refusal. EtcdErrors logs what is unexpected.
+        // The library's logging is disabled, because it would log every rejection. EtcdErrors logs unexpected errors.
         parts.AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance).AddLogging();
         parts.AddSingleton<IServiceMethodProvider<EtcdServices>>(this).AddSingleton<IGrpcServiceActivator<EtcdServices>>(this);
         parts.AddGrpc(options =>
@@ -70,13 +70,13 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
         return new Handler(endpoint.RequestDelegate!, context => AccessBinder.DemandLoginAsync(_node, method, context), EtcdCounting.MethodOf(RequestFace.Grpc, method));
     }
 
-    /// <summary>One method.</summary>
-    /// <param name="Serve">Reads the request, and answers it.</param>
-    /// <param name="Admit">Comes before the request is read.</param>
-    /// <param name="Counted">Its name in metrics.</param>
+    /// <summary>The handler of one gRPC method.</summary>
+    /// <param name="Serve">Reads the request, and sends the response.</param>
+    /// <param name="Admit">Checks the caller before the request is read.</param>
+    /// <param name="Counted">The method as it appears in metrics.</param>
     internal sealed record Handler(RequestDelegate Serve, Func<HttpContext, Task> Admit, RequestMethod Counted);
 
-    /// <summary>Adds methods whose exceptions become etcd's errors.</summary>
+    /// <summary>Adds methods, and converts their exceptions to etcd errors.</summary>
     private sealed class Binder(ServiceMethodProviderContext<EtcdServices> methods, EtcdNode node) : ServiceBinderBase
     {
         private int PartsMax => node.Limits.Transactions.PartsMax;
@@ -84,7 +84,8 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
         [UnconditionalSuppressMessage("Trimming", "IL2091", Justification = "A message's parser keeps its constructor.")]
         public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, Grpc.Core.UnaryServerMethod<TRequest, TResponse>? handler)
         {
-            // The library wants a message back, and encodes it whole. This one stands for an answer that has been sent, and is not encoded.
+            // The library requires a response message, and encodes it whole. This sentinel stands for a response that has already been sent, and is not
+            // encoded.
             TResponse sent = Activator.CreateInstance<TResponse>();
             Marshaller<TResponse> responses = Marshallers.Create(
                 (response, context) =>
@@ -138,7 +139,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
             }
             catch (InvalidOperationException) when (context.CancellationToken.IsCancellationRequested || context.GetHttpContext().RequestAborted.IsCancellationRequested)
             {
-                // The library throws this at a write to a client that has left.
+                // The library throws this on a write to a client that has disconnected.
             }
             catch (Exception error) when (error is not RpcException)
             {

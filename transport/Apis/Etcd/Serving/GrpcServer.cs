@@ -6,15 +6,18 @@ using Microsoft.AspNetCore.Connections;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// Serves the connections of HTTP/2. A client sends at most its window in each round trip, so a distant one needs a wide window. But the node has to hold a
-/// whole window if its handlers do not read. So a connection borrows a wide one from the memory budget, and gets a narrow one if that is used up.
+/// Serves HTTP/2 connections. A client sends at most one flow-control window per round trip, so a distant client needs a large window. However, the node has to
+/// buffer a whole window if its handlers do not read. A connection therefore reserves a wide window from the memory budget, and gets a narrow one if the budget
+/// is exhausted.
 /// </summary>
 internal sealed class GrpcServer : IAsyncDisposable
 {
-    /// <summary>Kestrel gives a window back when half of it is read. So from 70 ms away these carry about 60 MB and 2 MB a second.</summary>
+    /// <summary>
+    /// The window sizes. Kestrel replenishes a window when half of it has been read, so with a round trip of 70 ms these allow about 60 MB and 2 MB per second.
+    /// </summary>
     private const int WideBytesMax = 8 << 20, NarrowBytes = 256 << 10;
 
-    /// <summary>A small node makes its wide windows smaller, so that it has this many.</summary>
+    /// <summary>A small node reduces the size of its wide windows, so that its budget has room for this many.</summary>
     private const int WideWindowsMin = 16;
 
     private readonly EtcdNode _node;
@@ -26,7 +29,9 @@ internal sealed class GrpcServer : IAsyncDisposable
     private readonly SemaphoreSlim _strangerTurns = new(StrangerFrames.TurnsMax);
     private readonly SemaphoreSlim _inputTurns = new(PacedInput.TurnsMax);
 
-    /// <summary>Kestrel has one size of window for all connections of a server. Each of the two starts with its first connection.</summary>
+    /// <summary>
+    /// One server for each window size, because Kestrel uses the same size for all connections of a server. Each starts with its first connection.
+    /// </summary>
     private readonly Lazy<Task<Http2Server>> _wide, _narrow;
 
     public GrpcServer(EtcdNode node, EtcdServices services)
@@ -69,7 +74,7 @@ internal sealed class GrpcServer : IAsyncDisposable
         }
     }
 
-    /// <summary>After the last connection has ended.</summary>
+    /// <summary>Stops the servers. Call it only after the last connection has ended.</summary>
     public async ValueTask DisposeAsync()
     {
         foreach (Lazy<Task<Http2Server>> server in new[] { _wide, _narrow }.Where(static server => server.IsValueCreated))
@@ -77,7 +82,10 @@ internal sealed class GrpcServer : IAsyncDisposable
         _methods.Dispose();
     }
 
-    /// <summary>Kestrel cannot narrow the window of an open connection, so the client has to reconnect. Idle connections are closed first.</summary>
+    /// <summary>
+    /// Frees memory by closing connections with wide windows, idle ones first. Kestrel cannot shrink the window of an open connection, so the client has to
+    /// reconnect.
+    /// </summary>
     private void EvictWindows(long bytes)
     {
         lock (_gate)

@@ -7,12 +7,14 @@ using Microsoft.Extensions.Options;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// Speaks HTTP/2 on connections that the node's HTTP server has accepted, and goes on owning. It is a Kestrel of its own because limits belong to a server, and
-/// those of HTTP/1.1 would harm streams.
+/// Speaks HTTP/2 on connections that the node's HTTP server has accepted and still owns. It is a separate Kestrel server, because limits are set per server,
+/// and those for HTTP/1.1 would harm streams.
 /// </summary>
 internal sealed class Http2Server : IAsyncDisposable
 {
-    /// <summary>In effect no limit: <see cref="GrpcDispatcher"/> refuses what is too much for the node, where this would make clients wait.</summary>
+    /// <summary>
+    /// Effectively unlimited. <see cref="GrpcDispatcher"/> rejects the calls that exceed the node's limits, whereas this limit would make clients wait.
+    /// </summary>
     private const int StreamsMax = 1 << 24;
 
     private readonly KestrelServer _kestrel;
@@ -20,7 +22,7 @@ internal sealed class Http2Server : IAsyncDisposable
 
     private Http2Server(int windowBytes, Func<ConnectionDelegate, ConnectionDelegate> around, ILoggerFactory loggers)
     {
-        // TLS ends before Kestrel, which then sees the scheme https on a plain connection.
+        // TLS is terminated before Kestrel, which then sees the scheme https on a plain connection.
         KestrelServerOptions options = new() { AddServerHeader = false, AllowAlternateSchemes = true };
         options.RequestHeaderEncodingSelector = AuthorityEncoding.Select;
 
@@ -28,17 +30,17 @@ internal sealed class Http2Server : IAsyncDisposable
         options.Limits.MaxRequestLineSize = HttpServer.RequestLineBytesMax;
         options.Limits.MaxRequestHeadersTotalSize = HttpServer.RequestLineBytesMax + HttpServer.HeaderBytesMax;
 
-        // With the default of 100, a unary call waits behind as many watches.
+        // With the default of 100, a unary call would wait behind 100 open watches.
         options.Limits.Http2.MaxStreamsPerConnection = StreamsMax;
 
-        // One stream that is not read leaves room for the others.
+        // A stream gets half of the connection's window, so that one stream that is not read leaves capacity for the others.
         options.Limits.Http2.InitialStreamWindowSize = windowBytes / 2;
         options.Limits.Http2.InitialConnectionWindowSize = windowBytes;
 
-        // A least rate would reset the whole connection for one stalled watcher.
+        // A minimum data rate would reset the whole connection because of one stalled watcher.
         options.Limits.MinResponseDataRate = null;
 
-        // etcd's clients keep an idle connection for good. An infinite timeout overflows in Kestrel, which then closes the connection within a second.
+        // etcd clients keep an idle connection open indefinitely. An infinite timeout overflows in Kestrel, which then closes the connection within a second.
         options.Limits.KeepAliveTimeout = TimeSpan.FromDays(3650);
         options.Listen(IPAddress.None, 0, listen =>
         {
@@ -48,10 +50,10 @@ internal sealed class Http2Server : IAsyncDisposable
         _kestrel = new KestrelServer(Options.Create(options), new NoListener(), loggers);
     }
 
-    /// <param name="windowBytes">What the client of a connection may send ahead of the handlers.</param>
+    /// <param name="windowBytes">The flow-control window, which is how much a connection's client may send ahead of the handlers.</param>
     /// <param name="around">Wraps Kestrel's handling of a connection.</param>
-    /// <param name="dispatcher">Gets the requests.</param>
-    /// <param name="loggers">For Kestrel.</param>
+    /// <param name="dispatcher">The dispatcher that receives the requests.</param>
+    /// <param name="loggers">The logger factory for Kestrel.</param>
     public static async Task<Http2Server> StartAsync(
         int windowBytes, Func<ConnectionDelegate, ConnectionDelegate> around, GrpcDispatcher dispatcher, ILoggerFactory loggers)
     {

@@ -6,9 +6,11 @@ using RustEvent = DEngine.Etcd.Rpc.Rust.WatchResponse;
 
 namespace DEngine.Etcd.Serving;
 
-/// <summary>The message that an item of a list becomes. Every field of these messages has a number below 16, and so a tag of one byte.</summary>
-/// <param name="Of">Makes it, without copying a value.</param>
-/// <param name="SizeOf">Its exact length in protobuf, without reading a value.</param>
+/// <summary>
+/// Describes the message type that a list's items are converted to. Every field of these messages has a number below 16, and therefore a one-byte tag.
+/// </summary>
+/// <param name="Of">Creates the message, without copying a value.</param>
+/// <param name="SizeOf">Returns the message's exact protobuf size, without reading a value.</param>
 internal sealed record ItemMessage(Func<KeyEvent, IMessage> Of, Func<ItemOutline, int> SizeOf)
 {
     public static ItemMessage KeyValue { get; } = new(static item => Answers.KeyValueOf(item.Entry), static item => KeyValueSize(item.Change.Entry, item.ValueBytes));
@@ -17,10 +19,10 @@ internal sealed record ItemMessage(Func<KeyEvent, IMessage> Of, Func<ItemOutline
         NumberSize(item.Change.Type == KeyEventType.Put ? 0 : 1) + BytesSize(KeyValueSize(item.Change.Entry, item.ValueBytes))
         + (item.Change.Previous is { } previous ? BytesSize(KeyValueSize(previous, item.PreviousBytes)) : 0));
 
-    /// <summary>Of d-engine's service.</summary>
+    /// <summary>A key-value pair of d-engine's service.</summary>
     public static ItemMessage Pair { get; } = new(static item => PairOf(item.Entry), static item => BytesSize(item.Change.Entry.Key.Length) + BytesSize(item.ValueBytes));
 
-    /// <summary>Of d-engine's service.</summary>
+    /// <summary>A watch event of d-engine's service.</summary>
     public static ItemMessage RustEvent { get; } =
         new(RustEventOf, static item => RustEventOf(item.Change).CalculateSize() + BytesSize(item.ValueBytes) + BytesSize(item.PreviousBytes));
 
@@ -43,7 +45,7 @@ internal sealed record ItemMessage(Func<KeyEvent, IMessage> Of, Func<ItemOutline
         PrevValue = UnsafeByteOperations.UnsafeWrap(change.Previous?.Value ?? default),
     };
 
-    /// <summary>Of a field with so many bytes of content. An empty one is left out.</summary>
+    /// <summary>Returns the encoded size of a field with <paramref name="length"/> bytes of content. An empty field is omitted.</summary>
     public static int BytesSize(int length) => length == 0 ? 0 : 1 + CodedOutputStream.ComputeLengthSize(length) + length;
 
     public static int NumberSize(long number) => number == 0 ? 0 : 1 + CodedOutputStream.ComputeInt64Size(number);

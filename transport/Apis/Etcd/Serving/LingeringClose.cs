@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Connections;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// Keeps a connection open for a moment after Kestrel's last GOAWAY, until the client closes it. A call that crosses the GOAWAY would reset a closed socket, and its
-/// client could lose the frame that says the call was not taken.
+/// Keeps a connection open for a moment after Kestrel's last GOAWAY, until the client closes it. A call that races with the GOAWAY would make a closed socket
+/// send a reset, and the client could lose the frame that says that the call was not accepted.
 /// </summary>
 internal static class LingeringClose
 {
@@ -35,11 +35,11 @@ internal static class LingeringClose
         }
         catch (InvalidOperationException)
         {
-            // Kestrel leaves the read unfinished with which it has seen the client close.
+            // Kestrel leaves unfinished the read in which it saw the client close the connection.
         }
     }
 
-    /// <summary>Its end is not that of the connection's input.</summary>
+    /// <summary>A reader whose completion does not complete the connection's input.</summary>
     private sealed class OpenReader(PipeReader input) : PipeReader
     {
         public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) => input.ReadAsync(cancellationToken);

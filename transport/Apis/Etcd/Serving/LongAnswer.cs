@@ -7,25 +7,25 @@ using Grpc.Core;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// The lists of one message that stay in the store. The message itself has all else, and leaves those fields empty. <see cref="LongProto"/> and
-/// <see cref="LongJson"/> send the two together.
+/// Holds the lists of one message whose items are streamed from the store. The message itself contains everything else, and leaves those fields empty.
+/// <see cref="LongProto"/> and <see cref="LongJson"/> send the two together.
 /// </summary>
 internal sealed class LongAnswer(AnswerRoom room)
 {
-    /// <summary>What the rest of the longest transaction's answer may take.</summary>
+    /// <summary>The space that is allowed for everything but the lists in the response of the longest transaction.</summary>
     private const int FramingBytesMax = 64 << 10;
 
     private readonly Dictionary<IMessage, StoredField> _byOwner = new(ReferenceEqualityComparer.Instance);
 
     public AnswerRoom Room => room;
 
-    /// <summary>It answers a write that is done, which no error may deny.</summary>
+    /// <summary>Whether the message is the response to a write that has been applied. No error may then imply that the write failed.</summary>
     public bool IsWrite { get; private set; }
 
-    /// <summary>Protobuf and its clients take no message above 2 GiB.</summary>
+    /// <summary>Whether the message would exceed 2 GiB, the most that Protobuf and its clients accept.</summary>
     public bool ExceedsMessage => _byOwner.Values.Sum(static stored => stored.Part.Bytes) > int.MaxValue - FramingBytesMax;
 
-    /// <summary>Sends a part of a stream. After a failure in the middle of a message the client could take nothing else, so its stream is reset.</summary>
+    /// <summary>Sends a part of a stream, and resets the stream if that fails. After a partial message, the client could not parse anything else.</summary>
     public static async Task ResetOnFailureAsync(HttpContext context, Func<Task> send)
     {
         try
@@ -40,14 +40,14 @@ internal sealed class LongAnswer(AnswerRoom room)
         }
     }
 
-    /// <summary>Measures the next items of a list, and makes them a field.</summary>
-    /// <param name="owner">The message, or one inside it. It has one such field at most.</param>
-    /// <param name="field">Its number.</param>
+    /// <summary>Measures the next items of a list, and registers them as a field of a message.</summary>
+    /// <param name="owner">The message, or one that is nested in it. Each message has at most one such field.</param>
+    /// <param name="field">The field number.</param>
     /// <param name="item">The field's type.</param>
-    /// <param name="list">It is moved when the message is sent.</param>
-    /// <param name="countMax">Most items.</param>
-    /// <param name="bytesMax">Most bytes in protobuf, but for the first item.</param>
-    /// <exception cref="DEngineException">The list's revision is gone.</exception>
+    /// <param name="list">The list, whose position advances when the message is sent.</param>
+    /// <param name="countMax">The maximum number of items.</param>
+    /// <param name="bytesMax">The maximum protobuf size of the items. The first item is always included.</param>
+    /// <exception cref="DEngineException">The list's revision is no longer available.</exception>
     public ListPart Add(IMessage owner, int field, ItemMessage item, StoredList list, long countMax = long.MaxValue, long bytesMax = long.MaxValue)
     {
         ListPart part = list.Measure(outline => ItemMessage.BytesSize(item.SizeOf(outline)), countMax, bytesMax);
@@ -57,14 +57,14 @@ internal sealed class LongAnswer(AnswerRoom room)
 
     public StoredField? Find(IMessage owner, FieldDescriptor field) => _byOwner.TryGetValue(owner, out StoredField? stored) && stored.Number == field.FieldNumber ? stored : null;
 
-    /// <summary>These are the lists of the message that a unary call returns.</summary>
+    /// <summary>Attaches these lists to a unary call, as the lists of the message that it returns.</summary>
     public void BelongTo(ServerCallContext context, bool isWrite)
     {
         IsWrite = isWrite;
         context.GetHttpContext().Features.Set(this);
     }
 
-    /// <summary>Sends the message as the next of a stream, to which nothing else is being written.</summary>
+    /// <summary>Sends the message as the next one of a stream. Nothing else may be written to the stream at the same time.</summary>
     public Task WriteAsync<T>(IServerStreamWriter<T> stream, T message, HttpContext context, CancellationToken cancellationToken)
         where T : class, IMessage =>
         ResetOnFailureAsync(context, () => stream is ResponseLines<T>
@@ -72,9 +72,9 @@ internal sealed class LongAnswer(AnswerRoom room)
             : LongProto.WriteAsync(this, message, context, cancellationToken));
 
     /// <summary>A field whose items are in the store.</summary>
-    /// <param name="Number">Of the field.</param>
-    /// <param name="Item">Its type.</param>
-    /// <param name="List">Before the first of them.</param>
-    /// <param name="Part">Measured in protobuf.</param>
+    /// <param name="Number">The field number.</param>
+    /// <param name="Item">The message type of the items.</param>
+    /// <param name="List">The list, positioned before the field's first item.</param>
+    /// <param name="Part">The number of items and their protobuf size.</param>
     internal sealed record StoredField(int Number, ItemMessage Item, StoredList List, ListPart Part);
 }

@@ -10,13 +10,16 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Serving;
 
-/// <summary>Sends a <see cref="LongAnswer"/> as a message of gRPC. Its length comes first, and is known from the index; the bytes are those that protobuf gives.</summary>
+/// <summary>
+/// Sends a <see cref="LongAnswer"/> as a gRPC message. The length comes first, and is computed from the store's index. The bytes are the same as Protobuf would
+/// produce.
+/// </summary>
 internal static class LongProto
 {
     private const int PrefixBytes = 5, HeadBytesMax = 11;
 
-    /// <summary>The answer of a unary call. A failure leaves it shorter than it has said, so no client takes it.</summary>
-    /// <exception cref="RpcException">It is too long, or cannot be completed.</exception>
+    /// <summary>Sends the response of a unary call. After a failure, the message is shorter than its announced length, so no client accepts it.</summary>
+    /// <exception cref="RpcException">The response is too large, or cannot be completed.</exception>
     public static async Task AnswerAsync(LongAnswer lists, IMessage message, ServerCallContext context)
     {
         try
@@ -53,8 +56,8 @@ internal static class LongProto
         await output.FlushAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Sends each item of a list as a message of a stream that has begun.</summary>
-    /// <exception cref="RevisionCompactedException">The list's revision is gone, and nothing was sent.</exception>
+    /// <summary>Sends each item of a list as its own message, on a stream that has already started.</summary>
+    /// <exception cref="RevisionCompactedException">The list's revision has been compacted. Nothing was sent.</exception>
     public static Task WriteEachAsync(StoredList list, ItemMessage item, AnswerRoom room, HttpContext context, CancellationToken cancellationToken)
     {
         MessageFormat format = new(item);
@@ -67,7 +70,7 @@ internal static class LongProto
         });
     }
 
-    /// <summary>A tag of one byte, and a varint.</summary>
+    /// <summary>Writes a one-byte tag and a varint, and returns the number of bytes written.</summary>
     public static int WriteHead(Span<byte> head, int number, WireFormat.WireType type, ulong value)
     {
         int length = 0;
@@ -103,7 +106,10 @@ internal static class LongProto
         return length;
     }
 
-    /// <summary>Beside messages, the answers that have lists hold only bytes, strings and varints, none of them repeated.</summary>
+    /// <summary>
+    /// Adds the segments of one field, and returns its encoded size. Apart from messages, the responses that have lists contain only bytes, strings and
+    /// varints, none of which are repeated.
+    /// </summary>
     private static long AddField(LongAnswer lists, int number, object value, List<Segment> segments)
     {
         int position = segments.Count;

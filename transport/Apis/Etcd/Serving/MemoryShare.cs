@@ -3,9 +3,10 @@ using DEngine.Network.Limits;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// What one call holds of a budget. HTTP/2 has no least rate for a single stream, so a call that holds memory for long while others lack it is reset.
+/// The memory that one call has reserved from a budget. HTTP/2 has no minimum data rate for a single stream, so a call is reset if it holds memory for a long
+/// time while others are denied it.
 /// </summary>
-/// <param name="budgetOf">Is asked whenever the call begins to hold room.</param>
+/// <param name="budgetOf">Selects the budget. It is called whenever the call begins to hold memory.</param>
 /// <param name="context">The call.</param>
 internal sealed class MemoryShare(Func<HttpContext, ByteBudget> budgetOf, HttpContext context) : IDisposable
 {
@@ -18,7 +19,7 @@ internal sealed class MemoryShare(Func<HttpContext, ByteBudget> budgetOf, HttpCo
     private long _refusalsSeen;
     private Timer? _timer;
 
-    /// <summary>Changes what the call holds. Less is always granted.</summary>
+    /// <summary>Changes the call's reservation to <paramref name="bytes"/>. A reduction always succeeds.</summary>
     public bool TryHold(long bytes)
     {
         if (_held == 0 && bytes <= ByteBudget.FreeBytes) return true;
@@ -38,7 +39,9 @@ internal sealed class MemoryShare(Func<HttpContext, ByteBudget> budgetOf, HttpCo
         }
     }
 
-    /// <summary>Waits for room. Only for a call that holds nothing: two that hold a part would wait for each other.</summary>
+    /// <summary>
+    /// Waits until the memory can be reserved. Use it only for a call that holds nothing, because two calls that each hold a part could deadlock.
+    /// </summary>
     public async ValueTask HoldAsync(long bytes, CancellationToken cancellationToken)
     {
         while (!TryHold(bytes)) await Task.Delay(RoomInterval, cancellationToken).ConfigureAwait(false);
@@ -46,7 +49,10 @@ internal sealed class MemoryShare(Func<HttpContext, ByteBudget> budgetOf, HttpCo
 
     public void Dispose() => TryHold(0);
 
-    /// <summary>Under the gate, because the context serves another call as soon as this one has let go.</summary>
+    /// <summary>
+    /// Resets the call if the budget has rejected a reservation since the call began to hold memory. It holds the lock, because the context serves another call
+    /// as soon as this one has released its memory.
+    /// </summary>
     private void ResetIfOthersLack()
     {
         lock (_gate)

@@ -6,11 +6,14 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace DEngine.Etcd.Serving;
 
-/// <summary>The body of a gRPC request. A message is gathered whole before it is parsed, so a long one takes its room as it arrives.</summary>
+/// <summary>The body of a gRPC request. A message is buffered whole before it is parsed, so a large one reserves memory as it arrives.</summary>
 /// <param name="context">The call.</param>
-/// <param name="memory">Its room.</param>
-/// <param name="notes">Get the bytes that are read.</param>
-/// <param name="admit">Runs when the first bytes have come, so that a refusal answers a request. What it throws ends the call as a handler's error does.</param>
+/// <param name="memory">The call's memory reservation.</param>
+/// <param name="notes">The notes to which the bytes that are read are added.</param>
+/// <param name="admit">
+/// Checks the caller. It runs when the first bytes have arrived, so that a rejection is the response to a request. An exception from it ends the call like one
+/// from a handler.
+/// </param>
 internal sealed class MeteredBody(HttpContext context, MemoryShare memory, RequestNotes notes, Func<HttpContext, Task> admit) : PipeReader, IRequestBodyPipeFeature
 {
     private readonly PipeReader _body = context.Request.BodyReader;

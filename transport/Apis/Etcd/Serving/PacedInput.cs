@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Connections;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// Slows the input of an HTTP/2 connection down while the thread pool has a backlog. Kestrel builds a stream and buffers its data before the handler runs,
-/// so no limit counts a call that waits for a thread. With pacing, such calls wait in the socket instead of on the heap.
+/// Slows down the input of an HTTP/2 connection while the thread pool has a backlog. Kestrel builds a stream and buffers its data before the handler runs, so
+/// no limit counts a call that is waiting for a thread. With pacing, such calls wait in the socket instead of on the heap.
 /// </summary>
 internal sealed class PacedInput(PipeReader input, SemaphoreSlim turns, CancellationToken closed) : PipeReader
 {
@@ -40,7 +40,7 @@ internal sealed class PacedInput(PipeReader input, SemaphoreSlim turns, Cancella
             throw new ConnectionAbortedException();
         }
 
-        // Yielding puts this read behind the waiting handlers. It does not wait for the backlog to end, because an embedding application may always have one.
+        // Yielding queues this read after the waiting handlers. It does not wait for the backlog to end, because an embedding application may always have one.
         await Task.Yield();
         turns.Release();
         return read;

@@ -8,17 +8,17 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Serving;
 
-/// <summary>Reads a request of gRPC. Protobuf's parser gets only what has passed <see cref="RequestShape"/>.</summary>
+/// <summary>Reads a gRPC request. Only input that has passed the checks of <see cref="RequestShape"/> reaches Protobuf's parser.</summary>
 internal static class ProtoReader
 {
-    /// <summary>The same method, whose requests are read here.</summary>
+    /// <summary>Returns a copy of a method whose requests are read by this class.</summary>
     public static Method<TRequest, TResponse> Guard<TRequest, TResponse>(Method<TRequest, TResponse> method, int partsMax) => new(
         method.Type, method.ServiceName, method.Name,
         Marshallers.Create(method.RequestMarshaller.ContextualSerializer, context => Read<TRequest>(context.PayloadAsReadOnlySequence(), partsMax)),
         method.ResponseMarshaller);
 
-    /// <summary>The result keeps nothing of the buffer.</summary>
-    /// <exception cref="RpcException">It is malformed, or has too many parts.</exception>
+    /// <summary>Parses a request. The result holds no reference to the buffer.</summary>
+    /// <exception cref="RpcException">The request is malformed, or has too many parts.</exception>
     [UnconditionalSuppressMessage("Trimming", "IL2091", Justification = "A message's parser keeps its constructor.")]
     public static TRequest Read<TRequest>(ReadOnlySequence<byte> bytes, int partsMax = StoreLimits.PartsMax)
     {
@@ -52,7 +52,7 @@ internal static class ProtoReader
             FieldDescriptor? field = message.FindFieldByNumber(fields.Number);
             bool isPacked = fields.IsDelimited && field?.FieldType is not (FieldType.Message or FieldType.Bytes or FieldType.String);
 
-            // A packed number has one byte or more.
+            // A packed number takes at least one byte, so the length bounds the number of items.
             if (field is { IsRepeated: true }) shape.OnItems(isPacked ? Math.Max(1, fields.Content.Length) : 1);
             else shape.OnField(++count);
             if (fields.IsDelimited && field?.FieldType == FieldType.Message) Measure(fields.Content, field.MessageType, depth + 1, ref shape);

@@ -5,19 +5,21 @@ using Grpc.Core;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// Counts the parts of one request while it is read, from gRPC or from JSON. An empty part has two bytes and becomes objects of over a hundred, so a limit on
-/// bytes alone bounds too little. Every request that the store accepts is within these limits, and <see cref="TxnRules"/> has the exact ones.
+/// Counts the parts of one request while it is read, from gRPC or from JSON. An empty part takes two bytes on the wire but more than a hundred as objects, so a
+/// limit on bytes alone is not enough. Every request that the store accepts is within these limits, and <see cref="TxnRules"/> enforces the exact ones.
 /// </summary>
-/// <param name="request">Its type.</param>
+/// <param name="request">The request's message type.</param>
 /// <param name="partsMax">See <see cref="TxnRules.PartsMax"/>.</param>
 internal struct RequestShape(MessageDescriptor request, int partsMax)
 {
-    /// <summary>Of one message, without the items of its lists. The widest has 13, and a newer client may send some that are unknown here.</summary>
+    /// <summary>
+    /// The maximum number of fields in one message, excluding list items. The largest message has 13, and a newer client may send some that are unknown here.
+    /// </summary>
     private const int MessageFieldsMax = 32;
 
     private const int FieldsPerPart = 16;
 
-    /// <summary>Messages within each other: two for each transaction. Protobuf's parser gives up at 100.</summary>
+    /// <summary>The maximum nesting depth of messages. Each transaction takes two levels, and Protobuf's parser fails at 100.</summary>
     private const int DepthMax = 99;
 
     private long _items;
@@ -33,14 +35,14 @@ internal struct RequestShape(MessageDescriptor request, int partsMax)
         if (depth > DepthMax) throw TooDeep();
     }
 
-    /// <summary>So many more items of a list.</summary>
+    /// <summary>Counts <paramref name="count"/> more list items.</summary>
     public void OnItems(long count)
     {
         if ((_items += count) > partsMax) throw TooLong();
     }
 
-    /// <summary>A field that is no item of a list, known or not.</summary>
-    /// <param name="ofMessage">How many its message has had, with this one.</param>
+    /// <summary>Counts a field, known or unknown, that is not a list item.</summary>
+    /// <param name="ofMessage">The number of fields that its message has had so far, including this one.</param>
     public void OnField(int ofMessage)
     {
         if (ofMessage > MessageFieldsMax || ++_fields > FieldsPerPart * partsMax)

@@ -7,8 +7,8 @@ using Microsoft.AspNetCore.Connections;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// The input of an HTTP/2 connection without a login. Kestrel builds a stream and its headers before any handler can refuse it, and a few bytes can name 80 KB
-/// of headers. So Kestrel gets these bytes in small pieces, from a few connections at a time, and the handlers run between two pieces.
+/// Throttles the input of an unauthenticated HTTP/2 connection. Kestrel builds a stream and its headers before any handler can reject it, and a few bytes can
+/// expand to 80 KB of headers. Kestrel therefore gets these bytes in small pieces, from a few connections at a time, and the handlers run between the pieces.
 /// </summary>
 internal sealed class StrangerFrames(ConnectionContext connection, ConnectionLogin login, SemaphoreSlim turns) : PipeReader
 {
@@ -26,7 +26,7 @@ internal sealed class StrangerFrames(ConnectionContext connection, ConnectionLog
     private long _bytesBeforeHead = PrefaceBytes;
 
     /// <param name="http2">Serves the connection.</param>
-    /// <param name="turns">Shared by all connections, with <see cref="TurnsMax"/> places.</param>
+    /// <param name="turns">Shared by all connections, with <see cref="TurnsMax"/> slots.</param>
     public static ConnectionDelegate Around(ConnectionDelegate http2, SemaphoreSlim turns) => connection =>
     {
         if (connection.Features.Get<ConnectionLogin>() is { IsStranger: true } login)
@@ -56,7 +56,10 @@ internal sealed class StrangerFrames(ConnectionContext connection, ConnectionLog
 
     public override void Complete(Exception? exception = null) => _input.Complete(exception);
 
-    /// <summary>The bounds of frames are lost from here on, so the connection stays free even if logins are turned off and on again.</summary>
+    /// <summary>
+    /// Reads without throttling. Frame boundaries are no longer tracked from here on, so the connection stays unthrottled even if authentication is disabled
+    /// and enabled again.
+    /// </summary>
     private ValueTask<ReadResult> ReadFreely(CancellationToken cancellationToken)
     {
         _bytesBeforeHead = -1;
@@ -68,14 +71,17 @@ internal sealed class StrangerFrames(ConnectionContext connection, ConnectionLog
         ReadResult read = await _input.ReadAsync(cancellationToken).ConfigureAwait(false);
         await turns.WaitAsync(CancellationToken.None).ConfigureAwait(false);
 
-        // The pool's queue has the handlers of earlier pieces ahead of this.
+        // Yielding queues this read after the handlers of earlier pieces.
         await Task.Yield();
         turns.Release();
         _piece = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, PieceBytes));
         return new ReadResult(_piece, read.IsCanceled, read.IsCompleted && _piece.Length == read.Buffer.Length);
     }
 
-    /// <summary>Headers that go on in a further frame would be kept until it comes, and no handler would know of them. One frame holds 16 KiB.</summary>
+    /// <summary>
+    /// Tracks frame boundaries, and aborts the connection if a call's headers do not fit in one frame of 16 KiB. Such headers would be buffered until the next
+    /// frame arrives, and no handler would know about them.
+    /// </summary>
     private void Scan(ReadOnlySequence<byte> bytes)
     {
         for (SequenceReader<byte> reader = new(bytes); !reader.End;)

@@ -4,12 +4,12 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Serving;
 
-/// <summary>Walks the fields of one encoded protobuf message, and makes no object of them.</summary>
+/// <summary>Iterates over the fields of one encoded protobuf message, without creating objects for them.</summary>
 internal ref struct WireFields(ReadOnlySequence<byte> message)
 {
     private SequenceReader<byte> _reader = new(message);
 
-    /// <summary>Of the current field.</summary>
+    /// <summary>The number of the current field.</summary>
     public int Number { get; private set; }
 
     /// <summary>Whether the current field has <see cref="Content"/>: bytes, a string, a message or a packed list.</summary>
@@ -17,12 +17,12 @@ internal ref struct WireFields(ReadOnlySequence<byte> message)
 
     public ReadOnlySequence<byte> Content { get; private set; }
 
-    /// <summary>Of a varint; else 0.</summary>
+    /// <summary>The value of the current field if it is a varint, and otherwise 0.</summary>
     public ulong Value { get; private set; }
 
     public static RpcException Malformed() => EtcdErrors.Own(StatusCode.InvalidArgument, "the request is not a well-formed protobuf message");
 
-    /// <exception cref="RpcException">The message is malformed. So is one with a group, which proto3 does not have.</exception>
+    /// <exception cref="RpcException">The message is malformed. A group counts as malformed, because proto3 has no groups.</exception>
     public bool MoveNext()
     {
         if (_reader.End) return false;

@@ -7,17 +7,19 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Services.Keys;
 
-/// <summary>Turns the store's results into the answer to one call. Entries that the store has left unread become the lists of a <see cref="LongAnswer"/>.</summary>
+/// <summary>
+/// Converts the store's results to the response of one call. Entries that the store has not read yet become the lists of a <see cref="LongAnswer"/>.
+/// </summary>
 internal sealed class Answers(AnswerScope scope, ServerCallContext context)
 {
     private LongAnswer? _long;
 
-    /// <summary>What the next operation of a transaction has in its header.</summary>
+    /// <summary>The revision for the header of the transaction's next operation.</summary>
     private long _revision;
 
     private LongAnswer Long => _long ??= new LongAnswer(scope.Room);
 
-    /// <summary>The store never changes the bytes of an entry, so they are not copied.</summary>
+    /// <summary>Converts an entry without copying its bytes, which the store never changes.</summary>
     public static KeyValue KeyValueOf(KeyValueEntry entry) => new()
     {
         Key = UnsafeByteOperations.UnsafeWrap(entry.Key),
@@ -36,7 +38,7 @@ internal sealed class Answers(AnswerScope scope, ServerCallContext context)
         return response;
     }
 
-    /// <returns>The answer without its header.</returns>
+    /// <returns>The response without its header.</returns>
     public RangeResponse Range(RangeRequest request, RangeResult page)
     {
         if (page.Unread is not { } unread) return RangeOf(page.Entries, page.More, page.Count);
@@ -45,10 +47,10 @@ internal sealed class Answers(AnswerScope scope, ServerCallContext context)
         return answer;
     }
 
-    /// <returns>The answer without its header.</returns>
+    /// <returns>The response without its header.</returns>
     public Rpc.TxnResponse Txn(TxnRequest request, TxnResult result, bool isWrite)
     {
-        // The reply does not name the store's revision before the transaction. The one just below its own shows the same state.
+        // The reply does not contain the store's revision before the transaction. The revision just below the transaction's own shows the same state.
         _revision = Changes(result) ? result.StoreRevision - 1 : result.StoreRevision;
         Rpc.TxnResponse answer = Branch(request, result);
         _long?.BelongTo(context, isWrite);
@@ -58,7 +60,10 @@ internal sealed class Answers(AnswerScope scope, ServerCallContext context)
     private static bool Changes(TxnResult result) =>
         result.Responses.Any(static response => response.Kind == TxnResponseKind.Put || response.Deleted > 0 || (response.Nested is { } nested && Changes(nested)));
 
-    /// <summary>A page that the store's limits have cut is unread, and its list goes on to the end of the range.</summary>
+    /// <summary>
+    /// Adds a list that is read from the store as it is sent. A page that the store's limits have truncated is returned unread, and its list continues to the
+    /// end of the range.
+    /// </summary>
     private ListPart AddEntries(IMessage owner, int field, UnreadPage unread, long countMax = long.MaxValue) =>
         Long.Add(owner, field, ItemMessage.KeyValue, RangeList.Of(scope, unread.Query, context.CancellationToken), countMax);
 

@@ -7,12 +7,12 @@ using SortTarget = DEngine.Etcd.Rpc.RangeRequest.Types.SortTarget;
 
 namespace DEngine.Etcd.Services.Keys;
 
-/// <summary>Turns etcd's requests into the store's. It refuses only what the store has no word for: <see cref="TxnRules"/> judges the rest.</summary>
+/// <summary>Converts etcd requests to store requests. It rejects only what the store cannot express, and <see cref="TxnRules"/> validates the rest.</summary>
 internal static class Requests
 {
     private static readonly RangeOptions Page = new() { Limit = StoreLimits.PageEntriesMax };
 
-    /// <summary>No end is one key, and the end <c>\0</c> is no bound.</summary>
+    /// <summary>Converts etcd's key and range end to a range. An empty end means a single key, and the end <c>\0</c> means no upper bound.</summary>
     public static KeyRange RangeOf(ByteString key, ByteString end) => key.IsEmpty ? throw EtcdErrors.Invalid("key is not provided") : end.Span switch
     {
         [] => KeyRange.Key(key.Memory),
@@ -20,7 +20,7 @@ internal static class Requests
         _ => KeyRange.Between(key.Memory, end.Memory),
     };
 
-    /// <summary>Whether a request reads the present entry of one key, with no option that could change the answer.</summary>
+    /// <summary>Returns whether a request reads the current entry of one key, with no option that could change the response.</summary>
     public static bool IsPlainGet(RangeRequest request) => request is
     {
         Key.IsEmpty: false, RangeEnd.IsEmpty: true, Revision: 0, SortOrder: 0, SortTarget: 0, KeysOnly: false, CountOnly: false,
@@ -32,7 +32,7 @@ internal static class Requests
 
     public static long LimitOf(RangeRequest request) => request.Limit > 0 ? request.Limit : long.MaxValue;
 
-    /// <summary>The options of the first page. It counts only if the answer's entries may be fewer than the keys of the range.</summary>
+    /// <summary>Returns the options for the first page. They request a count only if the response may have fewer entries than the range has keys.</summary>
     public static RangeOptions OptionsOf(RangeRequest request)
     {
         if (request.SortOrder is < 0 or > RangeRequest.Types.SortOrder.Descend) throw EtcdErrors.Invalid("invalid sort option");
@@ -62,11 +62,11 @@ internal static class Requests
         };
     }
 
-    /// <summary>The reads of both branches, nested ones too.</summary>
+    /// <summary>Returns the reads in both branches, including those in nested transactions.</summary>
     public static IEnumerable<RangeRequest> RangesIn(TxnRequest request) =>
         request.Success.Concat(request.Failure).SelectMany(static op => op.RequestRange is { } range ? [range] : op.RequestTxn is { } nested ? RangesIn(nested) : []);
 
-    /// <summary>etcd counts the parts before it looks at them.</summary>
+    /// <summary>Converts a transaction. As in etcd, the number of parts is checked before their contents.</summary>
     public static Txn TxnOf(TxnRequest request, int operationsMax) => Math.Max(request.Compare.Count, Math.Max(request.Success.Count, request.Failure.Count)) > operationsMax
         ? throw EtcdErrors.TooManyOperations()
         : new([.. request.Compare.Select(ConditionOf)], BranchOf(request.Success, operationsMax), BranchOf(request.Failure, operationsMax));
@@ -92,7 +92,7 @@ internal static class Requests
             put.Key.Memory, put.Value.Memory, new PutOptions { Lease = put.Lease, KeepLease = put.IgnoreLease, KeepValue = put.IgnoreValue, WithPrevious = put.PrevKv }),
     };
 
-    /// <summary>An operand of another target than the one that is named counts as zero.</summary>
+    /// <summary>Converts a comparison. An operand that does not match the specified target counts as zero.</summary>
     private static TxnCondition ConditionOf(Compare compare)
     {
         KeyRange keys = RangeOf(compare.Key, compare.RangeEnd);

@@ -4,25 +4,27 @@ using Grpc.Core;
 namespace DEngine.Etcd.Services.Locks;
 
 /// <summary>A client's key in the queue of a lock or an election. Unlike with a <see cref="KeyLock"/>, the client renews the lease and deletes the key.</summary>
-/// <param name="Key">As <see cref="LockQueue"/> names it.</param>
-/// <param name="CreateRevision">Its place in the queue.</param>
-/// <param name="Lease">The client's, or one that was granted for it.</param>
+/// <param name="Key">The key, as named by <see cref="LockQueue"/>.</param>
+/// <param name="CreateRevision">The key's create revision, which determines its position in the queue.</param>
+/// <param name="Lease">The client's lease, or one that was granted for it.</param>
 internal sealed record QueuedKey(byte[] Key, long CreateRevision, long Lease)
 {
-    /// <summary>Of the lease that etcd grants to a client that names none.</summary>
+    /// <summary>The TTL of the lease that etcd grants to a client that specifies none.</summary>
     private static readonly TimeSpan TimeToLiveDefault = TimeSpan.FromSeconds(60);
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
     private TxnCondition Exists => Txn.CreateRevision(Key).Is(CreateRevision);
 
-    /// <summary>Completes when the key is the first of its queue. If the wait ends in any other way, a key that no other call has used is deleted.</summary>
-    /// <param name="node">Its stop ends the wait.</param>
-    /// <param name="call">On whose behalf.</param>
-    /// <param name="queue">Of the lock or election.</param>
-    /// <param name="lease">0: one is granted.</param>
-    /// <param name="value">Of the key. A key that exists keeps its place.</param>
-    /// <param name="cancellationToken">The client has left.</param>
+    /// <summary>
+    /// Enqueues a key, and completes when it is the first in its queue. If the wait ends in any other way, the key is deleted, unless another call has used it.
+    /// </summary>
+    /// <param name="node">The node. The wait ends when it stops.</param>
+    /// <param name="call">The call on whose behalf the key is written.</param>
+    /// <param name="queue">The queue of the lock or election.</param>
+    /// <param name="lease">The lease ID, or 0 to grant a new lease.</param>
+    /// <param name="value">The key's value. A key that already exists keeps its position.</param>
+    /// <param name="cancellationToken">Canceled when the client has disconnected.</param>
     public static async Task<QueuedKey> AcquireAsync(
         EtcdNode node, EtcdCall call, LockQueue queue, long lease, ReadOnlyMemory<byte> value, CancellationToken cancellationToken)
     {
@@ -36,7 +38,8 @@ internal sealed record QueuedKey(byte[] Key, long CreateRevision, long Lease)
         }
         catch when (isCreated)
         {
-            // Another call with this lease may hold the lock by the same key, and has then put it again. A key that stays ends with its lease.
+            // Another call with the same lease may hold the lock through the same key, in which case it has put the key again. A key that is not deleted here
+            // expires with its lease.
             Txn leave = Txn.If(Txn.Revision(queued.Key).Is(queued.CreateRevision)).Then(Txn.Delete(queued.Key));
             Task deleting = call.Store.CommitAsync(leave, null, CancellationToken.None).AsTask();
             await deleting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -44,7 +47,9 @@ internal sealed record QueuedKey(byte[] Key, long CreateRevision, long Lease)
         }
     }
 
-    /// <summary>Goes on when the client has left: only the answer tells whether there is a key to delete.</summary>
+    /// <summary>
+    /// Puts the key into the queue. It continues even if the client disconnects, because only the result shows whether there is a key to delete.
+    /// </summary>
     private static async Task<(QueuedKey Queued, bool IsCreated)> EnterAsync(EtcdCall call, byte[] key, long lease, ReadOnlyMemory<byte> value)
     {
         TxnOperation put = Txn.Put(key, value, new PutOptions { Lease = lease });
@@ -54,8 +59,8 @@ internal sealed record QueuedKey(byte[] Key, long CreateRevision, long Lease)
         return (new QueuedKey(key, result.Succeeded ? result.Revision : result.Responses[0].Entries[0].CreateRevision, lease), result.Succeeded);
     }
 
-    /// <remarks>The node's stop ends only the wait for others, so a lock that is free is had.</remarks>
-    /// <returns>True: the key is the first. False: the queue is to be read again.</returns>
+    /// <remarks>A stopping node cancels only the wait for other keys, so a lock that is free is still acquired.</remarks>
+    /// <returns>True if the key is the first, or false if the queue must be read again.</returns>
     private async Task<bool> WaitOnceAsync(EtcdCall call, LockQueue queue, CancellationToken left, CancellationToken cancellationToken)
     {
         try
@@ -71,7 +76,7 @@ internal sealed record QueuedKey(byte[] Key, long CreateRevision, long Lease)
         catch (DEngineException error) when (PassingErrors.OfReadFromPresent(error)
             && call.View.Standing == EngineStatus.MemberStanding && !call.View.HasStopped)
         {
-            // The key keeps its place through a change of leader.
+            // The key keeps its position across a leader change.
         }
 
         await Task.Delay(RetryPause, cancellationToken).ConfigureAwait(false);

@@ -1,8 +1,8 @@
 namespace DEngine.Etcd.Services.Watches;
 
 /// <summary>
-/// Finds the moment for a stream's progress answer. A client resumes all its watches behind that answer's revision, so each must have delivered everything up
-/// to it, and none anything later. Any thread; one request at a time.
+/// Determines when a stream's progress response can be sent. A client resumes all its watches after that response's revision, so each watch must have delivered
+/// everything up to it, and nothing later. Thread-safe, but it handles only one progress request at a time.
 /// </summary>
 internal sealed class ProgressBarrier
 {
@@ -12,7 +12,9 @@ internal sealed class ProgressBarrier
     private readonly Dictionary<StreamedWatch, long> _delivered = [];
     private Request? _request;
 
-    /// <summary>The last revision that a watch may send now. A request that comes later has a revision behind all that has been read.</summary>
+    /// <summary>
+    /// The highest revision that a watch may send now. A later progress request has a revision at or after everything that has already been read.
+    /// </summary>
     public long RevisionMax
     {
         get
@@ -26,7 +28,7 @@ internal sealed class ProgressBarrier
         lock (_gate) _delivered.Add(watch, revision);
     }
 
-    /// <summary>The client has been told that the watch has ended.</summary>
+    /// <summary>Removes a watch, after the client has been notified that it has ended.</summary>
     public void Remove(StreamedWatch watch)
     {
         lock (_gate)
@@ -45,7 +47,9 @@ internal sealed class ProgressBarrier
         }
     }
 
-    /// <summary>Completes when a watch may send a revision, which the store has reached, and before which it has nothing left to send.</summary>
+    /// <summary>
+    /// Completes when a watch may send a revision. The store must have reached that revision, and the watch must have nothing earlier left to send.
+    /// </summary>
     public Task PassAsync(StreamedWatch watch, long revision)
     {
         lock (_gate)
@@ -55,10 +59,12 @@ internal sealed class ProgressBarrier
         }
     }
 
-    /// <summary>Sends nothing while a watch begins in the future: the client would resume it too early.</summary>
-    /// <param name="storeRevision">Read under the gate, so that nothing later has passed.</param>
-    /// <param name="send">Answers with a revision.</param>
-    /// <param name="cancellationToken">The end of the stream.</param>
+    /// <summary>
+    /// Responds to a progress request. It sends nothing while a watch starts at a future revision, because the client would resume that watch too early.
+    /// </summary>
+    /// <param name="storeRevision">Returns the store's revision. It is called under the lock, so that no later revision can have been let through.</param>
+    /// <param name="send">Sends the progress response with the given revision.</param>
+    /// <param name="cancellationToken">Canceled when the stream ends.</param>
     public async Task AnswerAsync(Func<long> storeRevision, Func<long, Task> send, CancellationToken cancellationToken)
     {
         Request request;

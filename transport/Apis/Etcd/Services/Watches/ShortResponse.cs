@@ -9,20 +9,23 @@ using Google.Protobuf;
 namespace DEngine.Etcd.Services.Watches;
 
 /// <summary>
-/// Writes a watch response with one short event as a message of gRPC, and allocates nothing. One put may need a thousand such responses, and the library
-/// would build seven objects for each of them.
+/// Writes a watch response with one short event as a gRPC message, without allocating. One put may cause a thousand such responses, and the library would
+/// create seven objects for each.
 /// </summary>
 internal ref struct ShortResponse
 {
-    /// <summary>A response is written into one piece of the connection's buffer. A longer response could leave much of a block of 4 KiB unused.</summary>
+    /// <summary>
+    /// The size limit of a message. A response is written into one contiguous part of the connection's buffer, so a longer one could leave much of a 4 KiB
+    /// block unused.
+    /// </summary>
     private const int BytesMax = 1024;
 
-    /// <summary>The flag "compressed" and the length, with which gRPC begins each message.</summary>
+    /// <summary>The size of the prefix of every gRPC message: the compression flag and the length.</summary>
     private const int PrefixBytes = 5;
 
     private Span<byte> _rest;
 
-    /// <returns>The bytes written; 0: the event is too long, and nothing was written.</returns>
+    /// <returns>The number of bytes written, or 0 if the event is too long and nothing was written.</returns>
     public static int TryWrite(IBufferWriter<byte> output, ResponseHeader header, long watchId, in KeyEvent change)
     {
         int headerBytes = header.CalculateSize();
@@ -67,7 +70,7 @@ internal ref struct ShortResponse
 
     private void WriteNumber(int field, long number) => WriteField(field, WireFormat.WireType.Varint, (ulong)number);
 
-    /// <summary>Protobuf leaves out a field that is zero or empty.</summary>
+    /// <summary>Writes a field's tag and its value or length. Protobuf omits a field that is zero or empty.</summary>
     private void WriteField(int field, WireFormat.WireType type, ulong value)
     {
         if (value != 0) _rest = _rest[LongProto.WriteHead(_rest, field, type, value)..];

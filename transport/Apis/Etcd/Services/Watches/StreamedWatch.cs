@@ -14,12 +14,15 @@ namespace DEngine.Etcd.Services.Watches;
 internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCall call, WatchOutput output, ProgressBarrier progress, CancellationToken ending)
     : IWatchProbe, IAsyncDisposable
 {
-    /// <summary>etcd's limit of a request, at which it cuts fragments.</summary>
+    /// <summary>The size at which a response is split into fragments, which is etcd's request size limit.</summary>
     private const long FragmentBytesMax = 1536 << 10;
 
     private readonly CancellationTokenSource _cancelled = CancellationTokenSource.CreateLinkedTokenSource(ending);
 
-    /// <summary>Whole revisions of the present read. They are within the watch's loan, so far below the 1 MiB that an answer of several may have.</summary>
+    /// <summary>
+    /// The complete revisions of the current read that have not been sent. They fit in the memory reserved for the watch, so they are far below the 1 MiB limit
+    /// of a response with several revisions.
+    /// </summary>
     private readonly Queue<WatchBatch> _unsent = new();
 
     private readonly WatchBacklog _backlog = new();
@@ -37,13 +40,15 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
 
     public bool HasEnded { get; set; }
 
-    /// <summary>Completes when the watch has ended, and has said so.</summary>
+    /// <summary>Completes when the watch has ended, and the client has been notified.</summary>
     public Task Delivering { get; set; } = Task.CompletedTask;
 
-    /// <summary>Any other error ends the stream, so that the client resumes all its watches at another node.</summary>
+    /// <summary>
+    /// Returns whether an error ends only one watch. Any other error ends the stream, so that the client resumes all its watches on another node.
+    /// </summary>
     public static bool EndsOneWatch(DEngineException error) => error switch
     {
-        // Any overload but the limit on watches passes, and a client never resumes a cancelled watch.
+        // Any overload except the limit on watches is transient, and a client never resumes a canceled watch.
         OverloadedException => error.Message.Contains("raft.watch.max_watcher_count", StringComparison.Ordinal),
         _ => !PassingErrors.OfRead(error),
     };
@@ -64,7 +69,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         progress.OnDelivered(this, revision);
     }
 
-    /// <summary>Finds the watch's place in history, and tells the client that it is created.</summary>
+    /// <summary>Finds the watch's starting position in the history, and notifies the client that the watch is created.</summary>
     public async Task OpenAsync(KeyRange keys)
     {
         KeyWatchOptions options = new()
@@ -88,7 +93,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         progress.Add(this, position);
     }
 
-    /// <returns>What has ended the watch; null: the client has.</returns>
+    /// <returns>The error that ended the watch, or null if the client canceled it.</returns>
     public async Task<DEngineException?> DeliverAsync()
     {
         try
@@ -132,7 +137,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         }
         catch (ObjectDisposedException)
         {
-            // It has just ended by itself.
+            // The watch has just ended by itself.
         }
 
         return Delivering;
@@ -171,7 +176,10 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         return isProgress || !isLater;
     }
 
-    /// <summary>A progress request that follows the watch's creation covers the whole history, so this never has to wait for one.</summary>
+    /// <summary>
+    /// Sends one response of the history. It never has to wait for a progress request, because any request that follows the watch's creation covers the whole
+    /// history.
+    /// </summary>
     private async Task SendHistoryAsync(WatchHistory history, bool isLast)
     {
         List<RevisionEvents> revisions = history.Take();
@@ -193,12 +201,12 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         progress.OnDelivered(this, revision);
     }
 
-    /// <summary>Sends the revisions that a request for progress lets pass. They share one turn and one flush.</summary>
+    /// <summary>Sends the revisions that were read, as far as a pending progress request allows. They share one turn and one flush.</summary>
     private async Task SendReadAsync()
     {
         await progress.PassAsync(this, _unsent.Peek().Revision).ConfigureAwait(false);
 
-        // A header has the revision of its response's last event, not the store's: some clients resume behind it.
+        // A header has the revision of its response's last event, not the store's, because some clients resume after it.
         ResponseHeader header = call.Header(0);
         await output.TakeTurnAsync().ConfigureAwait(false);
         try
@@ -232,12 +240,12 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
 
     private bool HasUnsentThrough(long revision) => _unsent.TryPeek(out WatchBatch? next) && next.Revision <= revision;
 
-    /// <summary>Sends the revision that the current batch begins.</summary>
+    /// <summary>Sends the revision that starts with the current batch.</summary>
     private async Task SendUnreadAsync(IAsyncEnumerator<WatchBatch> batches)
     {
         long revision = batches.Current.Revision;
 
-        // Before the turn, which the progress answer needs too.
+        // This wait must come before taking the turn, because the progress response needs the turn too.
         await progress.PassAsync(this, revision).ConfigureAwait(false);
         await output.TakeTurnAsync().ConfigureAwait(false);
         try
@@ -277,7 +285,9 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         while (response.Fragment);
     }
 
-    /// <summary>The watch's position is an index of the log, and may lie above the store's last change.</summary>
+    /// <summary>
+    /// Sends a progress notification. The watch's position is a log index and may exceed the store's last change, so it is capped at the store's revision.
+    /// </summary>
     private async Task SendProgressAsync(long position)
     {
         long revision = Math.Min(position, call.Keys.Revision);

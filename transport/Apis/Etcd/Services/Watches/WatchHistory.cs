@@ -4,8 +4,8 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Etcd.Services.Watches;
 
 /// <summary>
-/// Groups the history of a watch from the past into responses. Some programs take the first response for the whole history, which works with etcd. Only
-/// revisions and counts are kept here, so the grouping does not depend on free memory, and a stalled client holds no events.
+/// Groups the history of a watch that starts in the past into responses. Some programs assume that the first response is the whole history, which works with
+/// etcd. Only revisions and counts are kept here, so the grouping does not depend on free memory, and a stalled client holds no events.
 /// </summary>
 /// <param name="end">The store's revision when the watch was created. Later revisions are live.</param>
 internal sealed class WatchHistory(long end)

@@ -7,12 +7,12 @@ using Grpc.Core;
 namespace DEngine.Etcd.Services.Watches;
 
 /// <summary>
-/// The answers of one stream, which its watches write in turn. A change wakes many of them at once, so the flush waits on the pool behind those that are still to
-/// write. A client that stalls stops only its own watches.
+/// Writes the responses of one stream, whose watches take turns. A change wakes many watches at the same time, so the flush is queued on the thread pool after
+/// those that have yet to write. A client that stalls blocks only its own watches.
 /// </summary>
 internal sealed class WatchOutput : IAsyncDisposable
 {
-    /// <summary>A watch that finds so many bytes unflushed flushes them itself, and so keeps its loan while it waits for the client.</summary>
+    /// <summary>A watch that finds this many unflushed bytes flushes them itself, and so keeps its memory reservation while it waits for the client.</summary>
     private const int UnflushedBytesMax = ByteBudget.FreeBytes;
 
     private readonly IServerStreamWriter<WatchResponse> _responses;
@@ -20,7 +20,7 @@ internal sealed class WatchOutput : IAsyncDisposable
     private readonly CancellationToken _ending;
     private readonly SemaphoreSlim _turn = new(1);
 
-    // These belong to whoever has the turn.
+    // Only the holder of the turn may access these fields.
     private Task _flushing = Task.CompletedTask;
     private bool _isFlushQueued;
     private int _unflushedBytes;
@@ -45,10 +45,10 @@ internal sealed class WatchOutput : IAsyncDisposable
         }
     }
 
-    /// <summary>Nothing else is sent until <see cref="EndTurn"/>: etcd's clients join only fragments that are neighbours.</summary>
+    /// <summary>Takes the turn to write. Nothing else is sent until <see cref="EndTurn"/>, because etcd clients join only adjacent fragments.</summary>
     public Task TakeTurnAsync() => _turn.WaitAsync(_ending);
 
-    /// <summary>Only during a turn, which must end with <see cref="FlushSoonAsync"/>.</summary>
+    /// <summary>Writes a response without flushing it. Call it only during a turn, which must end with <see cref="FlushSoonAsync"/>.</summary>
     public Task WriteAsync(WatchResponse response)
     {
         _ending.ThrowIfCancellationRequested();
@@ -57,7 +57,7 @@ internal sealed class WatchOutput : IAsyncDisposable
     }
 
     /// <summary>A cheaper <see cref="WriteAsync(WatchResponse)"/> for the most frequent response: one short event over gRPC.</summary>
-    /// <returns>False: the response is of another kind, and nothing was written.</returns>
+    /// <returns>False if the response is of another kind, in which case nothing was written.</returns>
     public bool TryWriteShort(ResponseHeader header, long watchId, IReadOnlyList<KeyEvent> events)
     {
         if (events.Count != 1 || _responses is ResponseLines<WatchResponse>) return false;
@@ -67,7 +67,7 @@ internal sealed class WatchOutput : IAsyncDisposable
         return bytes > 0;
     }
 
-    /// <summary>Only during a turn.</summary>
+    /// <summary>Schedules a flush, or flushes immediately if enough bytes are pending. Call it only during a turn.</summary>
     public Task FlushSoonAsync()
     {
         if (_unflushedBytes >= UnflushedBytesMax) return FlushAsync();
@@ -75,12 +75,14 @@ internal sealed class WatchOutput : IAsyncDisposable
         return Task.CompletedTask;
     }
 
-    /// <summary>Only during a turn.</summary>
+    /// <summary>Writes a response whose lists are streamed from the store. Call it only during a turn.</summary>
     public Task WriteAsync(WatchResponse response, LongAnswer lists) => lists.WriteAsync(_responses, response, _context, _ending);
 
     public void EndTurn() => _turn.Release();
 
-    /// <summary>After the stream has been ended, and its last watch. What is unflushed leaves with the end of the response.</summary>
+    /// <summary>
+    /// Waits for a scheduled flush. Call it after the stream and its last watch have ended. Unflushed bytes are sent when the HTTP response ends.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         await _flushing.ConfigureAwait(false);
@@ -105,7 +107,7 @@ internal sealed class WatchOutput : IAsyncDisposable
         }
         catch (Exception error) when (error is OperationCanceledException or InvalidOperationException or IOException)
         {
-            // The stream has ended, which its session hears too.
+            // The stream has ended, which its session also detects.
         }
     }
 

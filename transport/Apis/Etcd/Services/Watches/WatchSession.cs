@@ -7,10 +7,10 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Services.Watches;
 
-/// <summary>One stream with its watches. Its requests are served one after the other, and each watch delivers on a task of its own.</summary>
+/// <summary>Serves one watch stream and its watches. Requests are processed one at a time, and each watch delivers its events on its own task.</summary>
 internal sealed class WatchSession : IAsyncDisposable
 {
-    /// <summary>In an answer that is for no watch, or for all.</summary>
+    /// <summary>The watch ID in a response that applies to no watch, or to all of them.</summary>
     private const long NoWatch = -1;
 
     private static readonly ByteString LeastKey = ByteString.CopyFrom(0);
@@ -32,7 +32,7 @@ internal sealed class WatchSession : IAsyncDisposable
         _output = new WatchOutput(responses, _http, _ending.Token);
     }
 
-    /// <summary>Ends only with an exception: events go on after the client's last request.</summary>
+    /// <summary>Serves the stream. It ends only with an exception, because events continue after the client's last request.</summary>
     public async Task RunAsync(IAsyncStreamReader<WatchRequest> requests)
     {
         try
@@ -62,13 +62,13 @@ internal sealed class WatchSession : IAsyncDisposable
         WatchRequest.RequestUnionOneofCase.ProgressRequest => _progress.AnswerAsync(
             () => _call.Keys.Revision, revision => _output.SendAsync(new WatchResponse { Header = _call.Header(revision), WatchId = NoWatch }), _ending.Token),
 
-        // etcd passes over a request that it does not know.
+        // etcd ignores an unknown request.
         _ => Task.CompletedTask,
     };
 
     private async Task CreateAsync(WatchCreateRequest request)
     {
-        // The client may know of a watch's end, and use its id again, before that watch has left the table.
+        // The client may learn that a watch has ended, and reuse its ID, before that watch has been removed from the table.
         if (_watches.TryGetValue(request.WatchId, out StreamedWatch? earlier) && earlier.HasEnded) await earlier.Delivering.ConfigureAwait(false);
         KeyRange keys = Requests.RangeOf(request.Key.IsEmpty ? LeastKey : request.Key, request.RangeEnd);
         string? refusal = request.StartRevision < 0 ? EtcdErrors.CompactedText
@@ -79,7 +79,7 @@ internal sealed class WatchSession : IAsyncDisposable
         await _output.SendAsync(new WatchResponse { Header = _call.Header(), WatchId = NoWatch, Created = true, Canceled = true, CancelReason = refusal }).ConfigureAwait(false);
     }
 
-    /// <returns>Why the watch is refused; null: it has been created.</returns>
+    /// <returns>The reason why the watch was rejected, or null if it was created.</returns>
     private async Task<string?> OpenAsync(KeyRange keys, WatchCreateRequest request)
     {
         while (request.WatchId == 0 && _watches.ContainsKey(_nextId)) _nextId++;
@@ -105,10 +105,10 @@ internal sealed class WatchSession : IAsyncDisposable
         return null;
     }
 
-    /// <summary>An unknown id gets no answer.</summary>
+    /// <summary>Cancels a watch. An unknown ID gets no response.</summary>
     private Task CancelAsync(long id) => _watches.TryGetValue(id, out StreamedWatch? watch) ? watch.CancelAsync() : Task.CompletedTask;
 
-    /// <summary>Never throws. It leaves the table last, so that the stream outlives it.</summary>
+    /// <summary>Delivers a watch's events until it ends, and never throws. The watch is removed from the table last, so that the stream outlives it.</summary>
     private async Task DeliverAsync(StreamedWatch watch)
     {
         try
@@ -127,7 +127,10 @@ internal sealed class WatchSession : IAsyncDisposable
         _watches.TryRemove(watch.Id, out _);
     }
 
-    /// <summary>After a loss of history a client has to read the present state, which is what it does after a compaction.</summary>
+    /// <summary>
+    /// Notifies the client that a watch has ended. A changed lineage is reported as a compaction, because in both cases the client must read the current state
+    /// again.
+    /// </summary>
     private Task SendEndAsync(long id, DEngineException? end) => _output.SendAsync(end switch
     {
         null => new WatchResponse { Header = _call.Header(), WatchId = id, Canceled = true },
@@ -137,7 +140,10 @@ internal sealed class WatchSession : IAsyncDisposable
         _ => new WatchResponse { Header = _call.Header(), WatchId = id, Canceled = true, CancelReason = ReasonOf(end) },
     });
 
-    /// <summary>A reason is free text, so limits name their setting. The errors that etcd gives here, it gives as Go prints them.</summary>
+    /// <summary>
+    /// Returns the cancel reason for an error. A reason is free text, so an exceeded limit can name its setting. Errors that etcd also returns here are
+    /// formatted as Go prints them.
+    /// </summary>
     private string ReasonOf(DEngineException refusal)
     {
         if (refusal is OverloadedException or InvalidRequestException) return refusal.Message;
