@@ -6,8 +6,8 @@ using DEngine.Protocol.Messages;
 namespace DEngine;
 
 /// <summary>
-/// Reads endpoints and options from text, such as <c>a:9081,b:9081,requestTimeout=2000</c>, and collects every mistake. The client, its configuration
-/// section and the command line all use it.
+/// Parses endpoints and options from text, such as <c>a:9081,b:9081,requestTimeout=2000</c>, and collects every error. The client, its configuration section
+/// and the command line all use it.
 /// </summary>
 internal sealed class ConnectionString
 {
@@ -50,10 +50,13 @@ internal sealed class ConnectionString
     private bool _hasEndpoint;
     private bool _hasTlsEndpoint;
 
-    /// <summary>Only then is a number a port: behind an option it is a decimal comma, as in <c>requestTimeout=1,5</c>.</summary>
+    /// <summary>
+    /// Whether the previous item was an endpoint. Only then is a bare number a port. After an option, it results from a decimal comma, as in
+    /// <c>requestTimeout=1,5</c>.
+    /// </summary>
     private bool _followsEndpoint;
 
-    /// <exception cref="ArgumentException">It has mistakes; the message lists all of them.</exception>
+    /// <exception cref="ArgumentException">The connection string has errors. The message lists all of them.</exception>
     public static DEngineClientOptions Parse(string connectionString)
     {
         ArgumentNullException.ThrowIfNull(connectionString);
@@ -65,10 +68,10 @@ internal sealed class ConnectionString
             : throw new ArgumentException(string.Join(Environment.NewLine, mistakes), nameof(connectionString));
     }
 
-    /// <summary>Reads a list of endpoints without options.</summary>
-    /// <param name="text">Such as <c>a:9081,9082,http://b:9081</c>.</param>
-    /// <param name="endpoints">At least one.</param>
-    /// <param name="mistake">The first one, as "found …, allowed: …".</param>
+    /// <summary>Parses a list of endpoints without options.</summary>
+    /// <param name="text">The list, such as <c>a:9081,9082,http://b:9081</c>.</param>
+    /// <param name="endpoints">The endpoints, of which there is at least one.</param>
+    /// <param name="mistake">The first error, in the form "found …, allowed: …".</param>
     public static bool TryParseEndpoints(
         string text, [NotNullWhen(true)] out IReadOnlyList<NodeAddress>? endpoints, [NotNullWhen(false)] out string? mistake)
     {
@@ -93,8 +96,8 @@ internal sealed class ConnectionString
     /// <summary>Whether a connection string contains anything other than options.</summary>
     public static bool HasEndpoints(string text) => Split(text).Any(part => AsOption(part) is null);
 
-    /// <summary>Reads one endpoint.</summary>
-    /// <returns>The mistake, as "found …, allowed: …"; null when there is none.</returns>
+    /// <summary>Parses one endpoint.</summary>
+    /// <returns>The error, in the form "found …, allowed: …", or null if the endpoint is valid.</returns>
     public static string? ParseEndpoint(string text, out NodeAddress address)
     {
         string bare = text.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? text[Scheme.Length..].TrimEnd('/')
@@ -102,7 +105,7 @@ internal sealed class ConnectionString
             : text;
         if (NodeAddress.TryParse(bare, out address)) return null;
 
-        // These two may hold a password, which must not reach a log.
+        // In these two cases the text may contain a password, which must not reach a log.
         if (text.Contains('@', StringComparison.Ordinal)) return $"found an address with a user name, allowed: {EndpointForms}; use user=NAME,password=SECRET";
         if (text.IndexOf('=', StringComparison.Ordinal) is >= 0 and int equals) return $"found the option {Quote(text[..equals])}, allowed: {EndpointForms}";
 
@@ -110,9 +113,9 @@ internal sealed class ConnectionString
         return $"found {Quote(text)}, allowed: {EndpointForms}{hint}";
     }
 
-    /// <summary>Adds the endpoints and options of a connection string. Of two values for one option the later counts.</summary>
+    /// <summary>Adds the endpoints and options of a connection string. If an option is set twice, the later value wins.</summary>
     /// <param name="text">The connection string.</param>
-    /// <param name="place">Where it comes from, for its mistakes; may be empty.</param>
+    /// <param name="place">The source of the string, for error messages. It may be empty.</param>
     /// <param name="skipsEndpoints">Whether to take only the options, because other endpoints replace these.</param>
     public void Add(string text, string place, bool skipsEndpoints = false)
     {
@@ -125,7 +128,7 @@ internal sealed class ConnectionString
             else if (!skipsEndpoints)
                 AddEndpoint(part, place);
 
-            // What follows a password may be the rest of it.
+            // Text after a password may be the rest of the password, so keep it out of the error.
             if (followsPassword && _mistakes.Count > mistakes)
             {
                 _mistakes.RemoveAt(mistakes);
@@ -137,7 +140,9 @@ internal sealed class ConnectionString
         }
     }
 
-    /// <summary>Sets an option by the name of its property, in any case. A password keeps its spaces, and loses only the line end of a secret's file.</summary>
+    /// <summary>
+    /// Sets an option by the name of its property, ignoring case. A password is not trimmed, except for the trailing line break that a secret file may have.
+    /// </summary>
     public void Set(string name, string value, string place)
     {
         _followsEndpoint = false;
@@ -149,7 +154,7 @@ internal sealed class ConnectionString
             Report(place, $"found {name}={Quote(value)}, allowed: {option.Allowed}");
     }
 
-    /// <summary>The options, or every mistake.</summary>
+    /// <summary>Produces the options, or returns false and lists every error.</summary>
     public bool TryFinish(string place, [NotNullWhen(true)] out DEngineClientOptions? options, out IReadOnlyList<string> mistakes)
     {
         if (!_hasEndpoint) Report(place, $"found no endpoint, allowed: {EndpointForms}, or a comma-separated list of them");
@@ -211,9 +216,9 @@ internal sealed class ConnectionString
         return $"\"{string.Concat(shown)}{(text.Length > ShownCharactersMax ? "…" : "")}\"";
     }
 
-    /// <param name="Name">Of the property.</param>
-    /// <param name="Allowed">For messages.</param>
-    /// <param name="Apply">The options with this value; null when the text is not allowed.</param>
-    /// <param name="Aliases">As other clients and the command line call it.</param>
+    /// <param name="Name">The name of the option, normally that of the property which it sets.</param>
+    /// <param name="Allowed">A description of the allowed values, for error messages.</param>
+    /// <param name="Apply">Returns the options with this value set, or null if the text is not a valid value.</param>
+    /// <param name="Aliases">The names that other clients and the command line use for the option.</param>
     private sealed record Option(string Name, string Allowed, Func<DEngineClientOptions, string, DEngineClientOptions?> Apply, params string[] Aliases);
 }

@@ -16,25 +16,25 @@ using DEngine.Tracing;
 
 namespace DEngine;
 
-/// <content>Sockets and time for the router, which decides.</content>
+/// <content>Provides sockets and timers for the router, which makes the decisions.</content>
 public sealed partial class DEngineClient
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(10);
 
     private readonly Dictionary<long, Wire> _wires = [];
 
-    /// <summary>What came of the last connection to each address, for people.</summary>
+    /// <summary>The outcome of the last connection to each address, for messages.</summary>
     private readonly Dictionary<string, string> _lastWords = [];
 
-    /// <summary>When a node last said that it finds no leader.</summary>
+    /// <summary>When a node last reported that it has no leader.</summary>
     private TimeSpan? _leaderlessAt;
 
-    /// <summary>Of the node that the client works with, or has last worked with.</summary>
+    /// <summary>The lineage of the node that the client is using, or used last.</summary>
     private HistoryId _history;
 
     private bool _isTickDue;
 
-    /// <summary>Takes the gate for a step of the router. What the step decides is delivered when the gate has been left.</summary>
+    /// <summary>Acquires the lock for one step of the router. The step's results are delivered after the lock has been released.</summary>
     private Step Enter()
     {
         bool isNested = _gate.IsHeldByCurrentThread;
@@ -42,7 +42,7 @@ public sealed partial class DEngineClient
         return new Step(this, isNested);
     }
 
-    /// <summary>Ticks go on while the router has a deadline.</summary>
+    /// <summary>Releases the lock and delivers the step's results. It schedules another tick while the router has requests or a deadline.</summary>
     private void Leave(bool isNested)
     {
         IDueAnswer? due = isNested ? null : _due.Take();
@@ -67,7 +67,7 @@ public sealed partial class DEngineClient
         }
     }
 
-    /// <summary>Deadlines are not watched any more. So every request that waits is answered now, and no further one is taken.</summary>
+    /// <summary>Handles an internal failure. Deadlines are no longer monitored, so every pending request fails now, and no new request is accepted.</summary>
     internal void Fail(Exception failure)
     {
         using (Enter())
@@ -82,7 +82,7 @@ public sealed partial class DEngineClient
         }
     }
 
-    /// <summary>One connection from the dial to its end, whichever way that comes: the router is told once.</summary>
+    /// <summary>Runs one connection from the dial until it ends. However it ends, the router is notified exactly once.</summary>
     private async Call<bool> RunWireAsync(Wire wire, MemberEndpoint endpoint)
     {
         try
@@ -103,7 +103,7 @@ public sealed partial class DEngineClient
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
-            // There is no answer, or what answers is no node or does not want this client: as good as closed.
+            // The address did not respond, is not a node, or rejected this client. Treat the connection as closed.
             using (Enter())
             {
                 _lastWords[endpoint.Address] = TcpSockets.ReasonOf(error);
@@ -125,13 +125,13 @@ public sealed partial class DEngineClient
         return true;
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Sets up a connection whose handshake has completed. The caller must hold the lock.</summary>
     private void OnGreeted(Wire wire, NativeConnection connection, string address)
     {
         wire.Connection = connection;
         OnDialSucceeded();
 
-        // Before any request, so that the list comes after the greeting is judged, and before the answer to a read.
+        // Send this before any request, so that the member list arrives after the handshake has been checked, and before the response to any read.
         connection.WatchMembers();
         if (_options.User is not null) wire.Login();
         bool isOwn = _router.OnGreeted(wire.Id, connection.Node, connection.Directory, connection.History, _clock.Now, FrameFormat.PayloadBytesMax(connection.FrameBytesMax));
@@ -160,7 +160,7 @@ public sealed partial class DEngineClient
         public void Dispose() => client.Leave(isNested);
     }
 
-    /// <summary>What the router wants done, and cannot be told of in the middle of its step.</summary>
+    /// <summary>An action that the router has requested, deferred because the router cannot be called back in the middle of its step.</summary>
     private sealed class Afterwards(Action action) : IDueAnswer
     {
         public IDueAnswer? Next { get; set; }
@@ -168,23 +168,25 @@ public sealed partial class DEngineClient
         public void Deliver() => action();
     }
 
-    /// <summary>A connection, or what may become one, under its number.</summary>
+    /// <summary>A connection or a connection attempt, with its ID.</summary>
     private sealed partial class Wire(DEngineClient client, long id, string address) : INativeReceiver
     {
         public long Id { get; } = id;
 
-        /// <summary>Also of one that is still being dialled: it closes as soon as it is there.</summary>
+        /// <summary>
+        /// Completes when the connection has closed or should close. A connection that is still being dialed closes as soon as it is established.
+        /// </summary>
         public CallSource<bool> Closed { get; } = new();
 
-        /// <summary>Its socket is closed, and the router has been told.</summary>
+        /// <summary>Completes when the socket is closed and the router has been notified.</summary>
         public CallSource<bool> Ended { get; } = new();
 
         public NativeConnection? Connection { get; set; }
 
-        /// <summary>The router has taken it for requests.</summary>
+        /// <summary>Whether the router has selected this connection for requests.</summary>
         public bool WasUsed { get; set; }
 
-        /// <summary>Null: the client has hung up.</summary>
+        /// <summary>The reason why the connection ended, or null if the client closed it.</summary>
         public string? EndReason { get; private set; }
 
         public void OnReceived() => client.Enter().Dispose();
@@ -199,7 +201,7 @@ public sealed partial class DEngineClient
             }
         }
 
-        /// <summary>Without a watch's id it is of the node.</summary>
+        /// <summary>Handles a lineage message. Without a watch ID, the message gives the node's lineage.</summary>
         void IStoreResponseHandler.OnWatchHistory(in ClientWatchHistory message)
         {
             if (message.Id != 0)
@@ -248,7 +250,7 @@ public sealed partial class DEngineClient
         }
     }
 
-    /// <summary>How the router reaches nodes and callers. Under the gate.</summary>
+    /// <summary>Connects the router to nodes and callers. Its methods are called under the lock.</summary>
     private sealed class RouterPort(DEngineClient client) : IClientPort
     {
         public void Dial(long connection, int endpoint)

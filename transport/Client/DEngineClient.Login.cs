@@ -10,15 +10,15 @@ using DEngine.Tls;
 namespace DEngine;
 
 /// <content>
-/// The login. It is the first request of each connection, and the node takes no other until it has judged it. A request that finds no valid login is sent once more,
-/// behind a new one: authentication may have been turned on since.
+/// Authentication. It is the first request on each connection, and the node handles no other request until it has checked the credentials. A request that is
+/// rejected as unauthenticated is retried once, after authenticating again, because authentication may have been enabled in the meantime.
 /// </content>
 public sealed partial class DEngineClient
 {
-    /// <summary>No attempt of a session has this id.</summary>
+    /// <summary>The ID of the authentication request. No attempt of a session uses this ID.</summary>
     private const ulong LoginId = 0;
 
-    /// <summary>Of all connections. Under the gate.</summary>
+    /// <summary>The authentication backoff, which all connections share. It is guarded by the lock.</summary>
     private readonly LoginBackoff _loginBackoff = new();
 
     /// <summary>Changes the credentials that the client authenticates with. Existing leases, locks and watches continue.</summary>
@@ -48,7 +48,7 @@ public sealed partial class DEngineClient
 
     private async Call<WriteResult> SubmitAgainAsync(WriteResult refused, CommandBuffer command, Activity? span, CancellationToken cancellationToken)
     {
-        // A refusal by the log may only mean that the node had not heard of authentication, and has left out the name of the client's certificate.
+        // A rejection at apply time may only mean that the node did not know that authentication is enabled, and omitted the name in the client's certificate.
         if (refused.Refusal == AccessVerdict.Unauthenticated && (_options.User is not null || refused.Reply.Revision > 0) && TryLoginAgain())
             refused = await SubmitOnceAsync(CommandBuffer.Copy(command.Span), span, cancellationToken);
         return refused.Refusal == AccessVerdict.Allowed ? refused : throw ErrorOf(refused.Refusal, RequestSummary.Of(command.Span));
@@ -73,12 +73,12 @@ public sealed partial class DEngineClient
         lock (_gate) return _wires.GetValueOrDefault(_router.Connection) is { WasLoginOverloaded: true };
     }
 
-    /// <summary>False: the login has failed, and its pause is not over.</summary>
+    /// <summary>Authenticates again. Returns false if the last attempt failed and its backoff has not expired.</summary>
     private bool TryLoginAgain()
     {
         lock (_gate)
         {
-            // Without a connection, the next one begins with a login.
+            // There is no connection, and the next one will start by authenticating.
             if (_wires.GetValueOrDefault(_router.Connection) is not { } wire) return true;
             if (wire.LoginFailure is not null && !_loginBackoff.IsDue(_clock.Now)) return false;
             wire.Login();
@@ -98,19 +98,21 @@ public sealed partial class DEngineClient
         }
     }
 
-    /// <content>The login of one connection. Under the gate.</content>
+    /// <content>The authentication of one connection. It is guarded by the lock.</content>
     private sealed partial class Wire
     {
-        /// <summary>The logins that the node has yet to answer. It judges them in order, and the last one counts.</summary>
+        /// <summary>The number of authentication requests that await a response. The node checks them in order, and the last one takes effect.</summary>
         private int _pendingLogins;
 
-        /// <summary>What the node has said of the last login; null: it has not failed.</summary>
+        /// <summary>The node's error message for the last authentication attempt, or null if it did not fail.</summary>
         public string? LoginFailure { get; private set; }
 
-        /// <summary>The last login has met a limit of the node, so its password may be right.</summary>
+        /// <summary>
+        /// Whether the last authentication attempt hit one of the node's limits or found no leader, in which case the password may be correct.
+        /// </summary>
         public bool WasLoginOverloaded { get; private set; }
 
-        /// <summary>A node of an older release has no logins, and needs none.</summary>
+        /// <summary>Sends the credentials, unless an attempt is pending. A node of an older release neither supports nor needs authentication.</summary>
         public void Login()
         {
             if (_pendingLogins == 0) LoginAnew();

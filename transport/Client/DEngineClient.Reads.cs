@@ -9,7 +9,7 @@ using DEngine.Tracing;
 
 namespace DEngine;
 
-/// <content>Reads under way.</content>
+/// <content>Reads in progress.</content>
 public sealed partial class DEngineClient
 {
     private readonly Dictionary<ulong, ReadTry> _reads = [];
@@ -48,7 +48,7 @@ public sealed partial class DEngineClient
         }
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Fails all pending reads. The caller must hold the lock.</summary>
     private void FailReads(Func<Exception> error)
     {
         foreach (ReadTry read in _reads.Values.ToArray()) read.End(error());
@@ -57,35 +57,37 @@ public sealed partial class DEngineClient
     /// <summary>What a read asks for.</summary>
     private sealed class RemoteRead
     {
-        /// <summary>The key, or a scan's prefix; a copy, because the caller may use its buffer again.</summary>
+        /// <summary>The key, or a scan's prefix. It is a copy, because the caller may reuse its buffer.</summary>
         public ReadOnlyMemory<byte> Key { get; init; }
 
         public ReadOnlyMemory<byte> After { get; init; }
 
-        /// <summary>Of a scan; 0 for a get.</summary>
+        /// <summary>The limit of a scan, or 0 for a get.</summary>
         public int Limit { get; init; }
 
         /// <summary>An encoded <see cref="StoreQuery"/>; empty for a get or a scan.</summary>
         public ReadOnlyMemory<byte> Query { get; init; }
 
-        /// <summary>What a node of a release before 0.4 is asked in place of the query; empty: the same.</summary>
+        /// <summary>The query to send instead to a node of a release before 0.4, or empty to send the same query.</summary>
         public ReadOnlyMemory<byte> QueryBeforeServices { get; init; }
 
-        /// <summary>A node of a release before 0.4 would hang up on the query.</summary>
+        /// <summary>
+        /// Whether the query converts between revisions and times. A node of a release before 0.4 would close the connection on such a query.
+        /// </summary>
         public bool IsOfTime { get; init; }
 
-        /// <summary>Of a query, once it has been answered.</summary>
+        /// <summary>The response to a query, once it has arrived.</summary>
         public StoreAnswer? Answer { get; set; }
 
-        /// <summary>What <see cref="Query"/> holds instead, if the read is about a service.</summary>
+        /// <summary>The request that <see cref="Query"/> encodes instead of a store query, if the read is for a service.</summary>
         public ServiceRead? OfService { get; init; }
 
-        /// <summary>Of such a read, once it has been answered.</summary>
+        /// <summary>The response to a service read, once it has arrived.</summary>
         public ServiceAnswer? ServiceAnswer { get; set; }
 
         public ReadConsistency Consistency { get; init; }
 
-        /// <summary>The last one that a quota has given it.</summary>
+        /// <summary>The read's most recent rejection by a quota.</summary>
         public Refusal? Refusal { get; set; }
 
         public Activity? Span { get; set; }
@@ -94,7 +96,7 @@ public sealed partial class DEngineClient
             : !Query.IsEmpty ? RequestSummary.Of(StoreCodec.TryReadQuery(Query)) : Limit > 0 ? new("scan", KeyRange.Prefix(Key)) : new("get", KeyRange.Key(Key));
     }
 
-    /// <summary>A read in the router's hands. Under the gate; the first end counts.</summary>
+    /// <summary>A read that has been submitted to the router. It is guarded by the lock, and only its first outcome counts.</summary>
     private sealed class ReadTry(DEngineClient client, ulong id, RemoteRead read) : CallSource<ScanPage>, IDueAnswer
     {
         private CancellationTokenRegistration _registration;

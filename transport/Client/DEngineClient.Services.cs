@@ -7,7 +7,7 @@ using DEngine.Threads;
 
 namespace DEngine;
 
-/// <content>The application's services. A command goes the way of a put, and all else the way of a query.</content>
+/// <content>Access to the application's services. A command takes the same path as a put, and every other request takes the same path as a query.</content>
 public sealed partial class DEngineClient
 {
     private readonly SharedEventReads _eventReads = new();
@@ -32,7 +32,9 @@ public sealed partial class DEngineClient
 
         public string Name => name;
 
-        /// <summary>A node that answers nothing for longer would be taken for dead.</summary>
+        /// <summary>
+        /// How long a read waits for an event. It stays below the silence timeout, after which a node that does not respond is considered dead.
+        /// </summary>
         public TimeSpan EventWait => TimeSpan.FromMilliseconds(Math.Min(Timeouts.Finite(client._options.SilenceTimeout).TotalMilliseconds / 3, ServiceRead.WaitMsMax));
 
         public byte[] Write(string name, object message, JsonSerializerOptions json)
@@ -58,7 +60,7 @@ public sealed partial class DEngineClient
         {
             ServiceAnswer answer = await AskAsync(read, consistency, cancellationToken).ConfigureAwait(false);
 
-            // Each such answer has made the client leave the node.
+            // Each such response has made the client switch away from the node.
             for (int tries = 1; answer is ServiceAnswer.Failure { IsOfThisNode: true } && tries < client.CountEndpoints(); tries++)
                 answer = await AskAsync(read, consistency, cancellationToken).ConfigureAwait(false);
             return answer is ServiceAnswer.Failure failure ? throw ServiceErrors.Of(failure, read) : answer;
@@ -75,7 +77,10 @@ public sealed partial class DEngineClient
             return remote.ServiceAnswer!;
         }
 
-        /// <summary>Asks the node what a release before 0.5 has left out of a refusal. Null: the node knows no cause, or does not say.</summary>
+        /// <summary>
+        /// Asks the node for the cause that a release before 0.5 omits from a rejection. Returns null if the node does not know the cause, or does not report
+        /// it.
+        /// </summary>
         private async Call<Exception?> CauseOfAsync(ServiceRead.Refusal question, CancellationToken cancellationToken)
         {
             try
@@ -84,7 +89,7 @@ public sealed partial class DEngineClient
             }
             catch (Exception error) when (error is DEngineException or ObjectDisposedException)
             {
-                // A node that cannot take the question, because it is too old or the command too long, has refused the command for the same reason.
+                // If the node cannot accept this request, because the node is too old or the command is too long, it rejected the command for the same reason.
                 return question.Outcome == OperationOutcome.Malformed ? error as InvalidRequestException : null;
             }
         }
@@ -95,7 +100,7 @@ public sealed partial class DEngineClient
         lock (_gate) return _endpoints.Count;
     }
 
-    /// <content>Answers about services, from wire version 4 on.</content>
+    /// <content>Handles service responses, which exist from wire version 4 on.</content>
     private sealed partial class Wire
     {
         private bool OnServiceAnswer(ulong id, ReadOnlySpan<byte> bytes)

@@ -10,7 +10,9 @@ using DEngine.Threads;
 
 namespace DEngine;
 
-/// <content>History, transactions, leases and watches. A class does not show the default members of its interface, so it has them again.</content>
+/// <content>
+/// History, transactions, leases and watches. A class does not expose the default members of its interfaces, so they are declared again here.
+/// </content>
 public sealed partial class DEngineClient : IStoreClient, IStoreChannel
 {
     private readonly StoreCalls _calls;
@@ -100,7 +102,7 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
     private static InvalidRequestException BeyondLimits() => new(
         "The request is too large: a key, a value or the transaction's length exceeds the node's limits (raft.limits).", ErrorCodes.TooLarge);
 
-    /// <content>Answers to reads, from wire version 3 on.</content>
+    /// <content>Handles the read responses of wire version 3 and later.</content>
     private sealed partial class Wire
     {
         public void OnEntry(in ClientEntry message, ReadOnlySpan<byte> value)

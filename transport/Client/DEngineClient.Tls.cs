@@ -5,15 +5,21 @@ namespace DEngine;
 /// <content>Waiting does not fix a certificate, so a new client fails its requests early. It keeps reconnecting, and works once the files are correct.</content>
 public sealed partial class DEngineClient
 {
-    /// <summary>The addresses that have failed in this round of dials, and whether it was over a certificate.</summary>
+    /// <summary>The addresses that have failed in this round of connection attempts, and whether each failure was caused by a certificate.</summary>
     private readonly Dictionary<string, bool> _failedDials = [];
 
     private bool _isRefusedByTls;
 
-    /// <summary>The setup was right once, so a refusal is a slip in a renewal, and watches and waiting locks outlast it like any outage.</summary>
+    /// <summary>
+    /// Whether the client has ever connected. If so, its setup was once correct, so a TLS rejection is treated as an error in a certificate renewal, and
+    /// watches and pending locks survive it like any other outage.
+    /// </summary>
     private bool _hasConnected;
 
-    /// <summary>Under the gate. A minority may only be wrongly set up, and the others may be back in time.</summary>
+    /// <summary>
+    /// Records a failed connection attempt. Pending requests fail only if every address has failed and most failures were TLS rejections, because a minority of
+    /// the nodes may just be misconfigured, and the others may be back in time. The caller must hold the lock.
+    /// </summary>
     private void OnDialFailed(string address, Exception error)
     {
         if (_hasConnected) return;
@@ -29,7 +35,7 @@ public sealed partial class DEngineClient
         FailStreams(NotServed);
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Records a successful connection. The caller must hold the lock.</summary>
     private void OnDialSucceeded()
     {
         _failedDials.Clear();

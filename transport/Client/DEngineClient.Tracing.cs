@@ -6,7 +6,7 @@ using DEngine.Tracing;
 
 namespace DEngine;
 
-/// <content>One span for each call. Every attempt names it to its node. Nothing here runs without a listener.</content>
+/// <content>Tracing. Each call has one span, which every attempt sends to its node. Nothing here runs without a listener.</content>
 public sealed partial class DEngineClient
 {
     private static Activity? StartSpan(RequestSummary request) => EngineActivities.Start($"dengine.{request.Operation}", ActivityKind.Client)
@@ -40,6 +40,6 @@ public sealed partial class DEngineClient
         }
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Returns the span of the write that an attempt belongs to. The caller must hold the lock.</summary>
     private Activity? SpanOf(ulong attempt) => _router.OperationOf(attempt) is { } id ? _writes.GetValueOrDefault(id)?.Span : null;
 }

@@ -16,17 +16,17 @@ using DEngine.Threads;
 namespace DEngine;
 
 /// <content>
-/// Watches. A watch is a series of streams, each over one connection. The next one opens when the reader has emptied the last, so a reader that stalls holds
-/// one <see cref="WatchWindow"/> however often the connection changes.
+/// Watches. A watch is a series of streams, each over one connection. The next stream opens only when the reader has drained the previous one, so a stalled
+/// reader holds one <see cref="WatchWindow"/>, however often the connection changes.
 /// </content>
 public sealed partial class DEngineClient
 {
-    /// <summary>Before a watch that a node has ended is asked for again.</summary>
+    /// <summary>The delay before a watch that a node has ended is requested again.</summary>
     private static readonly TimeSpan WatchRetryInterval = TimeSpan.FromMilliseconds(100);
 
     private static readonly TimeSpan ProbeIntervalMax = TimeSpan.FromSeconds(3);
 
-    /// <summary>For so long a watch may go unserved before it says so. A failover takes less.</summary>
+    /// <summary>How long a watch may go unserved before it reports an error. A failover takes less time.</summary>
     private static readonly TimeSpan WatchPatience = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<ulong, WatchStream> _streams = [];
@@ -53,7 +53,7 @@ public sealed partial class DEngineClient
             request.Options.Handle?.RequestProgress = stream.RequestProgress;
             try
             {
-                // A cancellation frees the node's watch also while the reader is elsewhere.
+                // Cancellation also frees the watch on the node while the reader is not waiting for the next batch.
                 using CancellationTokenRegistration cancelling = cancellationToken.Register(() => CloseStream(stream));
                 await foreach ((WatchBatch? batch, HistoryId history) in stream.Items.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
                 {
@@ -83,13 +83,14 @@ public sealed partial class DEngineClient
             if (_clock.Now - openedAt >= WatchPatience) refusedSince = null;
             if (!stream.WasRefused) continue;
 
-            // A new watch fails as soon as no node is left to try. One that has begun has patience, because after a failover all watches arrive at once.
+            // A new watch fails as soon as no node is left to try. An established watch keeps retrying for a while, because after a failover all watches arrive
+            // at the same time.
             if (stream.Error is not null && !position.HasBegun && !stream.GoesToAnotherNode) throw stream.Error;
             refusedSince ??= _clock.Now;
             if (_clock.Now - refusedSince >= WatchPatience && (stream.FoundNoRoom || request.Options.EndWhenStale))
                 throw stream.Error ?? new NotReadyException(StaleWatchText("no node has been able to serve it"));
 
-            // A login that has met a limit has to be repeated.
+            // An authentication attempt that hit a limit has to be retried.
             if (stream.Error is OverloadedException) mayLoginAgain = _options.User is not null;
             await Task.Delay(WatchRetryInterval, cancellationToken).ConfigureAwait(false);
         }
@@ -130,7 +131,7 @@ public sealed partial class DEngineClient
         }
     }
 
-    /// <summary>Under the gate. The router has taken this connection: the streams that wait for one begin.</summary>
+    /// <summary>Starts the streams that are waiting for a connection, now that the router has selected this one. The caller must hold the lock.</summary>
     private void SendStreams(NativeConnection connection)
     {
         foreach (WatchStream stream in _streams.Values)
@@ -139,7 +140,7 @@ public sealed partial class DEngineClient
         }
     }
 
-    /// <summary>Under the gate. The connection is over: its watches go on over the next.</summary>
+    /// <summary>Ends the streams of a closed connection. Their watches continue over the next connection. The caller must hold the lock.</summary>
     private void EndStreams(NativeConnection? connection)
     {
         foreach (WatchStream stream in _streams.Values)
@@ -148,7 +149,7 @@ public sealed partial class DEngineClient
         }
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Ends all streams with an error. The caller must hold the lock.</summary>
     private void FailStreams(Func<DEngineException> error)
     {
         foreach (WatchStream stream in _streams.Values) stream.End(error());
@@ -156,8 +157,8 @@ public sealed partial class DEngineClient
     }
 
     /// <summary>
-    /// An idle watch looks like a dead connection. So a client with watches reads nothing now and then, and the router leaves a node that does not answer that
-    /// read or finds no leader for it. While no node answers it, the watches are stale.
+    /// Periodically sends an empty read while the client has watches, because an idle watch looks like a dead connection. The router leaves a node that does
+    /// not respond to that read or finds no leader for it. While no node responds, the watches are stale.
     /// </summary>
     private async Task ProbeAsync()
     {
@@ -192,7 +193,10 @@ public sealed partial class DEngineClient
         }
     }
 
-    /// <summary>Under the gate. A watch that began during the outage has its own patience.</summary>
+    /// <summary>
+    /// Ends the stale streams of watches that asked to end when stale. A watch that started during the outage is timed from its own start. The caller must hold
+    /// the lock.
+    /// </summary>
     private void EndStaleStreams(TimeSpan unansweredSince)
     {
         TimeSpan limit = _clock.Now - WatchPatience;
@@ -203,7 +207,7 @@ public sealed partial class DEngineClient
         }
     }
 
-    /// <summary>One watch at one node, or waiting for a connection.</summary>
+    /// <summary>A watch's stream on one node, or a stream that is still waiting for a connection.</summary>
     private sealed class WatchStream(ulong id, ReadOnlyMemory<byte> request)
     {
         private bool _isOver;
@@ -212,26 +216,26 @@ public sealed partial class DEngineClient
 
         public RequestSummary Summary => new("watch", StoreCodec.TryReadWatch(request)!.Keys);
 
-        /// <summary>A batch, or the node's history. The node's window bounds it.</summary>
+        /// <summary>The received items, each of which is a batch or the node's lineage. The node's flow-control window bounds the channel.</summary>
         public Channel<(WatchBatch? Batch, HistoryId History)> Items { get; } = Channel.CreateUnbounded<(WatchBatch?, HistoryId)>();
 
         public NativeConnection? Connection { get; private set; }
 
-        /// <summary>What ends the watch after the items; null: it goes on with another stream.</summary>
+        /// <summary>The error that ends the watch after the remaining items, or null if the watch continues with another stream.</summary>
         public DEngineException? Error { get; private set; }
 
         public bool WasRefused { get; private set; }
 
-        /// <summary>The node has had no free watch or no memory for it. Set before its end.</summary>
+        /// <summary>Whether the node had no free watch slot or no memory for the watch. It is set before the stream ends.</summary>
         public bool FoundNoRoom { get; set; }
 
-        /// <summary>The client has left the node that had no room. Set before its end.</summary>
+        /// <summary>Whether the client has left the node that had no capacity. It is set before the stream ends.</summary>
         public bool GoesToAnotherNode { get; set; }
 
-        /// <summary>When its watch began, if that has <see cref="KeyWatchOptions.EndWhenStale"/>.</summary>
+        /// <summary>When the watch started, if it has <see cref="KeyWatchOptions.EndWhenStale"/>.</summary>
         public TimeSpan? EndsWhenStaleFrom { get; init; }
 
-        /// <summary>Under the gate.</summary>
+        /// <summary>Sends the watch request over the connection. The caller must hold the lock.</summary>
         public void SendOver(NativeConnection connection)
         {
             if (_isOver) return;
@@ -241,12 +245,12 @@ public sealed partial class DEngineClient
                 return;
             }
 
-            // Before it is sent: the reader gives credit without the gate.
+            // Set this before sending, because the reader grants credit without holding the lock.
             Connection = connection;
             if (!connection.TrySend(new ClientWatch(id), request.Span)) End(wasRefused: true);
         }
 
-        /// <summary>Under the gate. The first end counts.</summary>
+        /// <summary>Ends the stream. Only the first call has an effect. The caller must hold the lock.</summary>
         public void End(DEngineException? error = null, bool wasRefused = false)
         {
             if (_isOver) return;
@@ -262,11 +266,11 @@ public sealed partial class DEngineClient
             return true;
         }
 
-        /// <summary>The reader.</summary>
+        /// <summary>Grants the node more flow-control credit. Called by the reader.</summary>
         public void GiveCredit(int weight) => Connection?.Send(new ClientWatchCredit(id, weight));
     }
 
-    /// <content>What nodes send of watches. A stream that has ended takes nothing more.</content>
+    /// <content>Handles the watch messages from a node. Messages for a stream that has ended are ignored.</content>
     private sealed partial class Wire : IStoreResponseHandler
     {
         public void OnWatchHistory(in ClientWatchHistory message) => StreamOf(message.Id)?.Items.Writer.TryWrite((null, message.History));

@@ -8,12 +8,12 @@ using DEngine.Tracing;
 
 namespace DEngine;
 
-/// <content>Writes under way. Each is one task and no state machine; it is not pooled, because programs block on it.</content>
+/// <content>Writes in progress. Each write is one task, without an async state machine. The task is not pooled, because applications block on it.</content>
 public sealed partial class DEngineClient
 {
     private readonly Dictionary<ulong, IRemoteWrite> _writes = [];
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>A pending write. Its members are used under the lock.</summary>
     private interface IRemoteWrite
     {
         Activity? Span { get; }
@@ -78,10 +78,10 @@ public sealed partial class DEngineClient
 
         public Activity? Span { get; set; }
 
-        /// <summary>A refusal of the caller is a result, and no reason to log in again.</summary>
+        /// <summary>Whether an access denial is returned as the result, instead of causing the client to authenticate again.</summary>
         public bool TakesRefusal { get; init; }
 
-        /// <summary>A cancellation has the router end the write, and say whether it may have happened.</summary>
+        /// <summary>Registers for cancellation, which makes the router end the write and report whether it may have been applied.</summary>
         public void OnSubmitted(ulong id)
         {
             _id = id;

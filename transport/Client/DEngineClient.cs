@@ -46,7 +46,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     private readonly ClientMetrics _metrics;
     private readonly ConnectionChanges? _changes;
 
-    /// <summary>Only its login changes, under the gate.</summary>
+    /// <summary>The client's options. Only the credentials change, under the lock.</summary>
     private volatile DEngineClientOptions _options;
     private ulong _nextId;
     private bool _isDisposed;
@@ -71,7 +71,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         _requests = new KeyValueRequests(options.KeyBytesMax, options.ValueBytesMax, options.TxnOperationsMax);
         _calls = new StoreCalls(this, _requests.Rules);
 
-        // As long as any node sends: what a cluster holds can be read, whatever this client may write.
+        // Accept the largest frame that any node sends, so that everything in the cluster can be read, regardless of this client's write limits.
         _transport = new ConnectionOptions { ClientFrameBytesMax = FrameFormat.PeerFrameBytesMax, Tls = options.LoadTls() };
         var router = new ClientRouterOptions
         {
@@ -223,7 +223,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         ? throw new ArgumentException($"{nameof(DEngineClientOptions.Endpoints)}: {mistake}", nameof(endpoint))
         : address;
 
-    /// <summary>Of a write that has no result.</summary>
+    /// <summary>Returns the exception for a write that has no result.</summary>
     private DEngineException ErrorOf(in WriteResult written) => written switch
     {
         { Outcome: OperationOutcome.NoLeader } when _isDisposed => Disposed(),
@@ -235,10 +235,10 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
             + "applied, or may still be."),
     };
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Returns the exception that says why the client can no longer be used, or null if it can. The caller must hold the lock.</summary>
     private Exception? WhyOver() => _isDisposed ? new ObjectDisposedException(GetType().FullName) : _failure is null ? null : Failed(_failure);
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Throws if the client has been disposed of or has failed. The caller must hold the lock.</summary>
     private void ThrowIfOver()
     {
         if (WhyOver() is { } over) throw over;
@@ -251,7 +251,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
 
     private IEnumerable<string> Addresses => Enumerable.Range(0, _endpoints.Count).Select(place => _endpoints[place].Address);
 
-    /// <summary>Under the gate. What came of the last connection to each endpoint, for the text of an error.</summary>
+    /// <summary>The outcome of the last connection to each endpoint, for error messages. The caller must hold the lock.</summary>
     private string LastWords => string.Join("; ", Addresses.Select(address => $"{address}: {_lastWords.GetValueOrDefault(address, "no response")}"));
 
     private DEngineException NotServed()

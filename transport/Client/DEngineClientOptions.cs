@@ -102,9 +102,9 @@ public sealed record DEngineClientOptions
     /// <summary>Returns the endpoints and the user name, without any secrets.</summary>
     public override string ToString() => $"{string.Join(',', Endpoints)}{(User is null ? "" : $",user={User}")}";
 
-    /// <summary>Null: clear text.</summary>
-    /// <exception cref="ArgumentException">Certificates are given twice.</exception>
-    /// <exception cref="IOException">A file cannot be used.</exception>
+    /// <summary>Loads the TLS settings, or returns null if connections use clear text.</summary>
+    /// <exception cref="ArgumentException">Both certificate objects and certificate paths are set.</exception>
+    /// <exception cref="IOException">A certificate or key file cannot be loaded.</exception>
     internal TlsDialing? LoadTls()
     {
         bool hasFiles = (CertificateAuthorityPath ?? CertificatePath ?? PrivateKeyPath ?? PrivateKeyPasswordPath) is not null;

@@ -5,7 +5,7 @@ public readonly struct ExpectedValue
 {
     private ExpectedValue(ReadOnlyMemory<byte> bytes) => Bytes = bytes;
 
-    /// <summary>Null: the key must not exist.</summary>
+    /// <summary>The expected bytes, or null if the key must not exist.</summary>
     internal ReadOnlyMemory<byte>? Bytes { get; }
 
     /// <summary>Converts a string to an expected value, encoded as UTF-8. Null means that the key must not exist.</summary>

@@ -4,8 +4,9 @@ using DEngine.Store;
 namespace DEngine;
 
 /// <content>
-/// History, transactions, leases and watches. They need feature level 0.2, and else fail with <see cref="ErrorCodes.UpgradeRequired"/>; only reads of the
-/// present do not. An application's own implementation that leaves one of these out throws <see cref="NotSupportedException"/> from it.
+/// History, transactions, leases and watches. Except for reads of the current state, they need feature level 0.2, and otherwise fail with
+/// <see cref="ErrorCodes.UpgradeRequired"/>. If an application's own implementation omits one of these members, that member throws
+/// <see cref="NotSupportedException"/>.
 /// </content>
 public partial interface IKeyValueClient
 {

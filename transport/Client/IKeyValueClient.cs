@@ -46,7 +46,7 @@ public partial interface IKeyValueClient
     /// <summary>Sets the value of a key, with a lease or a time to live (TTL). Null or empty options result in a plain put.</summary>
     /// <returns>The key's new revision.</returns>
     /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
-    // A member, so that the compiler takes "new() { Lease = id }" for options, and not for the token of an extension method.
+    // This is an instance member so that the compiler treats "new() { Lease = id }" as options, and not as the cancellation token of an extension method.
     sealed ValueTask<long> PutAsync(StoreBytes key, StoreBytes value, PutOptions? options, CancellationToken cancellationToken = default) =>
         options is null || options == PutOptions.Default ? PutAsync(key.Memory, value.Memory, cancellationToken) : StoreExtensions.PutAsync(this, key, value, options, cancellationToken);
 

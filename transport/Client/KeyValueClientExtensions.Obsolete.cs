@@ -4,8 +4,9 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine;
 
-// Calls of 0.1.0-preview that name their last argument "cancellation". C# cannot overload on a name, so the token is nullable here. It is required, so that every
-// other call keeps the method that it had, also in F# and older C#; [Optional] allows optional parameters before it.
+// These overloads support code written for 0.1.0-preview that names its last argument "cancellation". C# cannot overload on a parameter name, so the token is
+// nullable here. It is also required, so that every other call still binds to the same method, including in F# and older C#. [Optional] allows optional
+// parameters before it.
 public static partial class KeyValueClientExtensions
 {
     /// <summary>Calls <see cref="IKeyValueClient.PutAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}, CancellationToken)"/>.</summary>

@@ -66,7 +66,10 @@ public static partial class KeyValueClientExtensions
         return client.ScanAsync(Bytes(prefix), BytesOrNone(after), limit, consistency, cancellationToken);
     }
 
-    /// <summary>Not a conditional expression: there null would become an empty array's memory, which means something else.</summary>
+    /// <summary>
+    /// Encodes the text, or returns null for null. It avoids a conditional expression, which would convert null to empty memory, and that has a different
+    /// meaning.
+    /// </summary>
     private static ReadOnlyMemory<byte>? BytesOrNone(string? text, [CallerArgumentExpression(nameof(text))] string name = "")
     {
         if (text is null) return null;

@@ -3,13 +3,13 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine;
 
-/// <summary>Makes commands and measures keys and values, before anything is sent.</summary>
+/// <summary>Encodes commands, and checks the sizes of keys and values before anything is sent.</summary>
 internal sealed class KeyValueRequests(int keyBytesMax, int valueBytesMax, int operationsMax = StoreLimits.OperationsMax)
 {
-    /// <summary>Most entries of one scan.</summary>
+    /// <summary>The maximum number of entries in one scan.</summary>
     public const int ScanEntriesMax = StoreLimits.PageEntriesMax;
 
-    /// <summary>Most bytes of keys and values of one scan, beyond its first entry.</summary>
+    /// <summary>The maximum size, in bytes, of the keys and values in one scan. The first entry is returned even if it is larger.</summary>
     public const int ScanBytesMax = StoreLimits.PageBytesMax;
 
     public TxnRules Rules { get; } = new(keyBytesMax, valueBytesMax, operationsMax);

@@ -45,7 +45,10 @@ public sealed class KeyWatch : IAsyncEnumerable<WatchBatch>, IAsyncDisposable
     private readonly IAsyncEnumerator<WatchBatch> _batches;
     private readonly bool _withProgress;
 
-    /// <summary>The batch that no reader has taken yet; it is null if there are no more. A failure stays here for every later reader.</summary>
+    /// <summary>
+    /// The next batch, which no reader has taken yet. The task's result is null if there are no more batches. A failed task stays here, so every later reader
+    /// gets the same error.
+    /// </summary>
     private Task<WatchBatch?>? _next;
     private bool _hasReader;
     private bool _isDisposed;
@@ -96,7 +99,10 @@ public sealed class KeyWatch : IAsyncEnumerable<WatchBatch>, IAsyncDisposable
         _closing.Dispose();
     }
 
-    /// <summary>The first batch of a watch with progress has no events, and names the revision before its first.</summary>
+    /// <summary>
+    /// Waits for the first batch. For a watch with progress notifications, that batch has no events, and gives the revision before the first one that the watch
+    /// reports.
+    /// </summary>
     internal async Task EstablishAsync(CancellationToken cancellationToken) => StartRevision = await PeekAsync(cancellationToken).ConfigureAwait(false) is { Events.Count: 0 } first
         ? first.Revision
         : throw new NotSupportedException(

@@ -45,7 +45,9 @@ public readonly record struct NodeAddress(string Host, int Port)
             ? ip.ToString()
             : null;
 
-    /// <summary>Digits and points alone must be a whole IPv4 address: the framework would also take "1" for 0.0.0.1.</summary>
+    /// <summary>
+    /// Parses a host without brackets. Text that has only digits and dots must be a complete IPv4 address, because .NET would also accept "1" as 0.0.0.1.
+    /// </summary>
     private static string? ParsePlain(string host)
     {
         if (host.All(c => char.IsAsciiDigit(c) || c == '.'))

@@ -1,20 +1,27 @@
 namespace DEngine;
 
-/// <summary>The errors that may pass by themselves, so that the same request is worth sending again. A caller that needs more or fewer says why.</summary>
+/// <summary>
+/// Identifies transient errors, after which the same request is worth retrying. A caller that needs a different set of errors should explain why.
+/// </summary>
 internal static class PassingErrors
 {
-    /// <summary>The usual pause before the next attempt.</summary>
+    /// <summary>The default delay before the next attempt.</summary>
     public static TimeSpan Pause { get; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>For a read or a watch. An embedded node that has stopped stays not ready, so a loop without another limit must check for that.</summary>
+    /// <summary>
+    /// Returns whether the error is transient for a read or a watch. An embedded node that has stopped stays not ready, so a retry loop with no other limit
+    /// must check for that.
+    /// </summary>
     public static bool OfRead(Exception error) => error is DEngineException refusal && OfRead(refusal.Code);
 
-    /// <summary>The same, for the code of an answer over HTTP.</summary>
+    /// <summary>Returns whether the error code of an HTTP response is transient for a read or a watch.</summary>
     public static bool OfRead(string? code) => code is ErrorCodes.NoLeader or ErrorCodes.NotReady or ErrorCodes.Overloaded;
 
-    /// <summary>For a read whose next attempt begins at the present again, so that a compaction passes too.</summary>
+    /// <summary>
+    /// Returns whether the error is transient for a read whose next attempt starts at the current revision again, so that a compaction error is transient too.
+    /// </summary>
     public static bool OfReadFromPresent(Exception error) => OfRead(error) || error is RevisionCompactedException;
 
-    /// <summary>For a write that does no harm if it is applied twice.</summary>
+    /// <summary>Returns whether the error is transient for a write that is safe to apply twice.</summary>
     public static bool OfRepeatableWrite(Exception error) => OfRead(error) || error is UnknownOutcomeException;
 }

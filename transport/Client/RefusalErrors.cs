@@ -5,17 +5,19 @@ using DEngine.Tls;
 
 namespace DEngine;
 
-/// <summary>Turns a refusal into what its caller is told: what has happened, and a way out. Every face uses it.</summary>
+/// <summary>Converts a rejection to the exception that the caller gets, whose message says what happened and what to do. Every front end uses it.</summary>
 internal static class RefusalErrors
 {
     private const string NothingWritten = "Nothing was written";
     private const string RaiseQuota = "An administrator can raise the quota with `dengine quota set`.";
 
-    /// <summary>Whether all that the refusal says is that no leader took the command. The caller's own node or connection then knows more.</summary>
+    /// <summary>
+    /// Returns whether the rejection says only that no leader accepted the command. In that case, the caller's own node or connection has more details.
+    /// </summary>
     public static bool IsOfNoLeader(this Refusal refusal) => refusal is { Status: CommandStatus.NoLeader, Cause: RefusalCause.NoLeader or RefusalCause.Unstated };
 
-    /// <param name="refusal">The last one that the command has met.</param>
-    /// <param name="leader">As the caller's node knows it.</param>
+    /// <param name="refusal">The command's most recent rejection.</param>
+    /// <param name="leader">The leader, as far as the caller's node knows.</param>
     public static DEngineException ToException(this Refusal refusal, LeaderInfo? leader = null)
     {
         string text = TextOf(refusal);
@@ -134,7 +136,7 @@ internal static class RefusalErrors
         };
     }
 
-    /// <summary>All that a release before 0.5 may mean by a status.</summary>
+    /// <summary>Returns a message that covers everything that a release before 0.5 may mean by a status.</summary>
     private static string TextOf(CommandStatus status, string target) => status switch
     {
         CommandStatus.Overloaded =>

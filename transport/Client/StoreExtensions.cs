@@ -99,7 +99,9 @@ public static class StoreExtensions
             $"GetManyAsync reads at most {StoreLimits.OperationsMax} keys, not {gets.Length}. Request fewer keys, or read a range.", ErrorCodes.TooLarge);
     }
 
-    /// <summary>The result is made without the pool, so that a caller may block on it as on the client's own.</summary>
+    /// <summary>
+    /// Makes a call and converts its result without using the thread pool, so that a caller can block on it as safely as on the client's own calls.
+    /// </summary>
     private static async Call<TResult> CallAsync<T, TResult>(IKeyValueClient client, Func<ValueTask<T>> call, Func<T, TResult> resultOf)
     {
         ArgumentNullException.ThrowIfNull(client);

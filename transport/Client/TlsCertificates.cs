@@ -13,7 +13,7 @@ public sealed class TlsCertificates
     private CertificateFiles? _files;
     private volatile CertificateSet _current;
 
-    /// <summary>The newest set. It is the current one unless a node objects to it.</summary>
+    /// <summary>The newest certificate set. It is also the current set, unless a node objects to it.</summary>
     private CertificateSet _offered;
 
     private Objection? _objections;
@@ -35,10 +35,10 @@ public sealed class TlsCertificates
         _current = _offered = files.Load();
     }
 
-    /// <summary>Why a node will not give up the present set for the next; null: it will.</summary>
+    /// <summary>Returns the reason why a node will not switch from the current set to the next one, or null if it will.</summary>
     internal delegate string? Objection(CertificateSet present, CertificateSet next);
 
-    /// <summary>The set in force.</summary>
+    /// <summary>The certificate set that is in use.</summary>
     internal CertificateSet Current => _current;
 
     /// <summary>
@@ -67,7 +67,7 @@ public sealed class TlsCertificates
     public static TlsCertificates FromFiles(string? authorityPath, string? certificatePath = null, string? privateKeyPath = null, string? passwordPath = null) =>
         FromFiles(authorityPath, certificatePath, privateKeyPath, passwordPath, Environment.GetEnvironmentVariable);
 
-    /// <summary>The same for a caller that has an environment of its own.</summary>
+    /// <summary>Loads certificates from files, and reads environment variables through the given function.</summary>
     internal static TlsCertificates FromFiles(
         string? authorityPath, string? certificatePath, string? privateKeyPath, string? passwordPath, Func<string, string?> variable) =>
         certificatePath is null && privateKeyPath is not null ? throw new IOException($"the private key {privateKeyPath} is given without its certificate")
@@ -85,7 +85,7 @@ public sealed class TlsCertificates
         CertificateSet next = CertificateSet.Of(certificate, authorities, intermediates);
         lock (_gate)
         {
-            // A node that lost its authorities would take any public certificate for a member's.
+            // A node without its CAs would accept any publicly trusted certificate as a member's.
             if (_current.Authorities is not null) ArgumentNullException.ThrowIfNull(authorities);
             if (_current.Own is not null) ArgumentNullException.ThrowIfNull(certificate);
             (_files, _offered) = (null, next);
@@ -103,8 +103,8 @@ public sealed class TlsCertificates
         lock (_gate) _objections -= objection;
     }
 
-    /// <summary>Takes over what has changed in the files, or what has waited, such as a certificate that was not valid yet.</summary>
-    /// <returns>Why the newest certificates are not in force; null: they are.</returns>
+    /// <summary>Applies changes to the files, or a set that was held back, such as one whose certificate was not valid yet.</summary>
+    /// <returns>The reason why the newest certificates are not in use, or null if they are.</returns>
     internal string? Refresh()
     {
         lock (_gate)

@@ -5,15 +5,15 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine;
 
-/// <summary>What came of a write.</summary>
+/// <summary>The result of a write.</summary>
 internal readonly record struct WriteResult(OperationOutcome Outcome, KeyValueReply Reply, bool IsCancelled = false)
 {
-    /// <summary>Null: the write has happened, or may have.</summary>
+    /// <summary>The rejection of the write, or null if the write was applied or may have been.</summary>
     public Refusal? Cause { get; init; }
 
-    /// <summary>In a remote client, the bytes of a reply that is no <see cref="KeyValueReply"/>.</summary>
+    /// <summary>In a remote client, the bytes of a reply that is not a <see cref="KeyValueReply"/>.</summary>
     public byte[]? OtherReply { get; init; }
 
-    /// <summary>Unless the write may have happened: whether a node or the log has refused its caller.</summary>
+    /// <summary>Whether the caller was denied access, by a node or at apply time. It is always Allowed if the outcome of the write is unknown.</summary>
     public AccessVerdict Refusal => Outcome == OperationOutcome.Unknown ? AccessVerdict.Allowed : AccessRefusal.In(Reply);
 }

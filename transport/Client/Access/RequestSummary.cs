@@ -6,12 +6,12 @@ using DEngine.Tls;
 
 namespace DEngine.Store;
 
-/// <summary>What a request asks for, without its values. Logs and spans get the operation; only the caller is told the keys.</summary>
+/// <summary>Describes a request, without its values. Logs and spans get the operation, and only the caller is shown the keys.</summary>
 internal sealed record RequestSummary(string Operation, params IReadOnlyList<KeyRange> Keys)
 {
     private const int KeysShownMax = 4;
 
-    /// <summary>What a request of a service needs; null: it is the store's.</summary>
+    /// <summary>The permission that a service request needs, or null for a request to the store.</summary>
     public ServicePermission? Service { get; private init; }
 
     public static RequestSummary Of(ReadOnlySpan<byte> command)
@@ -56,8 +56,8 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
     public static string NameOf<T>(T value)
         where T : struct, Enum => JsonNamingPolicy.SnakeCaseLower.ConvertName(value.ToString());
 
-    /// <param name="verdict">A refusal.</param>
-    /// <param name="user">The name that the caller has given; null: none.</param>
+    /// <param name="verdict">The reason why access was denied.</param>
+    /// <param name="user">The user name that the caller gave, or null if it gave none.</param>
     public DEngineException ToRefusal(AccessVerdict verdict, string? user)
     {
         string caller = user is null ? "this caller" : $"the user \"{CertificateChecks.Show(user)}\"";
@@ -82,7 +82,7 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
         : Keys.Count == 0 ? "This operation requires the root role."
         : "To grant access to keys, run `dengine role grant-permission`.";
 
-    /// <summary>Names that are not valid are left out, because the reader may paste the line into a shell.</summary>
+    /// <summary>Returns advice on how to grant the permission. Invalid names are left out, because the reader may paste the command into a shell.</summary>
     private static string RemedyOf(ServicePermission needed) => needed.MistakeOfNames
         ?? $"To grant access, run `dengine role grant-permission ROLE {ServiceAccessText.Of(needed.Access)} --service {needed.Service}"
             + $"{(needed.Message.Length > 0 ? $" --message {needed.Message}" : "")}`.";

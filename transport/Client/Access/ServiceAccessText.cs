@@ -11,7 +11,7 @@ internal static class ServiceAccessText
     public static string Of(ServiceAccess access) =>
         access == ServiceAccess.All ? "all" : string.Join(',', Kinds.Where(kind => access.HasFlag(kind.Access)).Select(static kind => kind.Name));
 
-    /// <summary>Null: a word is none of <see cref="Allowed"/>.</summary>
+    /// <summary>Parses the text, or returns null if it has a word that is not listed in <see cref="Allowed"/>.</summary>
     public static ServiceAccess? TryParse(string text)
     {
         ServiceAccess access = ServiceAccess.None;

@@ -22,7 +22,7 @@ public sealed class StoreAuth
 
     internal StoreAuth(StoreCalls calls) => _calls = calls;
 
-    /// <summary>Of the hashes that it makes.</summary>
+    /// <summary>The iteration count of the password hashes that this instance creates.</summary>
     internal int Iterations { get; set; } = PasswordHash.DefaultIterations;
 
     /// <summary>
@@ -109,7 +109,10 @@ public sealed class StoreAuth
     public Task<StoreRole?> GetRoleAsync(string name, CancellationToken cancellationToken = default) =>
         AskAsync(AccessQuestion.GetRoleWithServices, name, view => view.Roles.FirstOrDefault(role => role.Name == name), cancellationToken).AsTask();
 
-    /// <summary>An empty message, as from a variable that is not set, would widen the permission to the whole service.</summary>
+    /// <summary>
+    /// Creates a service permission. It rejects an empty message name, such as one from an unset variable, which would widen the permission to the whole
+    /// service.
+    /// </summary>
     private static ServicePermission PermissionOf(string service, ServiceAccess access, string? message) => message is ""
         ? throw new InvalidRequestException(
             "The message name in the service permission is empty. Name one of the service's commands, queries or events, or omit the name to cover them all.")
@@ -148,8 +151,8 @@ public sealed class StoreAuth
         return await SendAsync(command with { Password = await Call.Of(OwnThread.RunAsync(() => Hash(password, Iterations))) }, cancellationToken);
     }
 
-    /// <summary>Slow on purpose.</summary>
-    /// <exception cref="InvalidRequestException">The password is empty, too long, or has been misread.</exception>
+    /// <summary>Hashes a password. This is deliberately slow.</summary>
+    /// <exception cref="InvalidRequestException">The password is empty or too long, or was decoded incorrectly.</exception>
     internal static PasswordHash Hash(string password, int iterations)
     {
         if (OpenSsl.IsMissing) throw new InvalidRequestException($"Nothing was done: {OpenSsl.Needed("hashing a password")}.");

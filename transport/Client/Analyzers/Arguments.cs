@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace DEngine.Analyzers;
 
-/// <summary>What the rules ask of a call.</summary>
+/// <summary>Helper methods with which the analyzers inspect a call and its arguments.</summary>
 internal static class Arguments
 {
     public static bool IsOfDEngine(this ISymbol symbol) => symbol.ContainingNamespace is { Name: "DEngine", ContainingNamespace.IsGlobalNamespace: true };
@@ -14,7 +14,7 @@ internal static class Arguments
         return value;
     }
 
-    /// <summary>What a local variable is declared with; any other value itself.</summary>
+    /// <summary>Returns the initializer of a local variable, or the value itself for anything else.</summary>
     public static IOperation Origin(this IOperation value)
     {
         value = value.WithoutConversions();

@@ -5,7 +5,10 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace DEngine.Analyzers;
 
-/// <summary>C# gives <c>condition ? null : memory</c> the type of the memory, so its null becomes an empty value, where a swap takes null for an absent key.</summary>
+/// <summary>
+/// Warns about an expected value such as <c>condition ? null : memory</c>. C# gives that expression the memory's type, so its null becomes an empty value,
+/// whereas a compare-and-swap needs null to mean an absent key.
+/// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class NullExpectationAnalyzer : DiagnosticAnalyzer
 {

@@ -6,8 +6,8 @@ using Microsoft.CodeAnalysis.Operations;
 namespace DEngine.Analyzers;
 
 /// <summary>
-/// A string converts to the range of one key, although <c>ScanAsync</c> takes it for a prefix. This warns in the calls that exist for many keys, and in any
-/// other where the text ends in a slash.
+/// Warns when a string is converted to a single-key range where a prefix was probably meant, since <c>ScanAsync</c> does treat a string as a prefix. It warns
+/// in the calls that are meant for many keys, and in any other call if the text ends with a slash.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class OneKeyAnalyzer : DiagnosticAnalyzer

@@ -5,7 +5,10 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace DEngine.Analyzers;
 
-/// <summary>Any object can be written as JSON, also the entry or the task around the one that was meant. The next read then gives an empty object.</summary>
+/// <summary>
+/// Warns when an entry or a task is serialized as JSON instead of the value that it wraps. Any object can be serialized, so the call succeeds, but the next
+/// read returns an empty object.
+/// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class WrappedJsonAnalyzer : DiagnosticAnalyzer
 {

@@ -24,10 +24,13 @@ public enum ConnectionChangeKind
 /// <param name="Reason">A human-readable reason for the connection change. It never contains a password.</param>
 public sealed record ConnectionChange(ConnectionChangeKind Kind, string Address, string Reason);
 
-/// <summary>Tells the application of changes in their order, on the pool, so that its handler cannot hold up the client. Under the client's gate.</summary>
+/// <summary>
+/// Notifies the application of connection changes, in order and on the thread pool, so that its handler cannot block the client. Callers must hold the client's
+/// lock.
+/// </summary>
 internal sealed class ConnectionChanges
 {
-    /// <summary>A handler that falls further behind loses the oldest.</summary>
+    /// <summary>The maximum number of queued changes. If the handler falls further behind, the oldest are dropped.</summary>
     private const int WaitingMax = 256;
 
     private readonly Channel<ConnectionChange> _waiting = Channel.CreateBounded<ConnectionChange>(new BoundedChannelOptions(WaitingMax) { FullMode = BoundedChannelFullMode.DropOldest });
@@ -54,7 +57,7 @@ internal sealed class ConnectionChanges
             }
             catch (Exception error) when (error is not OutOfMemoryException)
             {
-                // No caller waits for it, and the next change must still be told.
+                // No caller waits for the handler, and the next change must still be delivered.
             }
         }
     }

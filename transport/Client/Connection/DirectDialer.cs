@@ -5,10 +5,12 @@ using DEngine.Threads;
 
 namespace DEngine.Connection;
 
-/// <summary>Dials and greets for a native client, without the pool: each address has a thread, which blocks in each step.</summary>
+/// <summary>
+/// Connects and performs the handshake for a native client, without using the thread pool. Each address gets its own thread, which blocks in each step.
+/// </summary>
 internal static class DirectDialer
 {
-    /// <returns>The socket's stream, the stream for frames (another one with TLS), and the node's answer.</returns>
+    /// <returns>The socket's stream, the stream for frames (which is a different stream with TLS), and the node's handshake response.</returns>
     /// <inheritdoc cref="TcpDialer.DialAsync" path="/exception"/>
     public static async Call<(DirectStream Wire, Stream Frames, ServerHello Answer)> ConnectAsync(
         string host, int port, ClientHello hello, ConnectionOptions options, CancellationToken cancellationToken) =>
@@ -37,7 +39,7 @@ internal static class DirectDialer
             throw;
         }
 
-        // The stream blocks, so the task has ended when it is returned.
+        // The stream is blocking, so the task has already completed when it is returned.
         T Step<T>(Func<CancellationToken, Task<T>> step) => TcpDialer.WithinTimeoutAsync(options, TimerThread.Shared, step, lost).GetAwaiter().GetResult();
     }
 }

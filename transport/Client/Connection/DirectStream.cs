@@ -5,15 +5,16 @@ using System.Net.Sockets;
 namespace DEngine.Connection;
 
 /// <summary>
-/// A socket that only its callers' threads drive: the runtime's own waits can need the pool. A read blocks, also an asynchronous one. A write never does: what
-/// the socket has no room for stays here until <see cref="Drain"/>. One reader and one writer at a time; any thread may dispose of it.
+/// A socket stream that only its callers' threads drive, because the runtime's own asynchronous waits may need the thread pool. A read blocks, even an
+/// asynchronous one. A write never blocks: whatever the socket cannot accept is buffered until <see cref="Drain"/>. It supports one reader and one writer at a
+/// time, and any thread may dispose of it.
 /// </summary>
 internal sealed class DirectStream(Socket socket) : Stream
 {
-    /// <summary>A wait looks at its token this often.</summary>
+    /// <summary>The interval at which a wait checks its cancellation token.</summary>
     private static readonly TimeSpan CancellableWait = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>For systems on which closing a socket wakes no thread that waits for it.</summary>
+    /// <summary>The timeout of other waits, for systems on which closing a socket does not wake a thread that waits for it.</summary>
     private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(1);
 
     private ArrayBufferWriter<byte>? _backlog;
@@ -31,7 +32,7 @@ internal sealed class DirectStream(Socket socket) : Stream
     public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     /// <summary>Blocks until the socket is connected.</summary>
-    /// <exception cref="SocketException">The connection is not taken.</exception>
+    /// <exception cref="SocketException">The connection was not accepted.</exception>
     public void Connect(IPEndPoint target, CancellationToken cancellationToken)
     {
         socket.Blocking = false;
@@ -41,7 +42,7 @@ internal sealed class DirectStream(Socket socket) : Stream
         }
         catch (SocketException error) when (error.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress)
         {
-            // Some systems report a failure as an error only, and others as room to write.
+            // Some systems report a failure only as an error, and others as the socket being writable.
             while (!socket.Poll(CancellableWait, SelectMode.SelectWrite) && !socket.Poll(TimeSpan.Zero, SelectMode.SelectError))
                 cancellationToken.ThrowIfCancellationRequested();
             if (socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error) is int code and not 0) throw new SocketException(code);
@@ -66,7 +67,7 @@ internal sealed class DirectStream(Socket socket) : Stream
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>The writer. Blocks until all that was written has been sent.</summary>
+    /// <summary>Blocks until everything that was written has been sent. Only the writer may call it.</summary>
     public void Drain()
     {
         for (ReadOnlySpan<byte> left = _backlog is null ? [] : _backlog.WrittenSpan; !left.IsEmpty; left = left[Send(left)..])
@@ -86,7 +87,7 @@ internal sealed class DirectStream(Socket socket) : Stream
 
     public override void SetLength(long value) => throw new NotSupportedException();
 
-    /// <summary>Ends the waits of the reader and the writer, and does not wait for them, as a disposal would.</summary>
+    /// <summary>Interrupts the waits of the reader and the writer. Unlike disposal, it does not wait for them.</summary>
     public void Interrupt()
     {
         try
@@ -95,7 +96,7 @@ internal sealed class DirectStream(Socket socket) : Stream
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {
-            // It is over already.
+            // The connection is already closed.
         }
     }
 
@@ -107,7 +108,7 @@ internal sealed class DirectStream(Socket socket) : Stream
 
     private int Receive(Span<byte> buffer, CancellationToken cancellationToken)
     {
-        // TLS reads nothing in order to wait without a buffer.
+        // TLS issues a zero-byte read in order to wait without a buffer.
         if (buffer.IsEmpty) return 0;
         while (true)
         {

@@ -7,8 +7,8 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Connection;
 
 /// <summary>
-/// Receives into a pooled array and finds the whole frames in it. Grows with what has really come, not with what a header announces, so that a
-/// connection costs memory only for bytes that its sender has paid for. One task at a time.
+/// Receives bytes into a pooled array, and finds the complete frames in it. The array grows with the bytes that have arrived, not with the length that a header
+/// announces, so a connection uses memory only for bytes that were actually sent. Only one task may use it at a time.
 /// </summary>
 internal sealed class FrameReader : IDisposable
 {
@@ -19,10 +19,10 @@ internal sealed class FrameReader : IDisposable
     private int _length;
     private int _wanted;
 
-    /// <param name="stream">To receive from.</param>
-    /// <param name="frameBytesMax">Largest whole frame.</param>
-    /// <param name="received">What came with the hello already.</param>
-    /// <param name="bufferBytes">Held while no longer frame is under way; a power of two.</param>
+    /// <param name="stream">The stream to receive from.</param>
+    /// <param name="frameBytesMax">The maximum size of a complete frame.</param>
+    /// <param name="received">The bytes that already arrived with the hello message.</param>
+    /// <param name="bufferBytes">The size of the buffer while no larger frame is being received. It must be a power of two.</param>
     public FrameReader(Stream stream, int frameBytesMax, ReadOnlySpan<byte> received, int bufferBytes = 64 << 10)
     {
         _bufferBytes = bufferBytes;
@@ -33,16 +33,16 @@ internal sealed class FrameReader : IDisposable
         ReceivedBytes = _length = received.Length;
     }
 
-    /// <summary>What has been received and not consumed; whole frames are in front.</summary>
+    /// <summary>The bytes that have been received and not consumed, starting with the complete frames.</summary>
     public byte[] Buffer => _buffer;
 
-    /// <summary>All that has come so far, but for what <see cref="SkipAsync"/> has dropped.</summary>
+    /// <summary>The number of bytes received so far, excluding those that <see cref="SkipAsync"/> has read and discarded.</summary>
     public long ReceivedBytes { get; private set; }
 
-    /// <summary>Bytes of the array that the next receive needs.</summary>
+    /// <summary>The size of the array that the next receive needs, in bytes.</summary>
     public long NeededBytes => _length == _buffer.Length ? 2L * _length : _buffer.Length;
 
-    /// <summary>Receives the rest of the frame in front and keeps nothing of it; false unless it was whole and intact.</summary>
+    /// <summary>Receives the rest of the first frame, and discards the frame. Returns false unless it was complete and intact.</summary>
     public async ValueTask<bool> SkipAsync(CancellationToken cancellationToken)
     {
         uint expected = BinaryPrimitives.ReadUInt32LittleEndian(_buffer.AsSpan(FrameFormat.ChecksumOffset));
@@ -61,7 +61,7 @@ internal sealed class FrameReader : IDisposable
         return checksum == expected;
     }
 
-    /// <summary>Receives more; false when the other side has closed.</summary>
+    /// <summary>Receives more bytes. Returns false if the remote side has closed the connection.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<bool> ReceiveAsync(CancellationToken cancellationToken = default)
     {
@@ -72,9 +72,9 @@ internal sealed class FrameReader : IDisposable
         return count > 0;
     }
 
-    /// <summary>Verifies what is whole.</summary>
-    /// <param name="verified">Bytes in front that are whole frames with good checksums.</param>
-    /// <returns>Why what follows them will never be a frame, or <see cref="FrameError.None"/>.</returns>
+    /// <summary>Verifies the complete frames in the buffer.</summary>
+    /// <param name="verified">The number of leading bytes that are complete frames with valid checksums.</param>
+    /// <returns>The reason why the bytes after them can never be a valid frame, or <see cref="FrameError.None"/>.</returns>
     public FrameError Scan(out int verified)
     {
         verified = 0;
@@ -96,8 +96,8 @@ internal sealed class FrameReader : IDisposable
     }
 
     /// <summary>
-    /// Gives away an array with the verified frames in front: this one, or a smaller one if they are few. What waits for the loop must not hold much more than
-    /// what it is.
+    /// Hands over an array that starts with the verified frames. It is the buffer itself, or a smaller copy if the frames fill little of it, because an item
+    /// that waits for the event loop must not hold much more memory than its size.
     /// </summary>
     public byte[] Detach(int verified)
     {
@@ -117,7 +117,7 @@ internal sealed class FrameReader : IDisposable
         return frames;
     }
 
-    /// <summary>Forgets the verified frames, which have been dealt with in place.</summary>
+    /// <summary>Discards the verified frames, which have been processed in place.</summary>
     public void Consume(int verified)
     {
         int rest = _length - verified;

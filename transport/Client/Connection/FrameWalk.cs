@@ -3,10 +3,10 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Connection;
 
-/// <summary>Goes through frames that a <see cref="FrameParser"/> has verified already.</summary>
+/// <summary>Steps through frames that a <see cref="FrameParser"/> has already verified.</summary>
 internal static class FrameWalk
 {
-    /// <summary>Whole length of the frame that begins at <paramref name="at"/>.</summary>
+    /// <summary>Returns the total length of the frame that begins at <paramref name="at"/>.</summary>
     public static int LengthAt(byte[] frames, int at) =>
         FrameFormat.HeaderBytes + (int)BinaryPrimitives.ReadUInt32LittleEndian(frames.AsSpan(at));
 }

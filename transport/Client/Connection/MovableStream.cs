@@ -2,10 +2,10 @@ using System.Net.Sockets;
 
 namespace DEngine.Connection;
 
-/// <summary>A socket under TLS. After the handshake a node's loop can take its reading and writing over, which TLS does not notice.</summary>
+/// <summary>The socket stream below TLS. After the handshake, a node's event loop can take over its reads and writes, transparently to TLS.</summary>
 internal class MovableStream(Socket socket) : NetworkStream(socket, ownsSocket: true)
 {
-    /// <summary>Reads and writes the socket from now on. Set while no read or write is under way.</summary>
+    /// <summary>The stream that reads and writes the socket from now on. Set it only while no read or write is in progress.</summary>
     public Stream? Driver { get; set; }
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>

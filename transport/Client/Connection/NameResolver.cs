@@ -5,16 +5,18 @@ using DEngine.Threads;
 namespace DEngine.Connection;
 
 /// <summary>
-/// Looks names up. A look-up goes on when its caller gives up, and the next caller joins it: while a name server is down, each look-up takes longer than
-/// an attempt to connect may. Any thread.
+/// Resolves host names. A lookup continues when its caller gives up, and the next caller joins it, because while a name server is down, each lookup takes
+/// longer than a connection attempt may. Thread-safe.
 /// </summary>
-/// <param name="lookUp">Asks the system, and may block.</param>
+/// <param name="lookUp">Queries the operating system, and may block.</param>
 internal sealed class NameResolver(Func<string, IPAddress[]> lookUp)
 {
-    /// <summary>Only the answer of a look-up that took this long is kept. Other names are asked for each time, so a new address counts at once.</summary>
+    /// <summary>
+    /// A result is cached only if its lookup took at least this long. Other names are resolved every time, so that a new address takes effect immediately.
+    /// </summary>
     private static readonly TimeSpan SlowTime = TimeSpan.FromMilliseconds(400);
 
-    /// <summary>Longer than any pause between two attempts to connect.</summary>
+    /// <summary>How long a result is cached. It is longer than any delay between two connection attempts.</summary>
     private static readonly TimeSpan KeepTime = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
@@ -22,7 +24,9 @@ internal sealed class NameResolver(Func<string, IPAddress[]> lookUp)
 
     public static NameResolver Default { get; } = new(Dns.GetHostAddresses);
 
-    /// <summary>The addresses of a name, or the one address that the text is. Wait for it with a timeout: it cannot be cancelled.</summary>
+    /// <summary>
+    /// Returns the addresses of a host name, or the address itself if the text is an IP address. The task cannot be canceled, so wait for it with a timeout.
+    /// </summary>
     /// <exception cref="System.Net.Sockets.SocketException">The name cannot be resolved.</exception>
     public Task<IPAddress[]> ResolveAsync(string host)
     {
@@ -31,7 +35,7 @@ internal sealed class NameResolver(Func<string, IPAddress[]> lookUp)
         {
             if (_lookups.TryGetValue(host, out Task<IPAddress[]>? known)) return known;
 
-            // On its own thread: the framework's asynchronous call blocks a thread of the pool, which all sockets need.
+            // Use a dedicated thread, because .NET's asynchronous lookup blocks a thread of the pool, which all sockets depend on.
             Task<IPAddress[]> lookup = OwnThread.RunAsync(() => lookUp(host));
             _lookups.Add(host, lookup);
             _ = ForgetAsync(host, lookup);
@@ -39,7 +43,7 @@ internal sealed class NameResolver(Func<string, IPAddress[]> lookUp)
         }
     }
 
-    /// <summary>Whether a look-up of this name has not been answered yet.</summary>
+    /// <summary>Returns whether a lookup of this name is still in progress.</summary>
     public bool IsPending(string host)
     {
         lock (_gate) return _lookups.GetValueOrDefault(host) is { IsCompleted: false };

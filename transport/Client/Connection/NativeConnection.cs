@@ -11,33 +11,35 @@ using DEngine.Threads;
 
 namespace DEngine.Connection;
 
-/// <summary>Gets what comes over a <see cref="NativeConnection"/>. On the connection's thread, one call at a time; must not block.</summary>
+/// <summary>
+/// Receives what arrives over a <see cref="NativeConnection"/>. Its methods are called on the connection's thread, one at a time, and must not block.
+/// </summary>
 internal interface INativeReceiver
 {
-    /// <summary>An answer to a command; the reply is valid during the call only.</summary>
+    /// <summary>Handles the response to a command. The reply is valid only during the call.</summary>
     void OnResult(in ClientResult result, ReadOnlySpan<byte> reply);
 
-    /// <summary>An answer to a get; the value is valid during the call only.</summary>
+    /// <summary>Handles the response to a get. The value is valid only during the call.</summary>
     void OnGetResult(in ClientGetResult result, ReadOnlySpan<byte> value);
 
-    /// <summary>An answer to a scan; the records are valid during the call only.</summary>
+    /// <summary>Handles the response to a scan. The records are valid only during the call.</summary>
     void OnScanResult(in ClientScanResult result, ScanRecords records);
 
-    /// <summary>Only after <see cref="NativeConnection.WatchMembers"/>.</summary>
+    /// <summary>Handles a member list. It is called only after <see cref="NativeConnection.WatchMembers"/>.</summary>
     void OnMembers(in ClientMembers members)
     {
     }
 
-    /// <summary>All that has arrived together has been handed over.</summary>
+    /// <summary>Called after all the frames that arrived together have been delivered.</summary>
     void OnReceived()
     {
     }
 
-    /// <summary>The connection is over: what was not answered will not be. Once.</summary>
+    /// <summary>Called once when the connection has closed. Pending requests will get no response.</summary>
     void OnClosed(NativeConnection connection, string reason);
 }
 
-/// <summary>The client's end of a native connection. Requests are gathered and sent together; any thread may send. It needs no thread of the pool.</summary>
+/// <summary>The client's end of a native connection. Requests are batched and sent together, and any thread may send. It needs no thread pool thread.</summary>
 internal sealed class NativeConnection : IAsyncDisposable
 {
     private const int PendingBytesMax = 64 << 20;
@@ -69,30 +71,33 @@ internal sealed class NativeConnection : IAsyncDisposable
 
     public bool AnswersProgressRequests { get; }
 
-    /// <summary>The node answers questions about services. An older one would hang up on them.</summary>
+    /// <summary>Whether the node supports requests about services. An older node would close the connection on receiving one.</summary>
     public bool HasServices { get; }
 
     /// <summary>The node at the other end.</summary>
     public NodeId Node { get; }
 
-    /// <summary>The directory that it runs on.</summary>
+    /// <summary>The identity of the data directory that the node runs on.</summary>
     public NodeIdentity Directory { get; }
 
-    /// <summary>The history of its log; none: it has none yet, or does not say.</summary>
+    /// <summary>The lineage of the node's log, or none if the node has no lineage yet or does not report it.</summary>
     public HistoryId History { get; }
 
-    /// <summary>Largest whole frame that can be sent.</summary>
+    /// <summary>The maximum size of a complete frame that can be sent.</summary>
     public int FrameBytesMax { get; }
 
-    /// <summary>Connects and greets.</summary>
+    /// <summary>Connects to a node and performs the handshake.</summary>
     /// <param name="host">A name or an address.</param>
     /// <param name="port">The node's port.</param>
-    /// <param name="clusterId">The cluster that is meant; empty for any.</param>
-    /// <param name="receiver">Gets answers. If it is an <see cref="IStoreResponseHandler"/> too, the node is offered wire version 3.</param>
-    /// <param name="options">Limits; frames may be as large as they say.</param>
-    /// <param name="cancellationToken">Ends the attempt.</param>
-    /// <exception cref="System.Net.Sockets.SocketException">There is no answer.</exception>
-    /// <exception cref="IOException">What answers is no node, or does not want this client; the message says why.</exception>
+    /// <param name="clusterId">The ID of the expected cluster, or empty for any cluster.</param>
+    /// <param name="receiver">
+    /// Receives the responses. If it is also an <see cref="IStoreResponseHandler"/>, the node is offered the wire versions that support the store (3 and
+    /// later).
+    /// </param>
+    /// <param name="options">The connection's limits, including the maximum frame size.</param>
+    /// <param name="cancellationToken">Cancels the attempt.</param>
+    /// <exception cref="System.Net.Sockets.SocketException">There is no response.</exception>
+    /// <exception cref="IOException">The server is not a node, or rejected this client. The message gives the reason.</exception>
     public static async Call<NativeConnection> ConnectAsync(
         string host, int port, string clusterId, INativeReceiver receiver, ConnectionOptions options, CancellationToken cancellationToken)
     {
@@ -119,7 +124,9 @@ internal sealed class NativeConnection : IAsyncDisposable
         return connection;
     }
 
-    /// <summary>False when the connection is over or too much waits; the request has not been sent then.</summary>
+    /// <summary>
+    /// Sends a request. Returns false, without sending it, if the connection is closed, the request is too large, or too many bytes are pending.
+    /// </summary>
     public bool TrySendCommand(ulong id, EntryKind kind, ReadOnlySpan<byte> payload) => TrySend(new ClientCommand(id, kind), payload);
 
     /// <inheritdoc cref="TrySendCommand"/>
@@ -152,13 +159,16 @@ internal sealed class NativeConnection : IAsyncDisposable
         return true;
     }
 
-    /// <summary>Why the node can never take a query or a watch of so many bytes; null: it can.</summary>
+    /// <summary>Returns the reason why the node can never accept a query or a watch of this size, or null if it can.</summary>
     public DEngineException? RefusalOf(int bytes) =>
         _store is null ? StoreErrors.UpgradeRequired()
         : bytes <= FrameFormat.PayloadBytesMax(FrameBytesMax) ? null
         : new InvalidRequestException($"The request is too large: its {bytes} bytes exceed the node's limits (raft.limits).", ErrorCodes.TooLarge);
 
-    /// <summary>Names the span of the request of so many bytes that the caller sends next, and leaves with that. A node of release 0.1 is told nothing.</summary>
+    /// <summary>
+    /// Queues the span of the request that the caller sends next, which has the given size. The span is sent together with that request. Nothing is sent to a
+    /// node of release 0.1.
+    /// </summary>
     public void Announce(in ClientTrace span, int payloadBytes)
     {
         lock (_sender.Gate)
@@ -170,7 +180,7 @@ internal sealed class NativeConnection : IAsyncDisposable
 
     public void WatchMembers() => Send(default(ClientWatchMembers));
 
-    /// <summary>Sends a short message that must not be dropped, however much waits.</summary>
+    /// <summary>Sends a short message that must not be dropped, no matter how many bytes are pending.</summary>
     public void Send<TMessage>(in TMessage message)
         where TMessage : struct, IMessage<TMessage>
     {
@@ -179,8 +189,8 @@ internal sealed class NativeConnection : IAsyncDisposable
         _sender.Flush(isAlone: false);
     }
 
-    /// <summary>Closes the connection; the receiver is told.</summary>
-    /// <param name="isOrderly">Gives the node a moment to take what waits, and to hang up.</param>
+    /// <summary>Closes the connection, and notifies the receiver.</summary>
+    /// <param name="isOrderly">Whether to give the node a moment to receive the pending frames and close its side.</param>
     public async Call<bool> CloseAsync(bool isOrderly = false)
     {
         if (isOrderly)
@@ -199,7 +209,9 @@ internal sealed class NativeConnection : IAsyncDisposable
     private bool MaySend(int payloadBytes) =>
         !_sender.IsClosed && payloadBytes <= FrameFormat.PayloadBytesMax(FrameBytesMax) && _sender.Pending.Length <= PendingBytesMax;
 
-    /// <summary>After a request. Its caller is alone if no other has asked since the last answer, and that came alone.</summary>
+    /// <summary>
+    /// Flushes after a request. The caller counts as the only caller if no other request was sent since the last response, and that response arrived by itself.
+    /// </summary>
     private void Flush() => _sender.Flush(isAlone: Interlocked.Increment(ref _requestsSinceAnswer) == 1 && !_hasManyCallers);
 
     private void Receive()
@@ -207,7 +219,7 @@ internal sealed class NativeConnection : IAsyncDisposable
         string reason = "closed by the other side";
         try
         {
-            // The stream blocks, so the task has ended when it is returned.
+            // The stream is blocking, so the task has already completed when it is returned.
             using var reader = new FrameReader(_stream, _options.ClientFrameBytesMax, default);
             while (!_sender.IsClosed && reader.ReceiveAsync().AsTask().GetAwaiter().GetResult())
             {

@@ -6,12 +6,13 @@ using DEngine.Threads;
 namespace DEngine.Connection;
 
 /// <summary>
-/// Gathers the frames of a client's connection, and sends them together. A lone caller sends on its own thread. With many callers the pool's common queue lets
-/// the others add their requests first. A thread that is started on demand sends when the pool is late or the socket is full, so no caller ever blocks here.
+/// Collects the frames of a client's connection, and sends them together. A single caller sends on its own thread. With many callers, sending goes through the
+/// thread pool's global queue, which lets the others add their requests first. A thread that is started on demand sends when the pool is slow or the socket is
+/// full, so no caller ever blocks here.
 /// </summary>
-/// <param name="wire">Interrupted when a write fails.</param>
-/// <param name="frames">The wire, or TLS over it.</param>
-/// <param name="frameBytesMax">Largest whole frame.</param>
+/// <param name="wire">The socket's stream, which is interrupted when a write fails.</param>
+/// <param name="frames">The socket's stream, or the TLS stream over it.</param>
+/// <param name="frameBytesMax">The maximum size of a complete frame.</param>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore never makes a handle.")]
 internal sealed class RequestSender(DirectStream wire, Stream frames, int frameBytesMax) : IThreadPoolWorkItem
 {
@@ -31,17 +32,17 @@ internal sealed class RequestSender(DirectStream wire, Stream frames, int frameB
     private bool _hasThread;
     private bool _isEnding;
 
-    /// <summary>One thread has the stream, and sends until nothing is pending.</summary>
+    /// <summary>Whether a thread currently owns the stream. That thread sends until nothing is pending.</summary>
     private bool _isSending;
 
     public Lock Gate { get; } = new();
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>The frames that are waiting to be sent. They are guarded by the lock.</summary>
     public FrameBuffer Pending { get; private set; } = new(frameBytesMax);
 
     public bool IsClosed { get; private set; }
 
-    /// <summary>Has what is pending sent. Not under the gate.</summary>
+    /// <summary>Sends the pending frames, or schedules them to be sent. The caller must not hold the lock.</summary>
     public void Flush(bool isAlone)
     {
         lock (Gate)
@@ -59,7 +60,7 @@ internal sealed class RequestSender(DirectStream wire, Stream frames, int frameB
         Send(mayBlock: false);
     }
 
-    /// <summary>Tells the other side, behind what is pending, that nothing more is sent.</summary>
+    /// <summary>Signals to the remote side, after the pending frames, that nothing more will be sent.</summary>
     public void End()
     {
         lock (Gate)
@@ -116,7 +117,7 @@ internal sealed class RequestSender(DirectStream wire, Stream frames, int frameB
         }
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Hands sending over to the dedicated thread. The caller must hold the lock.</summary>
     private void HandToThread()
     {
         if (!_hasThread) OwnThread.Start("dengine-send", SendOnThread);

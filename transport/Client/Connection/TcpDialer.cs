@@ -6,22 +6,26 @@ using DEngine.Tls;
 namespace DEngine.Connection;
 
 /// <summary>
-/// Connects to a host for peers, native clients and HTTP callers alike. The look-up and each address have their own time, and a slow address is joined by
-/// the next one (RFC 8305).
+/// Connects to a host, for peers, native clients and HTTP callers. The name lookup and each address have their own timeout, and while an address is slow, the
+/// next one is tried in parallel (RFC 8305).
 /// </summary>
 internal static class TcpDialer
 {
     private static readonly TimeSpan Stagger = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The URL of a path at a node. Kestrel refuses <c>[::]</c> as the host of a request.</summary>
+    /// <summary>Returns the URL of a path on a node. The host <c>[::]</c> is replaced, because Kestrel rejects it in a request.</summary>
     public static Uri UrlOf(NodeAddress node, string path) => new($"http://{(node.Host == "::" ? node with { Host = "localhost" } : node)}{path}");
 
-    /// <summary>For the <c>ConnectCallback</c> of an HTTP handler. TLS is done here, so its URLs stay <c>http</c>.</summary>
+    /// <summary>
+    /// Opens a stream for the <c>ConnectCallback</c> of an HTTP handler. TLS is set up here, so the handler's URLs keep the <c>http</c> scheme.
+    /// </summary>
     public static async ValueTask<Stream> OpenStreamAsync(DnsEndPoint target, ConnectionOptions options, CancellationToken cancellationToken) =>
         (await DialStreamAsync(target.Host.Trim('[', ']'), target.Port, options, static (stream, _) => Task.FromResult(stream), cancellationToken)
             .ConfigureAwait(false)).Answer;
 
-    /// <summary>As <see cref="DialAsync"/>, with the TLS handshake before the greeting if the options ask for it. The stream owns its socket.</summary>
+    /// <summary>
+    /// Works like <see cref="DialAsync"/>, but performs the TLS handshake before the protocol handshake if the options require TLS. The stream owns its socket.
+    /// </summary>
     /// <inheritdoc cref="DialAsync" path="/exception"/>
     public static async Task<(Socket Socket, T Answer)> DialStreamAsync<T>(
         string host, int port, ConnectionOptions options, Func<Stream, CancellationToken, Task<T>> greet, CancellationToken cancellationToken)
@@ -52,14 +56,16 @@ internal static class TcpDialer
         }
     }
 
-    /// <summary>The first connection over which <paramref name="greet"/> succeeds, and its result. All others are closed.</summary>
-    /// <exception cref="SocketException">The name cannot be resolved, or no address takes the connection.</exception>
-    /// <exception cref="IOException">The look-up or the other side is too slow, or the greeting has failed.</exception>
+    /// <summary>Returns the first connection over which <paramref name="greet"/> succeeds, and its result. All other connections are closed.</summary>
+    /// <exception cref="SocketException">The name cannot be resolved, or no address accepts the connection.</exception>
+    /// <exception cref="IOException">The name lookup or the remote side is too slow, or the handshake failed.</exception>
     public static async Task<(Socket Socket, T Answer)> DialAsync<T>(
         string host, int port, ConnectionOptions options, Func<Socket, CancellationToken, Task<T>> greet, CancellationToken cancellationToken) =>
         await RaceAsync(host, port, options, TimeProvider.System, (target, lost) => AttemptAsync(target, options, greet, lost), cancellationToken);
 
-    /// <summary>The first <paramref name="attempt"/> that succeeds. It needs the pool only if that or <paramref name="time"/> does.</summary>
+    /// <summary>
+    /// Returns the result of the first <paramref name="attempt"/> that succeeds. It needs the thread pool only if the attempts or <paramref name="time"/> do.
+    /// </summary>
     /// <inheritdoc cref="DialAsync" path="/exception"/>
     public static async Call<(Socket Socket, T Answer)> RaceAsync<T>(
         string host, int port, ConnectionOptions options, TimeProvider time, Func<IPEndPoint, CancellationToken, Task<(Socket Socket, T Answer)>> attempt,
@@ -113,7 +119,7 @@ internal static class TcpDialer
     }
 
     /// <summary>Runs a step of an attempt within the connect timeout.</summary>
-    /// <exception cref="IOException">The time is over.</exception>
+    /// <exception cref="IOException">The timeout expired.</exception>
     public static async Task<T> WithinTimeoutAsync<T>(
         ConnectionOptions options, TimeProvider time, Func<CancellationToken, Task<T>> step, CancellationToken cancellationToken)
     {
@@ -129,13 +135,15 @@ internal static class TcpDialer
         }
     }
 
-    /// <summary>An address of a family that this machine cannot reach says less about the host than any other failure.</summary>
+    /// <summary>
+    /// Returns whether the failure means that this machine cannot reach the address's family. Such a failure says less about the host than any other.
+    /// </summary>
     private static bool IsWithoutRoute(Exception failure) => failure is SocketException
     {
         SocketErrorCode: SocketError.NetworkUnreachable or SocketError.AddressNotAvailable or SocketError.AddressFamilyNotSupported,
     };
 
-    /// <summary>A wildcard address means this machine, as it does for curl.</summary>
+    /// <summary>Resolves a host to the addresses to try. A wildcard address means this machine, as it does for curl.</summary>
     private static async Call<IPAddress[]> FindTargetsAsync(string host, ConnectionOptions options, TimeProvider time, CancellationToken cancellationToken)
     {
         try

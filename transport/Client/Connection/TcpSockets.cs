@@ -7,7 +7,7 @@ using DEngine.Tls;
 
 namespace DEngine.Connection;
 
-/// <summary>What all connections have in common.</summary>
+/// <summary>Socket helpers that all connections share.</summary>
 internal static class TcpSockets
 {
     private const int TcpLevel = 6;
@@ -23,18 +23,21 @@ internal static class TcpSockets
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 5);
         if (!OperatingSystem.IsLinux()) return;
 
-        // Without it a connection over a healed partition waits for TCP's own backoff, up to minutes.
+        // Without this option, a connection across a healed partition waits for TCP's own backoff, which can take minutes.
         int milliseconds = (int)options.UnacknowledgedTimeout.TotalMilliseconds;
         socket.SetRawSocketOption(TcpLevel, TcpUserTimeoutOnLinux, MemoryMarshal.AsBytes(new ReadOnlySpan<int>(in milliseconds)));
     }
 
-    /// <summary>A connection is accepted when its first bytes have come, or after a second: it can say what it is before a flood pushes it out.</summary>
+    /// <summary>
+    /// Makes the listener accept a connection only when its first bytes have arrived, or after a second. The connection can then identify itself before a flood
+    /// of connections evicts it.
+    /// </summary>
     public static void DeferAccept(Socket listener)
     {
         if (OperatingSystem.IsLinux()) listener.SetRawSocketOption(TcpLevel, TcpDeferAcceptOnLinux, BitConverter.GetBytes(1));
     }
 
-    /// <summary>The other end's address, without its port.</summary>
+    /// <summary>Returns the remote address, without its port.</summary>
     public static IPAddress SourceOf(Socket socket)
     {
         try
@@ -48,7 +51,7 @@ internal static class TcpSockets
         }
     }
 
-    /// <summary>Sends all of it.</summary>
+    /// <summary>Sends all the bytes.</summary>
     public static async ValueTask SendAllAsync(Socket socket, ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken = default)
     {
         while (!bytes.IsEmpty)
@@ -58,7 +61,7 @@ internal static class TcpSockets
         }
     }
 
-    /// <summary>Tells the other side that nothing more is sent.</summary>
+    /// <summary>Signals to the remote side that nothing more will be sent.</summary>
     public static Task EndSendingAsync(Stream stream)
     {
         if (stream is SslStream secure) return secure.ShutdownAsync();
@@ -66,23 +69,26 @@ internal static class TcpSockets
         return Task.CompletedTask;
     }
 
-    /// <summary>Whether an exception is one of a connection that is gone, rather than of a mistake in here.</summary>
+    /// <summary>Returns whether an exception means that the connection is gone, rather than that this code has a bug.</summary>
     public static bool IsConnectionGone(Exception error) =>
         error is SocketException or IOException or ObjectDisposedException or OperationCanceledException;
 
-    /// <summary>For people. The system's words for a name that cannot be resolved do not say that this is the matter.</summary>
+    /// <summary>
+    /// Returns a human-readable reason for an error. The operating system's message for an unresolved name is replaced, because it does not say what the
+    /// problem is.
+    /// </summary>
     public static string ReasonOf(Exception error) =>
         IsUnresolved(error) ? "its name cannot be resolved" : error is IOException { InnerException: SocketException cause } and not TlsException ? cause.Message : error.Message;
 
     public static bool IsUnresolved(Exception error) =>
         error is SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData or SocketError.NoRecovery };
 
-    /// <summary>Dials, greets, and reads the answer.</summary>
+    /// <summary>Connects, sends the handshake, and reads the response.</summary>
     /// <inheritdoc cref="TcpDialer.DialAsync" path="/exception"/>
     public static async Task<GreetedConnection> ConnectAsync(
         string host, int port, ClientHello hello, ConnectionOptions options, CancellationToken cancellationToken)
     {
-        // A peer greets at one address at a time: a node closes a peer's connection when a later one greets.
+        // A peer performs the handshake on one address at a time, because a node closes a peer's connection when a later one sends its handshake.
         using var turn = new SemaphoreSlim(hello.Role == ConnectionRole.Client ? int.MaxValue : 1);
         (Socket socket, (Stream stream, ServerHello answer)) =
             await TcpDialer.DialStreamAsync(host, port, options, GreetInTurnAsync, cancellationToken).ConfigureAwait(false);
@@ -104,7 +110,10 @@ internal static class TcpSockets
         }
     }
 
-    /// <summary>Reads nothing beyond the answer: what follows it belongs to the connection. A stream that cannot peek is read byte by byte.</summary>
+    /// <summary>
+    /// Sends the handshake and reads the response. It reads nothing after the response, because those bytes belong to the connection. A stream that cannot peek
+    /// is read byte by byte.
+    /// </summary>
     public static async Task<ServerHello> GreetAsync(Stream stream, ClientHello hello, CancellationToken cancellationToken)
     {
         Socket? plain = (stream as NetworkStream)?.Socket;
@@ -127,9 +136,9 @@ internal static class TcpSockets
     }
 }
 
-/// <summary>A dialled connection, and the node's answer to its greeting.</summary>
+/// <summary>An outgoing connection, and the node's response to its handshake.</summary>
 internal sealed record GreetedConnection(Socket Socket, ServerHello Answer)
 {
-    /// <summary>Carries the frames, with TLS or without. It owns the socket.</summary>
+    /// <summary>The stream that carries the frames, with or without TLS. It owns the socket.</summary>
     public required Stream Stream { get; init; }
 }

@@ -4,9 +4,9 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Connection;
 
 /// <summary>
-/// Decides when a watch gives its node credit. A node sends at most one window in each round trip, so the window grows fourfold whenever the reader has taken
-/// all of it within a second. A reader that stalls leaves a whole window in this process, so the watches of a client share a limit on that growth.
-/// The reader's thread.
+/// Decides when a watch grants credit to its node. A node sends at most one window per round trip, so the window grows fourfold whenever the reader has
+/// consumed all of it within a second. A stalled reader leaves a full window in this process's memory, so a client's watches share a limit on that growth. Use
+/// it only on the reader's thread.
 /// </summary>
 internal sealed class WatchCredit(WatchCredit.Pool pool)
 {
@@ -16,8 +16,11 @@ internal sealed class WatchCredit(WatchCredit.Pool pool)
     private int _owed;
     private (TimeSpan BeganAt, int Taken) _lap;
 
-    /// <summary>The reader has taken a batch.</summary>
-    /// <returns>The credit to send now; 0: none yet. It goes back at half of the first window, so the node never waits for a near reader that keeps up.</returns>
+    /// <summary>Records that the reader has taken a batch.</summary>
+    /// <returns>
+    /// The credit to send now, or 0 if none is to be sent yet. Credit is returned once it reaches half of the initial window, so the node never waits for a
+    /// nearby reader that keeps up.
+    /// </returns>
     public int OnTaken(int weight, TimeSpan now)
     {
         _lap = (_lap.Taken == 0 ? now : _lap.BeganAt, _lap.Taken + weight);
@@ -33,10 +36,10 @@ internal sealed class WatchCredit(WatchCredit.Pool pool)
         return credit;
     }
 
-    /// <summary>The reader has left the stream, so nothing of it is in memory any more.</summary>
+    /// <summary>Returns the window's growth to the pool. The reader has left the stream, so none of its batches are in memory any more.</summary>
     public void End() => pool.Return(_window - WatchWindow.Weight);
 
-    /// <returns>By how much.</returns>
+    /// <returns>The weight by which the window grew.</returns>
     private int Widen()
     {
         int added = 3 * _window;
@@ -45,7 +48,7 @@ internal sealed class WatchCredit(WatchCredit.Pool pool)
         return added;
     }
 
-    /// <summary>What the windows of one client may have beyond their first size. Any thread.</summary>
+    /// <summary>The budget by which the windows of one client may exceed their initial size. Thread-safe.</summary>
     internal sealed class Pool
     {
         private const int WeightMax = 16 << 20;

@@ -1,14 +1,14 @@
 namespace DEngine.Connection;
 
 /// <summary>
-/// Decides whether a client leaves a node that has no room for one of its watches. A move reopens all the client's watches, and may end those of other clients.
-/// So the client tries each node once, and then stays for as long as the refusals have lasted so far. One thread at a time.
+/// Decides whether a client switches away from a node that has no capacity for one of its watches. A switch reopens all the client's watches, and may evict
+/// those of other clients. The client therefore tries each node once, and then stays for as long as the rejections have lasted so far. It is not thread-safe.
 /// </summary>
 internal sealed class WatchMoves
 {
     private static readonly TimeSpan StayMin = TimeSpan.FromSeconds(2), StayMax = TimeSpan.FromMinutes(5);
 
-    /// <summary>After so long without a refusal, the next one counts as the first. It is longer than a view waits between its attempts.</summary>
+    /// <summary>After this long without a rejection, the next one counts as the first. It is longer than the delay between a view's attempts.</summary>
     private static readonly TimeSpan Calm = TimeSpan.FromSeconds(30);
 
     private TimeSpan _firstRefusalAt;
@@ -16,8 +16,8 @@ internal sealed class WatchMoves
     private TimeSpan _nextRoundAt;
     private int _movesLeft;
 
-    /// <summary>The client's node has refused or ended a watch for lack of room.</summary>
-    /// <returns>Whether the client goes to another node now.</returns>
+    /// <summary>Records that the client's node has rejected or ended a watch for lack of capacity.</summary>
+    /// <returns>Whether the client should switch to another node now.</returns>
     public bool OnRefused(int endpoints, TimeSpan now)
     {
         if (_lastRefusalAt is null || now - _lastRefusalAt > Calm) (_firstRefusalAt, _nextRoundAt, _movesLeft) = (now, now, 0);

@@ -5,19 +5,20 @@ using DEngine.Protocol.Client;
 namespace DEngine;
 
 /// <summary>
-/// The watches of a <see cref="KeyMonitor"/>. The first keys get one each, so that a release wakes only the next waiter. Further keys that begin with the same byte
-/// share a watch of their common prefix, so none covers the whole store. A watch may fail, or may cover keys that the user has no right to: its keys are still read.
+/// The watches of a <see cref="KeyMonitor"/>. The first keys each get their own watch, so that releasing a lock wakes only the next waiter. Further keys that
+/// start with the same byte share a watch on their common prefix, so that no watch covers the whole store. A watch may fail, or may cover keys for which the
+/// user has no permission, but its keys are still polled.
 /// </summary>
-/// <param name="client">The store.</param>
-/// <param name="gate">The monitor's, which <see cref="Add"/> and <see cref="Remove"/> are called under.</param>
-/// <param name="readSoon">Gets a key whose deletion the watch may have missed.</param>
-/// <param name="end">Gets a key that has gone, or whose cluster has been restored. It is called without the gate.</param>
+/// <param name="client">The key-value client.</param>
+/// <param name="gate">The monitor's lock, which is held when <see cref="Add"/> and <see cref="Remove"/> are called.</param>
+/// <param name="readSoon">Called with a key whose deletion the watch may have missed.</param>
+/// <param name="end">Called, without the lock, with a key that has been deleted or whose cluster has been restored.</param>
 internal sealed class DeletionWatches(IKeyValueClient client, Lock gate, Action<FollowedKey> readSoon, Action<FollowedKey, Exception?> end)
 {
-    /// <summary>Watches of single keys.</summary>
+    /// <summary>The maximum number of single-key watches.</summary>
     public const int SingleWatchesMax = 32;
 
-    /// <summary>Rights seldom change, and a node logs what it denies.</summary>
+    /// <summary>The delay after permission for a watch is denied. Permissions seldom change, and a node logs what it denies.</summary>
     private static readonly TimeSpan PauseAfterDenial = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<string, Watch> _singles = [];
@@ -45,7 +46,9 @@ internal sealed class DeletionWatches(IKeyValueClient client, Lock gate, Action<
         watch.Close();
     }
 
-    /// <returns>Null: the key needs a new watch. A key stays with its watch, and a new one prefers a single watch to a shared one.</returns>
+    /// <returns>
+    /// The key's watch, or null if the key needs a new one. A key stays with its watch, and a new key prefers a single-key watch to a shared one.
+    /// </returns>
     private Watch? WatchOf(FollowedKey key)
     {
         if (_singles.TryGetValue(key.Name, out Watch? single)) return single;
@@ -53,7 +56,7 @@ internal sealed class DeletionWatches(IKeyValueClient client, Lock gate, Action<
         return shared.Callers.ContainsKey(key.Name) || (_singles.Count == SingleWatchesMax && shared.Keys.Contains(key.Key.Span)) ? shared : null;
     }
 
-    /// <summary>Replaces the shared watch of this key's first byte by one that also covers the key.</summary>
+    /// <summary>Replaces the shared watch for this key's first byte with one that also covers the key.</summary>
     private Watch Widen(ReadOnlyMemory<byte> key)
     {
         Watch? narrower = _shared.GetValueOrDefault(key.Span[0]);
@@ -64,7 +67,7 @@ internal sealed class DeletionWatches(IKeyValueClient client, Lock gate, Action<
 
     private async Task RunAsync(Watch watch)
     {
-        // It is no part of the trace of the request that happened to start it.
+        // The watch is not part of the trace of the request that happened to start it.
         Activity.Current = null;
         while (Begin(watch) is { } options)
         {
@@ -79,14 +82,14 @@ internal sealed class DeletionWatches(IKeyValueClient client, Lock gate, Action<
             }
             catch (DEngineException error) when (error.Code == ErrorCodes.HistoryChanged)
             {
-                // The cluster may have lost the keys, and may give their revisions to others.
+                // The cluster may have lost the keys, and may reuse their revisions for other keys.
                 FollowedKey[] keys;
                 lock (gate) keys = watch.Closed.IsCancellationRequested ? [] : [.. watch.AllCallers];
                 foreach (FollowedKey key in keys) end(key, error);
             }
             catch (Exception error)
             {
-                // A watch that has ended says nothing about its keys. If the cause lasts and matters, the reads meet it too.
+                // A failed watch says nothing about its keys. If the cause persists and matters, the reads will run into it too.
                 if (error is PermissionDeniedException) pause = PauseAfterDenial;
             }
 
@@ -94,8 +97,10 @@ internal sealed class DeletionWatches(IKeyValueClient client, Lock gate, Action<
         }
     }
 
-    /// <summary>Begins behind the newest revision that a caller has seen. A read covers the gap for the other callers.</summary>
-    /// <returns>Null: the watch has been closed.</returns>
+    /// <summary>
+    /// Returns options that start the watch after the newest revision that any caller has seen. For the other callers, a read covers the gap.
+    /// </summary>
+    /// <returns>The options, or null if the watch has been closed.</returns>
     private KeyWatchOptions? Begin(Watch watch)
     {
         lock (gate)
@@ -131,17 +136,17 @@ internal sealed class DeletionWatches(IKeyValueClient client, Lock gate, Action<
 
         public KeyRange Keys => keys;
 
-        /// <summary>By <see cref="FollowedKey.Name"/>.</summary>
+        /// <summary>The callers, keyed by <see cref="FollowedKey.Name"/>.</summary>
         public Dictionary<string, HashSet<FollowedKey>> Callers => callers;
 
         public IEnumerable<FollowedKey> AllCallers => callers.Values.SelectMany(static ofKey => ofKey);
 
-        /// <summary>A caller that joins now is told of the deletions after this revision.</summary>
+        /// <summary>A caller that joins now is notified of the deletions after this revision.</summary>
         public long Revision { get; set; }
 
         public CancellationToken Closed => _closing.Token;
 
-        /// <summary>The token's callbacks may be a decorator's, so they run in the pool.</summary>
+        /// <summary>Cancels the watch. The token's callbacks may belong to a decorator of the client, so they run on the thread pool.</summary>
         public void Close() => _ = _closing.CancelAsync();
     }
 }

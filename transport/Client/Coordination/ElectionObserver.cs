@@ -12,7 +12,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
 {
     private static readonly TimeSpan RefusedWatchPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>An observer that can read nothing for so long throws, for its leader may have changed.</summary>
+    /// <summary>An observer whose reads have all failed for this long throws, because the leader may have changed.</summary>
     public TimeSpan OutageMax { get; init; } = TimeSpan.FromSeconds(30);
 
     public async Call<KeyValueEntry?> GetLeaderAsync(CancellationToken cancellationToken) => (await ReadAsync(0, cancellationToken)).Leader;
@@ -46,11 +46,13 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
         }
     }
 
-    /// <summary>Reads the leader now and then while the watch is silent, because a watch that a node does not serve looks like one without news.</summary>
-    /// <returns>Null: the watch has brought the next sighting. Otherwise the watch has failed or is late, and this is the present leader.</returns>
+    /// <summary>Polls the leader while the watch is silent, because a watch that a node does not serve looks the same as a watch without changes.</summary>
+    /// <returns>
+    /// Null if the watch has delivered the next observation. Otherwise, the watch has failed or is late, and the result is the current leader.
+    /// </returns>
     private async Task<Sighting?> PollUnlessWatchedAsync(Task<bool> watched, Sighting seen, CancellationToken cancellationToken)
     {
-        // The watch gets one more interval for a change that a read has found, because it also has the leaders in between.
+        // When a read finds a change, give the watch one more interval to deliver it, because the watch also reports the leaders in between.
         for (bool hasChanged = false; ;)
         {
             await ((Task)watched).WaitAsync(KeyPoller.IntervalMax, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -68,19 +70,19 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
         }
         catch (RevisionCompactedException)
         {
-            // The next watch begins at the present.
+            // The next watch starts at the current revision.
         }
         catch (DEngineException error) when (PassingErrors.OfRead(error))
         {
-            // The read throws if this is more than a lack of watches.
+            // If the problem is more than a lack of watch capacity, the read below throws.
             await Task.Delay(RefusedWatchPause, cancellationToken).ConfigureAwait(false);
         }
 
         return await ReadAfterAsync(seen, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Reads only the leader's key, because finding the leader walks the whole queue.</summary>
-    /// <returns>False also if that read fails, or is from before the sighting.</returns>
+    /// <summary>Checks whether the leader is unchanged. It reads only the leader's key, because finding the leader scans the whole queue.</summary>
+    /// <returns>False if the leader has changed, if the read fails, or if the read is older than the observation.</returns>
     private async Task<bool> StillLeadsAsync(Sighting seen, CancellationToken cancellationToken)
     {
         if (seen.Leader is not { } leader) return false;
@@ -96,7 +98,10 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
         }
     }
 
-    /// <summary>The present leader. An older answer is from a restored cluster, or from one that is configured to ignore the consistency.</summary>
+    /// <summary>
+    /// Reads the current leader. A response that is older than the last observation comes from a restored cluster, or from one that is configured to ignore the
+    /// requested consistency.
+    /// </summary>
     private async Task<Sighting> ReadAfterAsync(Sighting seen, CancellationToken cancellationToken)
     {
         Sighting present = await ReadPatientlyAsync(0, cancellationToken).ConfigureAwait(false);
@@ -111,13 +116,16 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
         if (!await IsOfThisHistoryAsync(seen, cancellationToken).ConfigureAwait(false)) throw StoreErrors.HistoryChanged();
         await foreach (WatchBatch batch in watch.WithCancellation(cancellationToken).ConfigureAwait(false))
         {
-            // Candidates that come and go behind the leader change nothing.
+            // Candidates that join or leave the queue after the leader do not change who leads.
             if (seen.Leader is { } leader && !batch.Events.Any(change => change.Entry.Key.Span.SequenceEqual(leader.Key.Span))) continue;
             yield return seen = await ReadPatientlyAsync(batch.Revision, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    /// <summary>A watch ends at a restore that follows its beginning, and knows nothing of one before it.</summary>
+    /// <summary>
+    /// Returns whether the observation belongs to the cluster's current lineage. A watch ends at a restore that happens after it has started, but cannot detect
+    /// an earlier one.
+    /// </summary>
     private async Task<bool> IsOfThisHistoryAsync(Sighting seen, CancellationToken cancellationToken)
     {
         try
@@ -131,7 +139,10 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
         }
     }
 
-    /// <summary>Outlasts a failover, as the watch does. A node that is not ready may have stopped for good, so the caller is told at once.</summary>
+    /// <summary>
+    /// Reads the leader, and retries through a failover, as the watch does. A node that is not ready may have stopped permanently, so that error is thrown
+    /// immediately.
+    /// </summary>
     private async Task<Sighting> ReadPatientlyAsync(long revision, CancellationToken cancellationToken)
     {
         for (long start = Stopwatch.GetTimestamp(); ;)
@@ -147,7 +158,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
         }
     }
 
-    /// <summary>Every node that has reached a revision gives the same answer for it. Revision 0 is the present.</summary>
+    /// <summary>Reads the leader at a revision, where 0 means the current one. Every node that has reached a revision returns the same result for it.</summary>
     private async Call<Sighting> ReadAsync(long revision, CancellationToken cancellationToken)
     {
         RangeOptions options = LockQueue.Owner with { Revision = revision, Consistency = revision == 0 ? ReadConsistency.Linearizable : ReadConsistency.Eventual };

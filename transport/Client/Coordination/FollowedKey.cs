@@ -3,11 +3,13 @@ using DEngine.Protocol.Client;
 
 namespace DEngine;
 
-/// <summary>One caller's interest in the deletion of a key. A <see cref="KeyMonitor"/> changes it, under its gate.</summary>
-/// <param name="key">The caller does not change these bytes.</param>
-/// <param name="poller">Decides when the key is read, and whether it has gone.</param>
-/// <param name="lease">The caller's own, which need not be that of the key.</param>
-/// <param name="onEnd">Called once at most: with null if the key has gone, and else with the reason why that cannot be known. It must not block.</param>
+/// <summary>One caller's interest in the deletion of a key. A <see cref="KeyMonitor"/> modifies it while holding its lock.</summary>
+/// <param name="key">The key. The caller must not modify these bytes.</param>
+/// <param name="poller">Decides when the key is read, and whether it has been deleted.</param>
+/// <param name="lease">The caller's own lease, which need not be the key's lease.</param>
+/// <param name="onEnd">
+/// Called at most once, with null if the key has been deleted, or otherwise with the reason why that cannot be determined. It must not block.
+/// </param>
 internal sealed class FollowedKey(ReadOnlyMemory<byte> key, KeyPoller poller, KeyLease lease, Action<Exception?> onEnd)
 {
     public ReadOnlyMemory<byte> Key => key;
@@ -21,16 +23,19 @@ internal sealed class FollowedKey(ReadOnlyMemory<byte> key, KeyPoller poller, Ke
 
     public Action<Exception?> OnEnd => onEnd;
 
-    /// <summary>The caller's, because a decorator of the client may take a tenant or a login from it.</summary>
+    /// <summary>The caller's execution context, because a decorator of the client may take a tenant or credentials from it.</summary>
     public ExecutionContext? Context { get; } = ExecutionContext.Capture();
 
-    /// <summary>A watch tells of the deletion before the next read would.</summary>
+    /// <summary>Whether a watch reports the deletion before the next read would.</summary>
     public bool IsWatched { get; init; }
 
-    /// <summary>A read that is refused for good does not end it before its time: a holder keeps its lock while its login is changed.</summary>
+    /// <summary>
+    /// Whether monitoring continues until its normal deadline when a read is permanently rejected. This lets a holder keep its lock while its credentials are
+    /// being changed.
+    /// </summary>
     public bool OutlastsRefusals { get; init; }
 
-    /// <summary>Of the last read, if that has failed.</summary>
+    /// <summary>The error of the last read, if that read failed.</summary>
     public Exception? ReadError { get; set; }
 
     public static string NameOf(ReadOnlySpan<byte> key) => Encoding.Latin1.GetString(key);

@@ -26,7 +26,7 @@ public sealed class KeyLease : IAsyncDisposable
     private readonly TaskCompletionSource _revoked = new();
     private readonly Lazy<Task> _disposal;
 
-    /// <summary>What the keeper was last told.</summary>
+    /// <summary>The lineage that was last reported to the lease keeper.</summary>
     private HistoryId _history;
 
     private KeyLease(StoreCaller store, LeaseInfo granted, long sentAt, TimeProvider time)
@@ -61,10 +61,10 @@ public sealed class KeyLease : IAsyncDisposable
 
     internal Loss Loss { get; } = new();
 
-    /// <summary>Raised when a renewal has ended, which may have raised <see cref="TrustLeft"/>. A handler must not block.</summary>
+    /// <summary>Raised when a renewal attempt has finished, which may have increased <see cref="TrustLeft"/>. A handler must not block.</summary>
     internal event Action? Renewed;
 
-    /// <summary>The time until <see cref="Lost"/> unless another renewal succeeds.</summary>
+    /// <summary>The time until <see cref="Lost"/> is canceled, unless another renewal succeeds.</summary>
     internal TimeSpan TrustLeft
     {
         get
@@ -93,7 +93,7 @@ public sealed class KeyLease : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(client);
         cancellationToken.ThrowIfCancellationRequested();
 
-        // Without the caller's token: only the answer tells which lease there is to revoke.
+        // The grant request does not get the caller's token, because only its response identifies the lease that would have to be revoked.
         Task<KeyLease> granting = GrantWhileWantedAsync(new StoreCaller(client), timeToLive, time, cancellationToken).AsTask();
         try
         {
@@ -117,7 +117,7 @@ public sealed class KeyLease : IAsyncDisposable
                 long sentAt = time.GetTimestamp();
                 LeaseInfo granted = await store.CallAsync((calls, token) => calls.GrantLeaseAsync(timeToLive, 0, token), CancellationToken.None);
 
-                // A grant that has waited for an election would be lost as soon as it is returned.
+                // Renew first, because a grant that had to wait for an election would be lost as soon as it is returned.
                 if (time.GetElapsedTime(sentAt) > timeToLive / 3)
                 {
                     sentAt = time.GetTimestamp();
@@ -131,20 +131,20 @@ public sealed class KeyLease : IAsyncDisposable
             }
             catch (DEngineException error) when (error is UnknownOutcomeException or LeaseNotFoundException)
             {
-                // A lease that may have been granted has no keys, and expires.
+                // If the lease was granted after all, it has no keys and will expire.
                 unwanted.ThrowIfCancellationRequested();
                 if (grants == GrantsMax) throw;
             }
         }
     }
 
-    /// <summary>The pause before a request that depends on this lease is repeated.</summary>
+    /// <summary>Waits before a request that depends on this lease is retried.</summary>
     internal Call<bool> PauseAsync(CancellationToken cancellationToken) => Call.PauseAsync(_keeper.RetryPause, Time, cancellationToken);
 
-    /// <summary>The time that the holder of a lost lease has before the store frees its locks.</summary>
+    /// <summary>Waits for the time that the holder of a lost lease has before the store frees its locks.</summary>
     internal Call<bool> PauseForHolderAsync() => Call.PauseAsync(_keeper.Margin, Time, Loss.Ending);
 
-    /// <summary>Loses the lease now if its cluster has been restored, and not only at the next renewal.</summary>
+    /// <summary>Marks the lease as lost now if its cluster has been restored, instead of at the next renewal.</summary>
     internal void CheckHistory()
     {
         HistoryId history = _channel?.History ?? default;
@@ -156,7 +156,7 @@ public sealed class KeyLease : IAsyncDisposable
         Step();
     }
 
-    /// <summary>Gives the keeper an input and the time, and does what it wants.</summary>
+    /// <summary>Passes an input and the current time to the lease keeper, and performs the steps that it requests.</summary>
     private void Step(Action<TimeSpan>? input = null)
     {
         HistoryId history = _channel?.History ?? default;
@@ -171,7 +171,7 @@ public sealed class KeyLease : IAsyncDisposable
             _timer.Change(_keeper.NextDeadline - now ?? Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
 
-        // The holder is told before a revocation frees its locks.
+        // Notify the holder before a revocation frees its locks.
         if (steps.HasFlag(LeaseSteps.Revoke)) Loss.AnnounceAndWait();
         else if (steps.HasFlag(LeaseSteps.Lose)) Loss.Announce();
         if (steps.HasFlag(LeaseSteps.LeaveNode)) _channel?.LeaveSilentNode(_keeper.Patience);
@@ -181,7 +181,7 @@ public sealed class KeyLease : IAsyncDisposable
 
     private async Call<bool> RenewAsync(TimeSpan sentAt)
     {
-        // Renewals are no part of the trace of the request that happened to ask for the lease.
+        // Renewals are not part of the trace of the request that happened to create the lease.
         Activity.Current = null;
         bool? exists;
         try
@@ -190,7 +190,7 @@ public sealed class KeyLease : IAsyncDisposable
         }
         catch (Exception)
         {
-            // Whatever the client or its decorator throws.
+            // The client or its decorator may throw any exception.
             exists = null;
         }
 
@@ -213,10 +213,10 @@ public sealed class KeyLease : IAsyncDisposable
         }
         catch (Exception error)
         {
-            // The revocation also outlasts its own timeout and a full disk, because others wait for the lease's keys.
+            // The revocation is also retried after its own timeout and when a disk is full, because others are waiting for the lease's keys to be deleted.
             bool mayPass = PassingErrors.OfRepeatableWrite(error) || error is OperationCanceledException or StorageFullException;
 
-            // A node that has stopped does not come back, and the timer of a repetition would keep it in memory.
+            // A stopped node does not come back, and a retry timer would keep it in memory.
             if (mayPass && !HasNodeStopped) Step(_keeper.OnRevocationFailed);
         }
 

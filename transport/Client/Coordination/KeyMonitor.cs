@@ -8,18 +8,18 @@ using DEngine.Threads;
 namespace DEngine;
 
 /// <summary>
-/// Tells one client's locks, waiters and registrations when a key has gone. It reads all their keys every few seconds, many in one request, and that needs
-/// neither a watch nor the pool. <see cref="DeletionWatches"/> only makes it quicker. Any thread.
+/// Notifies one client's locks, waiters and registrations when a key has been deleted. It reads all their keys every few seconds, many in one request, which
+/// needs neither a watch nor the thread pool. <see cref="DeletionWatches"/> only makes the detection faster. Thread-safe.
 /// </summary>
 internal sealed class KeyMonitor
 {
     private const int KeysPerReadMax = 100;
     private const int KeyBytesPerReadMax = 256 << 10;
 
-    /// <summary>Each tick goes through all keys, so ticks keep this distance.</summary>
+    /// <summary>The minimum interval between ticks, because each tick iterates over all keys.</summary>
     private static readonly TimeSpan TickDistance = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Bounds the reads that pile up at a client without a request timeout.</summary>
+    /// <summary>The timeout of a read. It limits the reads that accumulate in a client that has no request timeout.</summary>
     private static readonly TimeSpan ReadTimeMax = TimeSpan.FromSeconds(30);
 
     private static readonly RangeOptions WithoutValue = new() { KeysOnly = true };
@@ -42,7 +42,7 @@ internal sealed class KeyMonitor
         _timer = TimerThread.Shared.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>The clients that a host injects share their channel, and so their monitor.</summary>
+    /// <summary>Returns the client's monitor. The clients that a host injects share their channel, and therefore their monitor.</summary>
     public static KeyMonitor Of(IKeyValueClient client) => Monitors.GetValue((object?)StoreCalls.ChannelOf(client) ?? client, _ => new KeyMonitor(client));
 
     /// <inheritdoc cref="KeyPoller(TimeSpan, long, long, TimeSpan)"/>
@@ -58,7 +58,7 @@ internal sealed class KeyMonitor
         }
     }
 
-    /// <returns>False: it has ended, or has been removed before.</returns>
+    /// <returns>False if monitoring of the key has already ended, or the key was already removed.</returns>
     public bool Remove(FollowedKey key)
     {
         lock (_gate)
@@ -69,13 +69,13 @@ internal sealed class KeyMonitor
         }
     }
 
-    /// <summary>Waits until one of the keys has gone.</summary>
-    /// <param name="keys">Each with its create revision, or <see cref="KeyPoller.AnyCreateRevision"/>.</param>
+    /// <summary>Waits until one of the keys has been deleted.</summary>
+    /// <param name="keys">The keys, each with its create revision or <see cref="KeyPoller.AnyCreateRevision"/>.</param>
     /// <param name="seenAt">A revision at which they all exist.</param>
-    /// <param name="lease">The caller's.</param>
-    /// <param name="isWatched">False: a few seconds later is soon enough.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <exception cref="DEngineException">The store refuses the reads, or has answered none for the lease's time to live.</exception>
+    /// <param name="lease">The caller's lease.</param>
+    /// <param name="isWatched">Whether to watch the keys. Pass false if detecting a deletion a few seconds later is enough.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="DEngineException">The store rejects the reads, or has not responded to any of them for the lease's time to live.</exception>
     public async Call<bool> UntilGoneAsync(
         IEnumerable<(ReadOnlyMemory<byte> Key, long CreateRevision)> keys, long seenAt, KeyLease lease, bool isWatched, CancellationToken cancellationToken)
     {
@@ -87,7 +87,7 @@ internal sealed class KeyMonitor
             Array.ForEach(followed, Add);
             using CancellationTokenRegistration leaving = cancellationToken.UnsafeRegister((_, token) => outcome.Fail(new OperationCanceledException(token)), null);
 
-            // A watch needs the pool.
+            // A watch needs the thread pool, so read the keys while the pool is blocked.
             using IDisposable? blocked = isWatched ? PoolProbe.WhileBlocked(() => Array.ForEach(followed, ReadSoon)) : null;
             return await outcome.Call;
         }
@@ -107,7 +107,7 @@ internal sealed class KeyMonitor
         $"The key \"{new KeyValueEntry(key.Key, default, 0).KeyText}\" could not be read for {key.Lease.TimeToLive.TotalSeconds:0.###} s, so it may have been deleted. "
         + (key.ReadError?.Message ?? "No up-to-date response was received. Check the cluster's health."));
 
-    /// <summary>Callers of one key share its place in a read.</summary>
+    /// <summary>Groups the due keys into read requests. Callers that monitor the same key share one slot in a request.</summary>
     private static IEnumerable<FollowedKey[][]> ReadsOf(IEnumerable<FollowedKey> due)
     {
         List<FollowedKey[]> read = [];
@@ -133,13 +133,13 @@ internal sealed class KeyMonitor
         }
     }
 
-    /// <summary>Without the gate.</summary>
+    /// <summary>Ends the monitoring of a key, and notifies its caller. Call it without holding the lock.</summary>
     private void End(FollowedKey key, Exception? error)
     {
         if (Remove(key)) key.OnEnd(error);
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Schedules a tick for the deadline, unless an earlier one is scheduled. The caller must hold the lock.</summary>
     private void TickBy(TimeSpan deadline)
     {
         if (deadline < _tickedAt + TickDistance) deadline = _tickedAt + TickDistance;
@@ -174,12 +174,12 @@ internal sealed class KeyMonitor
 
     private void Read(IEnumerable<FollowedKey> keys, TimeSpan now)
     {
-        // The reads are no part of the trace of the request that took the lock.
+        // The reads are not part of the trace of the request that acquired the lock.
         Activity.Current = null;
         foreach (FollowedKey[][] read in ReadsOf(keys)) _ = ReadAsync(read, now);
     }
 
-    /// <summary>Reads some keys, each of which is given as its callers.</summary>
+    /// <summary>Reads a batch of keys. Each key is given as the array of its callers.</summary>
     private async Call<bool> ReadAsync(FollowedKey[][] keys, TimeSpan sentAt)
     {
         TxnResult seen;
@@ -191,13 +191,13 @@ internal sealed class KeyMonitor
         }
         catch (PermissionDeniedException) when (keys.Length > 1)
         {
-            // The user may read only some of them.
+            // The user may have permission for only some of the keys, so read each one separately.
             foreach (FollowedKey[] callers in keys) _ = ReadAsync([callers], sentAt);
             return false;
         }
         catch (Exception error)
         {
-            // Whatever the client or its decorator throws.
+            // The client or its decorator may throw any exception.
             foreach (FollowedKey key in keys.SelectMany(static callers => callers)) OnReadFailed(key, error);
             return false;
         }
@@ -212,7 +212,7 @@ internal sealed class KeyMonitor
 
     private void OnRead(FollowedKey key, TimeSpan sentAt, long revision, long createRevision)
     {
-        // A restored cluster may have the key too.
+        // The key may also exist in a restored cluster, so check the lineage.
         key.Lease.CheckHistory();
         lock (_gate)
         {

@@ -4,7 +4,7 @@ using DEngine.Threads;
 
 namespace DEngine;
 
-/// <summary>One caller's key in a <see cref="LockQueue"/>, from its put to its deletion. Requests are repeated for as long as the lease lives.</summary>
+/// <summary>One caller's key in a <see cref="LockQueue"/>, from its put to its deletion. Requests are retried for as long as the lease is alive.</summary>
 internal sealed class LockContender : IAsyncDisposable
 {
     private static readonly TimeSpan TimeToLiveDefault = TimeSpan.FromSeconds(10);
@@ -18,10 +18,10 @@ internal sealed class LockContender : IAsyncDisposable
     private readonly Action _endTurn;
     private readonly Lazy<Task> _leaving;
 
-    /// <summary>Null: no put has been sent.</summary>
+    /// <summary>The put of the key, or null if none has been sent.</summary>
     private Task<bool>? _put;
 
-    /// <summary>Null: the lease has ended, or nothing has.</summary>
+    /// <summary>The reason for the loss, or null if nothing has been lost or the lease has ended.</summary>
     private volatile string? _lossReason;
 
     private LockContender(IKeyValueClient client, LockQueue queue, KeyLease lease, bool ownsLease)
@@ -34,7 +34,7 @@ internal sealed class LockContender : IAsyncDisposable
 
     public string Key { get; }
 
-    /// <summary>Of the key; 0 until it is known.</summary>
+    /// <summary>The key's create revision, or 0 until it is known.</summary>
     public long CreateRevision { get; private set; }
 
     public long LeaseId => _lease.Id;
@@ -45,7 +45,7 @@ internal sealed class LockContender : IAsyncDisposable
 
     private string KeyHasGone => $"its key {Key} has been deleted, or its lease has ended";
 
-    /// <returns>The owner; null: another one still is when the caller's patience has ended.</returns>
+    /// <returns>The contender, which is now the owner, or null if another contender is still the owner when the caller's timeout expires.</returns>
     public static async Call<LockContender?> AcquireAsync(
         IKeyValueClient client, string name, StoreBytes value, KeyLockOptions options, TimeSpan patience, CancellationToken cancellationToken)
     {
@@ -55,7 +55,7 @@ internal sealed class LockContender : IAsyncDisposable
             throw new InvalidRequestException("KeyLockOptions has both a Lease and a TimeToLive. A lease has its own TTL, so set only one of them.");
         var queue = new LockQueue(name);
 
-        // The put may outlive this call, and the caller's buffer need not.
+        // Copy the value, because the put may outlive this call, while the caller's buffer may not.
         byte[] own = value.Memory.ToArray();
         cancellationToken.ThrowIfCancellationRequested();
         KeyLease lease = options.Lease ?? await KeyLease.GrantAsync(client, options.TimeToLive ?? TimeToLiveDefault, TimerThread.Shared, cancellationToken);
@@ -77,7 +77,7 @@ internal sealed class LockContender : IAsyncDisposable
         }
     }
 
-    /// <summary>Changes the key's value, and keeps its place.</summary>
+    /// <summary>Changes the key's value, and keeps its position in the queue.</summary>
     public async Call<bool> SetValueAsync(StoreBytes value, CancellationToken cancellationToken)
     {
         if (!Loss.Ending.IsCancellationRequested)
@@ -90,13 +90,13 @@ internal sealed class LockContender : IAsyncDisposable
         throw new KeyLockLostException($"The leader's value was not changed: the leadership of \"{_queue.Name}\" has been lost or resigned. Campaign again.");
     }
 
-    /// <summary>Waits until one of the keys that this contender has read at a revision has gone.</summary>
+    /// <summary>Waits until one of the keys that this contender read at a revision has been deleted.</summary>
     public Call<bool> UntilOneLeavesAsync(IEnumerable<KeyValueEntry> ahead, long seenAt, CancellationToken cancellationToken) =>
         _monitor.UntilGoneAsync(ahead.Select(static entry => (entry.Key, entry.CreateRevision)), seenAt, _lease, isWatched: true, cancellationToken);
 
     public ValueTask DisposeAsync()
     {
-        // The holder is told before its successor can begin.
+        // Notify the holder before its successor can start.
         Loss.AnnounceAndWait();
         return new ValueTask(_leaving.Value);
     }
@@ -113,7 +113,7 @@ internal sealed class LockContender : IAsyncDisposable
         _put = PutAsync(value).AsTask();
         await Call.WaitAsync(_put, either.Token);
 
-        // A waiter that can read nothing would keep its place, and hold up all behind it.
+        // Monitor this key, because a waiter that cannot read anything would otherwise keep its position and block everyone after it.
         FollowedKey place = FollowOwnKey(CreateRevision, isWatched: false);
         while (true)
         {
@@ -139,7 +139,7 @@ internal sealed class LockContender : IAsyncDisposable
             }
         }
 
-        // Only a wait for another holder is cut short.
+        // The timeout applies only to waiting for another holder.
         async Call<bool> WaitAsync(Func<CancellationToken, Call<bool>> wait)
         {
             try
@@ -155,7 +155,7 @@ internal sealed class LockContender : IAsyncDisposable
         }
     }
 
-    /// <summary>Goes on when the caller has left: only an answer tells whether there is a key to delete.</summary>
+    /// <summary>Puts the contender's key. It continues after the caller has given up, because only a response shows whether there is a key to delete.</summary>
     private async Call<bool> PutAsync(byte[] value)
     {
         Txn enter = Txn.If(Txn.Absent(Key)).Then(Put(value)).Else(Txn.Get(Key));
@@ -164,7 +164,7 @@ internal sealed class LockContender : IAsyncDisposable
         {
             try
             {
-                // A key that exists is from an earlier try whose outcome was unknown.
+                // If the key exists, it is from an earlier attempt whose outcome was unknown.
                 TxnResult result = await _store.CommitAsync(enter, null, _lease.Loss.Ending);
                 if (result.Succeeded || !result.AreValuesUnavailable)
                 {
@@ -174,7 +174,7 @@ internal sealed class LockContender : IAsyncDisposable
             }
             catch (DEngineException error) when (IsWorthRepeating(error))
             {
-                // The same transaction finds out what came of this one. The caller does not wait for that without end.
+                // Retrying the same transaction reveals the outcome of this attempt. The caller does not wait for that indefinitely.
                 if (_lease.Time.GetElapsedTime(start) >= _lease.TimeToLive && !Loss.Ending.IsCancellationRequested) OnKeyEnded(error);
             }
 
@@ -184,19 +184,19 @@ internal sealed class LockContender : IAsyncDisposable
 
     private TxnOperation Put(StoreBytes value) => Txn.Put(Key, value, new PutOptions { Lease = _lease.Id });
 
-    /// <summary>Succeeds if the key is still there.</summary>
+    /// <summary>Runs the reads in a transaction that succeeds only if the contender's key still exists.</summary>
     private async Call<TxnResult> ReadAsync(TxnOperation[] reads, CancellationToken cancellationToken)
     {
         while (true)
         {
-            // A cluster may be configured to ignore the consistency, and then answer from before the put.
+            // A cluster may be configured to ignore the requested consistency, and may then return a state from before the put.
             TxnResult seen = await _store.CommitAsync(Txn.If(HasKey).Then(reads), ReadConsistency.Linearizable, cancellationToken);
             if (seen.Revision >= CreateRevision) return seen;
             await _lease.PauseAsync(cancellationToken);
         }
     }
 
-    /// <summary>Until the loss, which the key's end brings about.</summary>
+    /// <summary>Monitors the contender's key until the lock is lost. The key's deletion causes that loss.</summary>
     private FollowedKey FollowOwnKey(long seenAt, bool isWatched)
     {
         var key = new FollowedKey(Encoding.UTF8.GetBytes(Key), _monitor.NewPoller(_lease.TimeToLive, CreateRevision, seenAt), _lease, OnKeyEnded)
@@ -209,25 +209,31 @@ internal sealed class LockContender : IAsyncDisposable
         return key;
     }
 
-    /// <param name="error">Null: the key has gone. Otherwise it may still be there.</param>
+    /// <param name="error">Null if the key has been deleted. Otherwise, the key may still exist.</param>
     private void OnKeyEnded(Exception? error)
     {
         _lossReason = error is null ? KeyHasGone : $"its place in the queue could not be confirmed ({error.Message.TrimEnd('.')})";
         Loss.Announce();
         if (error is null) Loss.Detach();
 
-        // A holder that has been told need not dispose before it asks again with the same lease.
+        // A holder that has been notified does not have to dispose of the lock before it requests it again with the same lease.
         if (error is not null) _ = ReleaseLaterAsync();
         else if (!_ownsLease) _ = _leaving.Value;
     }
 
-    /// <summary>The lease would keep a key that no caller relies on. The holder gets as long to stop as when its lease is lost.</summary>
+    /// <summary>
+    /// Releases the lock after a delay, because the lease would otherwise keep a key that no caller relies on. The holder gets as much time to stop as when its
+    /// lease is lost.
+    /// </summary>
     private async Call<bool> ReleaseLaterAsync() => await Call.After(_lease.PauseForHolderAsync().AsTask()) && await Call.After(DisposeAsync().AsTask());
 
     private KeyLockLostException LostWhileWaiting(string reason) => new(
         $"The wait for the lock or election \"{_queue.Name}\" failed: {reason}. Retry to get a new place in the queue.");
 
-    /// <summary>The caller's lease lives on and would keep the key for ever, so this goes on in the background until the key or the lease is gone.</summary>
+    /// <summary>
+    /// Deletes the contender's key. The caller's lease stays alive and would keep the key forever, so this continues in the background until the key or the
+    /// lease is gone.
+    /// </summary>
     private async Call<bool> DeleteKeyAsync()
     {
         try
@@ -235,7 +241,7 @@ internal sealed class LockContender : IAsyncDisposable
             if (_put is null) return true;
             await Call.After(_put);
 
-            // With the condition, a deletion that arrives late spares the key of the next turn.
+            // The condition keeps a delayed deletion from removing the key of the next turn.
             Txn delete = (CreateRevision == 0 ? Txn.If() : Txn.If(HasKey)).Then(Txn.Delete(Key));
             while (!_lease.Loss.Ending.IsCancellationRequested && !_lease.HasNodeStopped)
             {

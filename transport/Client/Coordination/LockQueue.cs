@@ -19,7 +19,7 @@ internal readonly struct LockQueue
         Keys = KeyRange.Prefix(name + "/");
     }
 
-    /// <summary>For etcd's clients, whose names are any bytes, or none. As in etcd, any key in the queue counts as a contender's.</summary>
+    /// <summary>Creates a queue for etcd clients, whose names can be any bytes, or empty. As in etcd, any key in the queue counts as a contender's.</summary>
     public LockQueue(ReadOnlySpan<byte> name)
     {
         (Name, _takesAnyKey) = (Encoding.UTF8.GetString(name), true);
@@ -34,8 +34,8 @@ internal readonly struct LockQueue
 
     public static RangeOptions PredecessorOf(long createRevision) => Owner with { Descending = true, MaxCreateRevision = createRevision - 1, KeysOnly = true };
 
-    /// <summary>Another key than a contender's would be waited for as long as it lives, or pass for the leader.</summary>
-    /// <exception cref="InvalidRequestException">The key is not the name, a slash and its own lease.</exception>
+    /// <summary>Throws if a key does not belong to a contender. Such a key would be waited for as long as it exists, or be mistaken for the leader.</summary>
+    /// <exception cref="InvalidRequestException">The key does not consist of the name, a slash and the ID of its own lease.</exception>
     public void ThrowUnlessContender(KeyValueEntry entry)
     {
         if (_takesAnyKey || (entry.Lease != 0 && entry.Key.Span.SequenceEqual(KeyOf(entry.Lease)))) return;
@@ -50,6 +50,6 @@ internal readonly struct LockQueue
 
     public byte[] KeyOf(long lease) => [.. Keys.Start.Span, .. Encoding.ASCII.GetBytes(Hex(lease))];
 
-    /// <summary>With a sign, as etcd's clients write it.</summary>
+    /// <summary>Formats a lease ID in hexadecimal with a sign, as etcd's clients do.</summary>
     private static string Hex(long lease) => lease < 0 ? "-" + (-lease).ToString("x", CultureInfo.InvariantCulture) : lease.ToString("x", CultureInfo.InvariantCulture);
 }

@@ -1,13 +1,15 @@
 namespace DEngine;
 
-/// <summary>Lines up the callers that ask for one name with one lease. They would share a key, so the store could not tell them apart. Any thread.</summary>
+/// <summary>
+/// Queues the callers that request the same name with the same lease. They would share a key, so the store could not distinguish them. Thread-safe.
+/// </summary>
 internal sealed class LockTurns
 {
     private readonly Dictionary<string, LinkedList<TaskCompletionSource<bool>>> _lines = [];
 
-    /// <param name="name">Of the lock.</param>
-    /// <param name="end">Call it once, to end the turn or to give it up before it has begun.</param>
-    /// <returns>Completes when all earlier turns of the name have ended.</returns>
+    /// <param name="name">The name of the lock.</param>
+    /// <param name="end">Ends the turn, or gives it up before it has begun. Call it once.</param>
+    /// <returns>A task that completes when all earlier turns for the name have ended.</returns>
     public Task<bool> Take(string name, out Action end)
     {
         lock (_lines)

@@ -2,7 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace DEngine;
 
-/// <summary>The end of something that a caller holds, as two tokens: one for the application and one for the client's own waits. Any thread.</summary>
+/// <summary>
+/// Signals the loss of something that a caller holds, through two tokens: one for the application, and one for the client's own waits. Thread-safe.
+/// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The sources have no timer, and their tokens outlive the holder.")]
 internal sealed class Loss
 {
@@ -13,7 +15,7 @@ internal sealed class Loss
     private CancellationTokenSource? _token;
     private bool _hasHappened;
 
-    /// <param name="cause">A loss that brings this one with it.</param>
+    /// <param name="cause">A loss that also triggers this one.</param>
     public Loss(Loss? cause = null)
     {
         _cause = cause;
@@ -25,7 +27,7 @@ internal sealed class Loss
         }
     }
 
-    /// <summary>For the application. <see cref="LostTokens"/> runs its callbacks and linked tokens.</summary>
+    /// <summary>The token for the application. <see cref="LostTokens"/> runs its callbacks and cancels its linked tokens.</summary>
     public CancellationToken Token
     {
         get
@@ -43,10 +45,13 @@ internal sealed class Loss
         }
     }
 
-    /// <summary>Cancelled on the thread that announces. Its callbacks must not block.</summary>
+    /// <summary>The token for the client's own waits. It is canceled on the thread that announces the loss, so its callbacks must not block.</summary>
     public CancellationToken Ending => _ending.Token;
 
-    /// <summary>Waits for no other thread, so one thread can announce thousands in time. The application's tokens are cancelled a moment later.</summary>
+    /// <summary>
+    /// Announces the loss without waiting for any other thread, so that one thread can announce thousands of losses in time. The application's tokens are
+    /// canceled a moment later.
+    /// </summary>
     public void Announce()
     {
         List<Loss> announced = [];
@@ -54,7 +59,10 @@ internal sealed class Loss
         foreach (Loss loss in announced) loss._ending.Cancel();
     }
 
-    /// <summary>Before a release. When it returns, the tokens of this loss and of its dependents are cancelled, also if another thread came first.</summary>
+    /// <summary>
+    /// Announces the loss before a release. When it returns, the tokens of this loss and of its dependents are canceled, even if another thread announced the
+    /// loss first.
+    /// </summary>
     public void AnnounceAndWait()
     {
         Announce();
@@ -62,7 +70,7 @@ internal sealed class Loss
         Detach();
     }
 
-    /// <summary>From now on its cause does not bring it about.</summary>
+    /// <summary>Detaches this loss from its cause, which then no longer triggers it.</summary>
     public void Detach()
     {
         if (_cause is null) return;

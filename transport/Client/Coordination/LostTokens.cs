@@ -4,27 +4,27 @@ using DEngine.Threads;
 namespace DEngine;
 
 /// <summary>
-/// Cancels the application's <c>Lost</c> tokens on a few threads that the process shares, so that their callbacks need no pool. The thread that cancels a token
-/// also runs its callbacks. So another thread takes the next token, and when callbacks keep all threads busy, the callbacks of further tokens go to the pool.
-/// Any thread.
+/// Cancels the application's <c>Lost</c> tokens on a few process-wide threads, so that their callbacks do not need the thread pool. The thread that cancels a
+/// token also runs its callbacks, so another thread takes the next token. When callbacks keep all the threads busy, the callbacks of further tokens run on the
+/// thread pool. Thread-safe.
 /// </summary>
 internal static class LostTokens
 {
     private const int ThreadsMax = 16;
 
-    /// <summary>How long a token waits for threads that are all busy.</summary>
+    /// <summary>How long a token waits when all the threads are busy.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(20);
 
     private static readonly TimeSpan IdleTimeMax = TimeSpan.FromSeconds(1);
 
-    /// <summary>Its lock guards the counts too.</summary>
+    /// <summary>The token sources that wait to be canceled. The lock on this queue also guards the thread counts.</summary>
     private static readonly Queue<(CancellationTokenSource Source, long Since)> Waiting = [];
 
     private static readonly ITimer Timer = TimerThread.Shared.CreateTimer(static _ => CancelOverdue(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     private static int _threads;
     private static int _busyThreads;
 
-    /// <summary>Returns at once. The token is cancelled a moment later.</summary>
+    /// <summary>Queues a token source, and returns immediately. The token is canceled a moment later.</summary>
     public static void Cancel(CancellationTokenSource source)
     {
         bool needsThread;
@@ -39,12 +39,14 @@ internal static class LostTokens
         if (needsThread) StartThread();
     }
 
-    /// <summary>Waits for a source that <see cref="Cancel"/> has got. A source says that it is cancelled before it runs its first callback.</summary>
+    /// <summary>
+    /// Waits until a source that was passed to <see cref="Cancel"/> is canceled. A source reports that it is canceled before it runs its first callback.
+    /// </summary>
     public static void WaitFor(CancellationTokenSource source)
     {
         for (SpinWait spin = default; !source.IsCancellationRequested; spin.SpinOnce())
         {
-            // This may be the timers' thread.
+            // This may be the timer thread, so do the timer's work here.
             if (spin.NextSpinWillYield) CancelOverdue();
         }
     }
@@ -68,14 +70,14 @@ internal static class LostTokens
             }
             catch (AggregateException)
             {
-                // A callback of the application has thrown. All others have run.
+                // One of the application's callbacks threw. All the others have run.
             }
 
             lock (Waiting) _busyThreads--;
         }
     }
 
-    /// <returns>Null: this thread is no longer needed.</returns>
+    /// <returns>The next source to cancel, or null if this thread is no longer needed.</returns>
     private static CancellationTokenSource? Take()
     {
         CancellationTokenSource source;
@@ -105,7 +107,7 @@ internal static class LostTokens
         {
             if (_busyThreads == ThreadsMax && Waiting.TryPeek(out (CancellationTokenSource Source, long Since) first) && Stopwatch.GetElapsedTime(first.Since) >= WaitMax)
             {
-                // This cancels the token here, and runs its callbacks in the pool. What they throw is dropped.
+                // This cancels the token here, and runs its callbacks on the thread pool. Their exceptions are ignored.
                 while (Waiting.TryDequeue(out first)) _ = Call.After(first.Source.CancelAsync());
             }
 

@@ -5,8 +5,8 @@ using DEngine.Threads;
 namespace DEngine;
 
 /// <summary>
-/// Calls any <see cref="IKeyValueClient"/> from a thread of the client's own. An application's decorator may block, so each call of one gets a thread, and its
-/// token's callbacks run in the pool.
+/// Calls any <see cref="IKeyValueClient"/> from one of the client's own threads. An application's decorator may block, so each call to a decorator gets its own
+/// thread, and its token's callbacks run on the thread pool.
 /// </summary>
 internal readonly struct StoreCaller(IKeyValueClient client)
 {

@@ -61,7 +61,7 @@ public static class JsonClientExtensions
         this IKeyValueClient client, string key, JsonEntry<T>? expected, T value, CancellationToken cancellationToken = default) =>
         client.CompareAndSwapJsonAsync(key, expected, value, Of<T>(), cancellationToken);
 
-    /// <summary>A key that is no Unicode fails the task, not the call.</summary>
+    /// <summary>Encodes the key and reads it, so that a key which is not valid Unicode fails the task instead of throwing from the call.</summary>
     private static async Call<JsonEntry<T>?> ReadTextKeyAsync<T>(
         IKeyValueClient client, string key, JsonTypeInfo<T> type, ReadConsistency? consistency, CancellationToken cancellationToken) =>
         await ReadAsync(client, KeyValueClientExtensions.Bytes(key), type, consistency, cancellationToken);

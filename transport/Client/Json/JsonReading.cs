@@ -5,22 +5,25 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace DEngine;
 
-/// <summary>How one type is read. Where names cannot be matched in any case, one in the wrong case is an error, and not an absent property.</summary>
-/// <param name="Type">As lenient as it can be made.</param>
+/// <summary>
+/// Describes how one type is deserialized. Where names cannot be matched case-insensitively, a name in the wrong case is an error, not a missing property.
+/// </summary>
+/// <param name="Type">The type's contract, made as lenient as possible.</param>
 internal sealed record JsonReading(JsonTypeInfo Type)
 {
     private static readonly JsonDocumentOptions Lenient = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip, MaxDepth = int.MaxValue };
 
     public static JsonReading Of(JsonTypeInfo type)
     {
-        // A contract that the caller has made or changed by hand cannot be made again from its options.
+        // A contract that the caller created or modified manually cannot be recreated from its options.
         if (!type.Options.IsReadOnly || Find(type.Options, type.Type) != type) return new(type);
 
-        // A node takes over the option, and may have names that differ only in case. So may a type's properties, and then it has no such contract.
+        // A JsonNode inherits the case-insensitive option, but may have names that differ only in case. So may a type's properties, in which case the type has
+        // no case-insensitive contract.
         return new((HasNodes(type, []) ? null : Derive(type, ignoresCase: true)) ?? Derive(type, type.Options.PropertyNameCaseInsensitive) ?? type);
     }
 
-    /// <exception cref="JsonException">The JSON has a property only in another case than the type reads.</exception>
+    /// <exception cref="JsonException">The JSON has a property whose name matches the type's only if case is ignored.</exception>
     public void CheckNames(ReadOnlySpan<byte> json)
     {
         if (Type.Options.PropertyNameCaseInsensitive || Type.Kind == JsonTypeInfoKind.None) return;

@@ -7,7 +7,10 @@ using DEngine.Tls;
 
 namespace DEngine;
 
-/// <summary>Reads a value as programs and people write JSON. A reader that minded the case of names would give an empty object for camelCase, and no error.</summary>
+/// <summary>
+/// Deserializes stored values leniently, to accept JSON as applications and people write it. A case-sensitive reader would return an empty object for camelCase
+/// names, without any error.
+/// </summary>
 internal static class StoredJson
 {
     private static readonly ConditionalWeakTable<JsonTypeInfo, JsonReading> Readings = [];
@@ -16,7 +19,7 @@ internal static class StoredJson
     [RequiresUnreferencedCode(JsonTypes.NeedsReflection), RequiresDynamicCode(JsonTypes.NeedsReflection)]
     public static Func<KeyValueEntry, T> ReaderOf<T>(JsonSerializerOptions json)
     {
-        // Options that lack the type must fail now, and not make every value unreadable.
+        // If the options lack the type, fail now instead of making every value unreadable.
         _ = JsonTypes.Of<T>(json);
         return entry => Read(entry, JsonTypes.Of<T>(json));
     }
@@ -43,7 +46,7 @@ internal static class StoredJson
         $"The value of the key \"{CertificateChecks.Show(entry.KeyText)}\" cannot be read as {typeof(T).Name}. {error.Message}",
         error.Path, error.LineNumber, error.BytePositionInLine, error);
 
-    /// <summary>Editors and shells on Windows begin a file with a byte order mark.</summary>
+    /// <summary>Converts the JSON to UTF-8 without a byte order mark, which editors and shells on Windows put at the start of a file.</summary>
     private static ReadOnlySpan<byte> AsUtf8(ReadOnlySpan<byte> json)
     {
         try

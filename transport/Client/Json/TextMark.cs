@@ -2,11 +2,11 @@ using System.Text;
 
 namespace DEngine;
 
-/// <summary>The byte order mark with which a saved file names its encoding.</summary>
+/// <summary>Handles the byte order mark with which a file declares its encoding.</summary>
 internal static class TextMark
 {
-    /// <summary>The text behind the mark. Without one it is taken for UTF-8.</summary>
-    /// <exception cref="DecoderFallbackException">It has the mark of UTF-16, and is none.</exception>
+    /// <summary>Returns the text after the byte order mark, as UTF-8. Text without a mark is assumed to be UTF-8.</summary>
+    /// <exception cref="DecoderFallbackException">The text has a UTF-16 byte order mark, but is not valid UTF-16.</exception>
     public static ReadOnlySpan<byte> ToUtf8(ReadOnlySpan<byte> text) => text switch
     {
         [0xEF, 0xBB, 0xBF, .. var rest] => rest,

@@ -4,12 +4,12 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Services;
 
-/// <summary>What has come of one request for events. With neither a page nor an error, no node could answer, and the reader asks again.</summary>
-/// <param name="Page">Its status may end the reader.</param>
-/// <param name="Error">Ends the reader, whatever its position.</param>
+/// <summary>The result of one request for events. If it has neither a page nor an error, no node could respond, and the reader retries.</summary>
+/// <param name="Page">The page of events. Its status may end the reader.</param>
+/// <param name="Error">An error that ends the reader, whatever its position.</param>
 internal readonly record struct EventAnswer(EventPage? Page, ExceptionDispatchInfo? Error)
 {
-    /// <summary>Before a reader asks again, when no node could answer it.</summary>
+    /// <summary>The delay before a reader retries when no node could respond.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     public EventPage? PageOrThrow()
@@ -18,8 +18,8 @@ internal readonly record struct EventAnswer(EventPage? Page, ExceptionDispatchIn
         return Page;
     }
 
-    /// <summary>The position is all that a reader has at a node, so it can ask any node again.</summary>
-    /// <remarks>It throws only once the token is cancelled.</remarks>
+    /// <summary>Requests the events after a position. The position is a reader's only state, so it can retry on any node.</summary>
+    /// <remarks>It throws only after the token has been canceled.</remarks>
     [SuppressMessage("Design", "CA1031", Justification = "The readers throw it.")]
     public static async Task<EventAnswer> AskAsync(IServiceChannel channel, EventPosition after, TimeSpan wait, CancellationToken cancellationToken)
     {
@@ -31,7 +31,7 @@ internal readonly record struct EventAnswer(EventPage? Page, ExceptionDispatchIn
         }
         catch (DEngineException passing) when (PassingErrors.OfRead(passing) && passing is not NotReadyException)
         {
-            // A node that is not ready may have stopped for good, and its readers have no other end.
+            // NotReadyException is not retried, because the node may have stopped permanently, and nothing else would end its readers.
             await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
             return default;
         }

@@ -3,14 +3,14 @@ using DEngine.Protocol.Services;
 namespace DEngine.Services;
 
 /// <summary>
-/// For each service, the readers that want events which are stored already. One request at a time asks for the reader that has waited longest, and its page
-/// goes to all that it serves. Any thread.
+/// Queues, for each service, the readers that want events which are already stored. One request at a time is sent, for the reader that has waited longest, and
+/// its page is given to every reader that it serves. Thread-safe.
 /// </summary>
 internal sealed class EventQueues
 {
     private readonly Lock _gate = new();
 
-    /// <summary>By service, while <see cref="ServeAsync"/> runs for it.</summary>
+    /// <summary>The queues by service name. A service has a queue while <see cref="ServeAsync"/> runs for it.</summary>
     private readonly Dictionary<string, LinkedList<Reader>> _queues = [];
 
     /// <inheritdoc cref="SharedEventReads.NextPageAsync"/>
@@ -52,7 +52,10 @@ internal sealed class EventQueues
         }
     }
 
-    /// <summary>A reader that comes later waits for the next request, so it gets no answer that was judged by rights from before its start.</summary>
+    /// <summary>
+    /// Returns the readers that are queued now. A reader that arrives later waits for the next request, so it never gets a response that was authorized with
+    /// permissions from before it started.
+    /// </summary>
     private List<LinkedListNode<Reader>> NextReaders(string service, LinkedList<Reader> queue)
     {
         List<LinkedListNode<Reader>> places = [];

@@ -6,12 +6,12 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Services;
 
-/// <summary>The typed side of a service, for embedded and native callers alike. It is cheap to make, so an application need not keep it.</summary>
-/// <param name="channel">The way to the service.</param>
-/// <param name="given">The application's options; null: by reflection.</param>
+/// <summary>The typed client of a service, for both embedded and native callers. It is cheap to create, so an application does not need to keep it.</summary>
+/// <param name="channel">The channel to the service.</param>
+/// <param name="given">The application's JSON options, or null to use reflection.</param>
 internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptions? given) : IServiceClient
 {
-    /// <summary>Options cache what they know of types, so all clients with the same options share them.</summary>
+    /// <summary>JSON options cache their type metadata, so all clients with the same application options share one derived instance.</summary>
     private static readonly ConditionalWeakTable<object, JsonSerializerOptions> SharedOptions = [];
     private static readonly ConditionalWeakTable<Type, string> Names = [];
 
@@ -19,7 +19,7 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
 
     public IServiceChannel Channel => channel;
 
-    /// <summary>Null: each reader asks for itself, which costs little inside a node's process.</summary>
+    /// <summary>Shares event requests among readers. If it is null, each reader sends its own requests, which is cheap inside a node's process.</summary>
     public SharedEventReads? SharedReads { get; init; }
 
     private JsonSerializerOptions Json =>
@@ -87,7 +87,7 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
         if (idempotencyKey is not null) ServiceErrors.CheckKey(idempotencyKey);
         string name = NameOf(command);
 
-        // Options that lack the reply's type must fail before the command is applied.
+        // If the options lack the reply's type, fail before the command is applied.
         JsonTypeInfo<TReply> replies = ContractOf<TReply>();
 
         // Awaiting a task allocates less than awaiting a call, and continues on the thread pool too.

@@ -3,7 +3,7 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Services;
 
-/// <summary>What the callers of a service are told, in the same words on every face.</summary>
+/// <summary>Creates the errors that the callers of a service get, with the same messages on every front end.</summary>
 internal static class ServiceErrors
 {
     public static DEngineException UpgradeRequired() => Refusal.ServicesNeedUpgrade.ToException();
@@ -22,7 +22,7 @@ internal static class ServiceErrors
             throw new InvalidRequestException($"An idempotency key must be 1 to {ServiceCommand.KeyBytesMax} bytes of valid Unicode.");
     }
 
-    /// <summary>Takes the JSON out of the answer to a command that is in the log, or throws what the answer says.</summary>
+    /// <summary>Extracts the JSON reply from the response to a command that is in the log, or throws the error that the response reports.</summary>
     public static ReadOnlyMemory<byte> ReplyIn(ReadOnlyMemory<byte> answer, string message) => ServiceReply.TryRead(answer) switch
     {
         { Status: ServiceStatus.Ok } reply => reply.Body,
@@ -32,7 +32,7 @@ internal static class ServiceErrors
             $"This idempotency key has been used for another command, and that first command was applied. This {message} command differs from it, "
             + "and has not run. Resend the first command with this key to get its reply, or query the service to see what it did."),
 
-        // A leader of an older release has handed the command to its store, which has refused it.
+        // A leader of an older release passed the command to its store, which rejected it.
         null => throw UpgradeRequired(),
     };
 
@@ -48,7 +48,7 @@ internal static class ServiceErrors
         };
     }
 
-    /// <summary>The exception that a node has sent.</summary>
+    /// <summary>Recreates the exception that a node has sent.</summary>
     public static Exception Of(ServiceAnswer.Failure failure, ServiceRead read) => failure.Code switch
     {
         ServiceAnswer.Failure.HandlerThrew => HandlerThrew((read as ServiceRead.Query)?.Message ?? read.Service, failure.Message),
@@ -59,9 +59,9 @@ internal static class ServiceErrors
         _ => new InvalidRequestException(failure.Message, failure.Code) { IsConfidential = true },
     };
 
-    /// <param name="service">Its name.</param>
+    /// <param name="service">The name of the service.</param>
     /// <param name="after">The reader's position.</param>
-    /// <param name="page">Its status is not Ok.</param>
+    /// <param name="page">The page, whose status is not Ok.</param>
     public static EventsLostException EventsLost(string service, EventPosition after, EventPage page)
     {
         bool hasHistoryChanged = page.Status != EventPageStatus.Lost;

@@ -14,7 +14,7 @@ public sealed class ServiceEvent
     private readonly StoredEvent _stored;
     private readonly JsonSerializerOptions _json;
 
-    /// <param name="stored">From a page.</param>
+    /// <param name="stored">The stored event, from a page of events.</param>
     /// <param name="json">See <see cref="ServiceJson.OfCaller"/>.</param>
     internal ServiceEvent(StoredEvent stored, JsonSerializerOptions json) => (_stored, _json) = (stored, json);
 

@@ -3,25 +3,27 @@ using DEngine.Protocol.Services;
 namespace DEngine.Services;
 
 /// <summary>
-/// Lets all readers of one client share their requests for events. However many read a service, at most three requests are under way for it: one that waits for
-/// the next event, one for readers that have just missed that request, and one for those that are further behind. No page is kept and no request waits for a
-/// reader, so a slow reader costs only the page that it is reading. Any thread.
+/// Lets all readers of one client share their requests for events. No matter how many readers a service has, at most three requests are in progress for it: one
+/// that waits for the next event, one for readers that have just missed that request, and one for readers that are further behind. No page is cached and no
+/// request waits for a reader, so a slow reader costs only the page that it is reading. Thread-safe.
 /// </summary>
 internal sealed class SharedEventReads
 {
     private readonly Lock _gate = new();
 
-    /// <summary>By service, while a request is under way.</summary>
+    /// <summary>The requests in progress that wait for the next event, by service name.</summary>
     private readonly Dictionary<string, Wait> _waits = [];
 
-    /// <summary>Two queues, so that a reader that has caught up never waits behind those that read the past. A new reader counts as one of those.</summary>
+    /// <summary>
+    /// There are two queues, so that a reader that has caught up never waits for readers of older events. A new reader counts as a reader of older events.
+    /// </summary>
     private readonly EventQueues _recent = new(), _behind = new();
 
-    /// <summary>A page that <see cref="EventPage.Serves"/> a position. It may begin before that position, and may be empty.</summary>
-    /// <param name="channel">The way to the service.</param>
+    /// <summary>Returns a page that <see cref="EventPage.Serves"/> a position. The page may begin before that position, and may be empty.</summary>
+    /// <param name="channel">The channel to the service.</param>
     /// <param name="after">The reader's position.</param>
-    /// <param name="isCaughtUp">A node has told the reader that this position is the newest.</param>
-    /// <param name="cancellationToken">Ends the waiting of this reader alone.</param>
+    /// <param name="isCaughtUp">Whether a node has reported to the reader that this position is the newest.</param>
+    /// <param name="cancellationToken">Cancels the wait of this reader only.</param>
     public async Task<EventPage> NextPageAsync(IServiceChannel channel, EventPosition after, bool isCaughtUp, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -43,7 +45,10 @@ internal sealed class SharedEventReads
         }
     }
 
-    /// <summary>It goes on when its readers leave. A node cannot be told to stop waiting, so readers that come and go would fill it with requests.</summary>
+    /// <summary>
+    /// Waits for the next event. The request continues when its readers leave, because a node cannot be told to stop waiting, so short-lived readers would
+    /// otherwise flood it with requests.
+    /// </summary>
     private async Task<EventAnswer> WaitAsync(IServiceChannel channel, EventPosition after)
     {
         EventAnswer answer = await EventAnswer.AskAsync(channel, after, channel.EventWait, CancellationToken.None).ConfigureAwait(false);

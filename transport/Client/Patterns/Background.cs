@@ -5,27 +5,33 @@ using DEngine.Threads;
 
 namespace DEngine;
 
-/// <summary>Work that has to last for the life of a process: it begins again whenever it ends, until it is stopped or its client is of no more use.</summary>
+/// <summary>
+/// Runs work that must last for the lifetime of a process. The work restarts whenever it ends, until it is stopped or its client can no longer be used.
+/// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and its token outlives a stop.")]
 internal sealed class Background
 {
-    /// <summary>The longest is more than a node makes an address wait after failed logins.</summary>
+    /// <summary>
+    /// The bounds of the delay between attempts. The maximum is longer than the time for which a node blocks an address after failed authentication attempts.
+    /// </summary>
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(100), PauseMax = TimeSpan.FromSeconds(6);
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Task _running = Task.CompletedTask;
 
-    /// <summary>The work needs the pool, so without the pool it could not even record an error. Null: the work has not begun.</summary>
+    /// <summary>
+    /// Detects thread pool starvation. The work needs the pool, so without it the work could not even record an error. It is null until the work has started.
+    /// </summary>
     private volatile PoolProbe? _pool;
 
-    /// <summary>Work that has been held up for so long counts as failed.</summary>
+    /// <summary>Work that has been stalled for this long counts as failed.</summary>
     public static TimeSpan StallMax { get; } = TimeSpan.FromSeconds(8);
 
-    /// <summary>The longest pause after an error that may pass.</summary>
+    /// <summary>The maximum delay after a transient error.</summary>
     public TimeSpan PauseInOutageMax { get; init; } = PauseMax;
 
-    /// <summary>Why the work does not go on, where it cannot say so itself; null: nothing is known to hold it up.</summary>
+    /// <summary>The reason why the work is not progressing, in cases where the work cannot report that itself, or null if no such reason is known.</summary>
     public Exception? Stall =>
         _stopping.IsCancellationRequested ? new ObjectDisposedException(null, "This view or registration has been disposed of, and no longer follows the store.")
         : _pool is { IsStalled: true } ? new NotReadyException(
@@ -33,12 +39,12 @@ internal sealed class Background
             + "Find the code that blocks the application's thread pool threads.")
         : null;
 
-    /// <summary>Begins, and completes when an attempt has called <see cref="OnStarted"/>. If it throws, the work has been stopped.</summary>
-    /// <param name="client">What the attempts use.</param>
-    /// <param name="attempt">The pause after it grows while attempts are short.</param>
-    /// <param name="onFailed">Gets what an attempt has thrown.</param>
-    /// <param name="isPatient">The start outlasts an outage, and ends only at a refusal.</param>
-    /// <param name="cancellationToken">Stops the waiting for the start.</param>
+    /// <summary>Starts the work, and completes when an attempt has called <see cref="OnStarted"/>. If it throws, the work has been stopped.</summary>
+    /// <param name="client">The client that the attempts use.</param>
+    /// <param name="attempt">One attempt of the work. The delay between attempts grows while they end quickly.</param>
+    /// <param name="onFailed">Receives the exception that an attempt has thrown.</param>
+    /// <param name="isPatient">Whether startup keeps retrying through an outage, and fails only on a rejection.</param>
+    /// <param name="cancellationToken">Cancels the wait for startup.</param>
     public async Task StartAsync(IKeyValueClient client, Func<CancellationToken, Task> attempt, Action<Exception> onFailed, bool isPatient, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -55,7 +61,7 @@ internal sealed class Background
         }
     }
 
-    /// <summary>Begins work that has no start to fail, so it outlasts refusals too.</summary>
+    /// <summary>Starts work that has no startup phase that could fail, so it keeps retrying even after rejections.</summary>
     public void Begin(IKeyValueClient client, Func<CancellationToken, Task> attempt, Action<Exception> onFailed)
     {
         OnStarted();
@@ -64,14 +70,14 @@ internal sealed class Background
 
     public void OnStarted() => _started.TrySetResult();
 
-    /// <summary>Never throws.</summary>
+    /// <summary>Stops the work, and waits for it to end. It never throws.</summary>
     public async Task StopAsync()
     {
         await _stopping.CancelAsync().ConfigureAwait(false);
         await _running.ConfigureAwait(false);
     }
 
-    /// <summary>Waits for a task. False: the work has ended for good instead.</summary>
+    /// <summary>Waits for a task. Returns false if the work has ended permanently instead.</summary>
     public async Task<bool> UntilAsync(Task task, CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
@@ -80,7 +86,9 @@ internal sealed class Background
         return task.IsCompleted;
     }
 
-    /// <summary>The store has moved on under an attempt, so the next one begins from its present state.</summary>
+    /// <summary>
+    /// Returns whether the store has changed in a way that invalidates an attempt, so that the next attempt must start from the current state.
+    /// </summary>
     private static bool IsOvertaken(Exception error) =>
         error is DEngineException { Code: ErrorCodes.Compacted or ErrorCodes.HistoryChanged or ErrorCodes.FutureRevision or ErrorCodes.LeaseNotFound };
 
@@ -92,14 +100,14 @@ internal sealed class Background
         }
         catch (NotReadyException)
         {
-            // Its host has not started the node yet.
+            // The client's host has not started the node yet.
             return false;
         }
     }
 
     private async Task RunAsync(IKeyValueClient client, Func<CancellationToken, Task> attempt, Action<Exception> onFailed, bool isPatient)
     {
-        // It is no part of the trace of the request that happened to start it.
+        // The work is not part of the trace of the request that happened to start it.
         Activity.Current = null;
         for (TimeSpan pause = PauseMin; !_stopping.IsCancellationRequested; pause = 2 * pause < PauseMax ? 2 * pause : PauseMax)
         {

@@ -50,12 +50,12 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
     private readonly Background _keeping = new();
     private readonly Lazy<Task> _disposal;
 
-    /// <summary>One put at a time, so that an older value cannot overtake a newer one.</summary>
+    /// <summary>Allows one put at a time, so that an older value cannot overwrite a newer one.</summary>
     private readonly SemaphoreSlim _putting = new(1);
     private byte[] _value;
     private volatile KeyLease? _lease;
 
-    /// <summary>The lease under which the key was last put; 0: it has not been.</summary>
+    /// <summary>The lease with which the key was last put, or 0 if it has not been put yet.</summary>
     private long _putLease;
     private volatile Exception? _error;
 
@@ -111,7 +111,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
         }
     }
 
-    /// <summary>Ends when the key has gone, or may have.</summary>
+    /// <summary>Puts the key and monitors it. It ends when the key has been deleted, or may have been.</summary>
     private async Task KeepAsync(CancellationToken cancellationToken)
     {
         KeyLease lease = await LeaseAsync(cancellationToken).ConfigureAwait(false);
@@ -122,7 +122,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
         }
         catch (LeaseNotFoundException)
         {
-            // Its keeper would only notice at the next renewal.
+            // The lease's keeper would notice this only at the next renewal.
             await lease.DisposeAsync().ConfigureAwait(false);
             throw;
         }
@@ -136,7 +136,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
         }
         catch (OperationCanceledException) when (lease.Loss.Ending.IsCancellationRequested)
         {
-            // The next attempt takes a new lease.
+            // The next attempt gets a new lease.
         }
     }
 
@@ -144,7 +144,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
     {
         if (_lease is { Loss.Ending.IsCancellationRequested: false } alive) return alive;
 
-        // A lost lease is revoked behind the back of the new one, which costs nothing: its key has moved by then, or is put again.
+        // Revoke the lost lease in the background. That is harmless, because by then the key has moved to the new lease, or it is put again.
         if (_lease is { } lost) _ = lost.DisposeAsync().AsTask();
         return _lease = await _client.LeaseAsync(_timeToLive, cancellationToken).ConfigureAwait(false);
     }
@@ -164,7 +164,9 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
         }
     }
 
-    /// <summary>The first put takes the key from any earlier process. A later one leaves it to another that has taken it since.</summary>
+    /// <summary>
+    /// Puts the key. The first put takes the key over from any earlier process. A later put leaves the key alone if another process has taken it over since.
+    /// </summary>
     /// <returns>A revision at which the key exists, and whether this put has written it.</returns>
     private async Task<(long Revision, bool IsPut)> PutInTurnAsync(KeyLease lease, byte[] value, CancellationToken cancellationToken)
     {
@@ -173,7 +175,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
         {
             try
             {
-                // The key has the present lease if a put whose outcome was unknown has been applied.
+                // The key already has the current lease if an earlier put with an unknown outcome was applied.
                 KeyRange key = KeyRange.Key(_key);
                 Txn ifOwn = Txn.If(Txn.Lease(key).Is(_putLease)).Then(put).Else(Txn.If(Txn.Lease(key).Is(lease.Id)).Then(put));
                 TxnResult result = await _client.CommitAsync(Txn.If(Txn.Absent(key)).Then(put).Else(ifOwn), cancellationToken).ConfigureAwait(false);
@@ -183,7 +185,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
             }
             catch (PermissionDeniedException)
             {
-                // A condition needs the right to read.
+                // A condition needs read permission, so fall back to an unconditional put.
             }
         }
 
@@ -203,7 +205,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
             }
             catch (PermissionDeniedException denied)
             {
-                // A role that may only write keeps its key, but cannot know of a deletion.
+                // A role with only write permission keeps its key, but cannot detect a deletion.
                 OnFailed(denied);
                 do await Task.Delay(RefusedReadPause, cancellationToken).ConfigureAwait(false);
                 while (await IsReadDeniedAsync(cancellationToken).ConfigureAwait(false));

@@ -56,10 +56,10 @@ public static class KeyViewExtensions
 /// </remarks>
 public sealed class KeyView<T> : IAsyncDisposable, IDisposable
 {
-    /// <summary>The event of a write under the prefix has mostly come by then.</summary>
+    /// <summary>How long to wait before requesting a progress notification. The event for a write under the prefix has usually arrived by then.</summary>
     private static readonly TimeSpan EventPatience = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>A request for progress is repeated after so long, because it may have been lost with its connection.</summary>
+    /// <summary>The time after which a progress request is retried, because it may have been lost with its connection.</summary>
     private static readonly TimeSpan ProgressPatience = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -69,14 +69,14 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     private readonly Action<Exception>? _onError;
     private readonly Background _following = new();
 
-    /// <summary>Null: nothing has been read yet.</summary>
+    /// <summary>The published state, or null if nothing has been read yet.</summary>
     private volatile Published? _published;
     private volatile Exception? _error;
 
-    /// <summary>When the application's function was called, while it runs; otherwise 0.</summary>
+    /// <summary>The timestamp at which the application's conversion function was called, or 0 if it is not running.</summary>
     private long _readingSince;
 
-    /// <summary>The request for progress that all waiting callers share. Under the gate.</summary>
+    /// <summary>The progress request that all waiting callers share. It is guarded by the lock.</summary>
     private Task<Published?>? _asking;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -145,7 +145,7 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
             if (watchAtCall is { HasHistoryChanged: true }) throw RestoredDuringWait(revision);
             if (isReached) return newest!.State;
 
-            // A write that changed nothing here has no event, and progress comes unasked only now and then.
+            // A write that changed none of the view's keys has no event, and unrequested progress notifications are infrequent.
             patience ??= Task.Delay(EventPatience, CancellationToken.None);
             if (patience.IsCompleted) asking ??= JoinAsking();
             ObjectDisposedException.ThrowIf(!await _following.UntilAsync(Task.WhenAny(changed, asking ?? patience), cancellationToken).ConfigureAwait(false), this);
@@ -170,7 +170,7 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
 
     private async Task FollowAsync(CancellationToken cancellationToken)
     {
-        // The read fails within the client's own timeout, and tells the client its history before the watch begins.
+        // This read fails within the client's own timeout, and lets the client learn its lineage before the watch starts.
         await _client.GetRangeAsync(_keys, new RangeOptions { Limit = 1, KeysOnly = true }, cancellationToken).ConfigureAwait(false);
         var handle = new WatchHandle();
         KeyViewState<T> state = KeyViewState<T>.Empty;
@@ -188,8 +188,8 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         lock (_gate) return _asking is { IsCompleted: false } ? _asking : _asking = Task.Run(AskAsync);
     }
 
-    /// <summary>Asks the watch for progress, which it publishes like any batch.</summary>
-    /// <returns>If the watch cannot be asked, the state at a later revision if a read has confirmed that; otherwise null.</returns>
+    /// <summary>Requests a progress notification from the watch, which is published like any other batch.</summary>
+    /// <returns>The state at a later revision, if the watch does not support the request and a read has confirmed the state instead. Otherwise, null.</returns>
     private async Task<Published?> AskAsync()
     {
         Task changed = Volatile.Read(ref _changed).Task;
@@ -200,7 +200,10 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         return null;
     }
 
-    /// <summary>For nodes of 0.3 and older. The state still holds if no key is newer than it, and none has gone. The node walks the whole prefix to find that out.</summary>
+    /// <summary>
+    /// Confirms the state with a scan, for nodes of release 0.3 and older. The state is still current if no key is newer than it and no key has been deleted.
+    /// The node scans the whole prefix to determine that.
+    /// </summary>
     private async Task<Published?> ConfirmByScanAsync(Published last)
     {
         KeyViewState<T> state = last.State;
@@ -245,6 +248,6 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         _error = error;
     }
 
-    /// <summary>A state, and the watch that knows which history its revision belongs to.</summary>
+    /// <summary>A state, and the watch that knows which lineage the state's revision belongs to.</summary>
     private sealed record Published(KeyViewState<T> State, WatchHandle Watch);
 }

@@ -55,7 +55,7 @@ public sealed class KeyViewState<T> : IReadOnlyDictionary<string, T>
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    /// <summary>The state after some changes.</summary>
+    /// <summary>Returns the state that results from applying the changes.</summary>
     internal KeyViewState<T> With(IEnumerable<KeyEvent> changes, long revision, int prefixBytes, Func<KeyValueEntry, T> read, Action<Exception>? onUnreadable)
     {
         (ImmutableSortedDictionary<string, T>.Builder values, ImmutableSortedDictionary<string, Exception>.Builder unreadable) = (_values.ToBuilder(), _unreadable.ToBuilder());
@@ -82,6 +82,6 @@ public sealed class KeyViewState<T> : IReadOnlyDictionary<string, T>
         return new(values.ToImmutable(), unreadable.ToImmutable(), revision);
     }
 
-    /// <summary>Whether it differs from another in its revision at most.</summary>
+    /// <summary>Returns whether this state differs from another in nothing but its revision.</summary>
     internal bool HasContentOf(KeyViewState<T> other) => _values == other._values && _unreadable == other._unreadable;
 }

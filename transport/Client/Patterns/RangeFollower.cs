@@ -4,17 +4,17 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine;
 
-/// <summary>Follows a range for a caller that keeps a copy of it. <see cref="Background"/> begins again when that fails.</summary>
+/// <summary>Follows a range for a caller that keeps a copy of it. <see cref="Background"/> restarts it when it fails.</summary>
 internal static class RangeFollower
 {
     /// <summary>
-    /// All keys of the range as puts of one revision, and then each change and each progress. The copy is a state of the store after each item without
-    /// <c>More</c>. It throws when the copy may have become stale.
+    /// Returns all keys of the range as puts at one revision, and then each change and each progress notification. After each item without <c>More</c>, the
+    /// copy matches a state of the store. It throws when the copy may have become stale.
     /// </summary>
     public static async IAsyncEnumerable<(IReadOnlyList<KeyEvent> Events, long Revision, bool More)> FollowAsync(
         IKeyValueClient client, KeyRange keys, WatchHandle? handle, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        // The watch comes first: it ends at any restore that follows its beginning, and would know nothing of one before it.
+        // Open the watch first, because it ends at any restore after its start, but would not detect an earlier one.
         var options = new KeyWatchOptions { WithProgress = true, EndWhenStale = true, Handle = handle };
         KeyWatch watch = await client.OpenWatchAsync(keys, options, cancellationToken).ConfigureAwait(false);
         await using ConfiguredAsyncDisposable closing = ((IAsyncDisposable)watch).ConfigureAwait(false);

@@ -40,7 +40,7 @@ public static class UpdateExtensions
             {
                 KeyValueEntry? present = await client.GetAsync(key.Memory, ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
 
-                // By value, for a restored cluster may give the same revision to another write.
+                // Compare by value, because a restored cluster may assign the same revision to a different write.
                 ConditionalResult swap = await client.CompareAndSwapAsync(
                     key, present?.Value, update(present), options ?? (present is null ? PutOptions.Default : KeepingLease), cancellationToken).ConfigureAwait(false);
                 if (swap.Succeeded) return swap.Revision;

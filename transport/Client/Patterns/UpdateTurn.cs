@@ -4,22 +4,25 @@ using DEngine.Store;
 
 namespace DEngine;
 
-/// <summary>A caller's place among those that update one key through one client. If they all tried at once, only one try could win, and each would cost a log entry.</summary>
+/// <summary>
+/// A caller's position in the queue of callers that update one key through one client. If they all tried concurrently, only one attempt could win, and each
+/// would cost a log entry.
+/// </summary>
 internal sealed class UpdateTurn : IDisposable
 {
     private static readonly ConditionalWeakTable<object, Dictionary<string, LinkedList<UpdateTurn>>> LinesByClient = [];
 
-    /// <summary>The client's lines, by key. It is also the lock of all their places.</summary>
+    /// <summary>The client's queues, by key. This object is also the lock that guards all of them.</summary>
     private readonly Dictionary<string, LinkedList<UpdateTurn>> _lines;
     private readonly LinkedList<UpdateTurn> _line;
     private readonly LinkedListNode<UpdateTurn> _place;
     private readonly string _key;
     private TaskCompletionSource<bool>? _waiting;
 
-    /// <summary>Joins the end of the line.</summary>
+    /// <summary>Joins the end of the key's queue.</summary>
     public UpdateTurn(IKeyValueClient client, ReadOnlySpan<byte> key)
     {
-        // A host injects a new wrapper each time, and all of them share the channel.
+        // A host injects a new wrapper each time, but all wrappers share the channel.
         _lines = LinesByClient.GetOrCreateValue(StoreCalls.ChannelOf(client) ?? (object)client);
         _key = Encoding.Latin1.GetString(key);
         lock (_lines)
@@ -29,8 +32,8 @@ internal sealed class UpdateTurn : IDisposable
         }
     }
 
-    /// <summary>Waits until the caller may try once.</summary>
-    /// <returns>True: it is the caller's turn. False: see <see cref="LetOthersTry"/>.</returns>
+    /// <summary>Waits until the caller may make one attempt.</summary>
+    /// <returns>True if it is the caller's turn, or false if <see cref="LetOthersTry"/> has let it try out of turn.</returns>
     public ValueTask<bool> WaitAsync(CancellationToken cancellationToken)
     {
         lock (_lines)
@@ -41,7 +44,9 @@ internal sealed class UpdateTurn : IDisposable
         }
     }
 
-    /// <summary>Gives each waiting caller one try out of turn. In an outage they then fail together, and not after one timeout for each caller ahead.</summary>
+    /// <summary>
+    /// Gives each waiting caller one attempt out of turn. In an outage they then fail together, instead of after one timeout for each caller ahead of them.
+    /// </summary>
     public void LetOthersTry()
     {
         lock (_lines)
@@ -50,7 +55,7 @@ internal sealed class UpdateTurn : IDisposable
         }
     }
 
-    /// <summary>Leaves the line.</summary>
+    /// <summary>Leaves the queue.</summary>
     public void Dispose()
     {
         lock (_lines)

@@ -1,6 +1,9 @@
 namespace DEngine.Platform;
 
-/// <summary>Random numbers for identities and seeds. <c>RandomNumberGenerator</c> needs OpenSSL on Linux; a new GUID comes from the operating system itself.</summary>
+/// <summary>
+/// Random numbers for identities and seeds. They are derived from new GUIDs, which come from the operating system, because <c>RandomNumberGenerator</c> needs
+/// OpenSSL on Linux.
+/// </summary>
 internal static class SystemRandom
 {
     public static ulong Next()
@@ -8,7 +11,7 @@ internal static class SystemRandom
         Span<byte> bytes = stackalloc byte[16];
         _ = Guid.NewGuid().TryWriteBytes(bytes);
 
-        // Six bits of a GUID are fixed. Each of them meets a random bit of the other half.
+        // Six bits of a GUID are fixed. The XOR combines each of them with a random bit from the other half.
         return BitConverter.ToUInt64(bytes) ^ BitConverter.ToUInt64(bytes[8..]);
     }
 }

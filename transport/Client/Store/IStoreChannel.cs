@@ -6,39 +6,47 @@ using DEngine.Threads;
 
 namespace DEngine.Store;
 
-/// <summary>The way to a node's store: within the process, or over the native protocol. All else that a client does is the same for both.</summary>
-/// <remarks>Its calls complete without the pool, on a thread that holds no lock and that the application cannot block.</remarks>
+/// <summary>
+/// The channel to a node's store, either within the process or over the native protocol. Everything else that a client does is the same for both.
+/// </summary>
+/// <remarks>Its calls complete without the thread pool, on a thread that holds no lock and that the application cannot block.</remarks>
 internal interface IStoreChannel
 {
-    /// <summary>Of the node that answers; none if it is not known. A restore and an accepted loss change it.</summary>
+    /// <summary>The lineage of the node that responds, or none if it is unknown. A restore or an accepted data loss changes it.</summary>
     HistoryId History => HistoryId.None;
 
-    /// <summary>Whether its only node has stopped, so that asking again is of no use.</summary>
+    /// <summary>Whether the channel's only node has stopped, so that retrying is pointless.</summary>
     bool HasStopped => false;
 
-    /// <summary>A request that cannot wait has had no answer for so long. A channel that has a choice of nodes may go to another.</summary>
+    /// <summary>
+    /// Reports that an urgent request has had no response for the given time. A channel that has a choice of nodes may switch to another one.
+    /// </summary>
     void LeaveSilentNode(TimeSpan unanswered)
     {
     }
 
-    /// <summary>Carries a <see cref="StoreCommand"/> through a session.</summary>
-    /// <returns>The store's reply; null: the node or its leader has not taken the command.</returns>
-    /// <exception cref="DEngineException">As for any write.</exception>
+    /// <summary>Executes a <see cref="StoreCommand"/> through a session.</summary>
+    /// <returns>The store's reply, or null if the node or its leader did not accept the command.</returns>
+    /// <exception cref="DEngineException">The write failed, with the same exceptions as any other write.</exception>
     Call<byte[]?> ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken);
 
-    /// <summary>An answer that <see cref="StoreAnswer.MayBeOutdated"/> comes only from a state that a linearizable read has confirmed.</summary>
-    /// <exception cref="DEngineException">As for any read.</exception>
+    /// <summary>
+    /// Executes a query. A response that <see cref="StoreAnswer.MayBeOutdated"/> is returned only from a state that a linearizable read has confirmed.
+    /// </summary>
+    /// <exception cref="DEngineException">The read failed, with the same exceptions as any other read.</exception>
     Call<StoreAnswer> QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken);
 
     /// <inheritdoc cref="IKeyValueClient.WatchAsync"/>
     IAsyncEnumerable<WatchBatch> WatchAsync(WatchRequest request, CancellationToken cancellationToken);
 }
 
-/// <summary>A client of DEngine's own. The default members of <see cref="IKeyValueClient"/> go to its <see cref="Calls"/>.</summary>
+/// <summary>One of DEngine's own clients. The default members of <see cref="IKeyValueClient"/> delegate to its <see cref="Calls"/>.</summary>
 internal interface IStoreClient
 {
     StoreCalls Calls { get; }
 
-    /// <summary>What locks and leases use in its place, if it refuses writes that they would repeat for as long as their lease lives.</summary>
+    /// <summary>
+    /// The client that locks and leases use instead of this one, if this one rejects writes that they would retry for as long as their lease is alive.
+    /// </summary>
     IKeyValueClient? Unfenced => null;
 }

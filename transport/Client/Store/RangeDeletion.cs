@@ -3,7 +3,7 @@ using DEngine.Threads;
 
 namespace DEngine.Store;
 
-/// <summary>Deletes a range in pieces. A read finds where a piece ends, so the command is one that every release applies.</summary>
+/// <summary>Deletes a range in batches. A read determines where each batch ends, so the command is one that every release can apply.</summary>
 internal static class RangeDeletion
 {
     public static async Call<DeleteResult> AllAsync(IKeyValueClient client, KeyRange keys, CancellationToken cancellationToken)
@@ -18,8 +18,11 @@ internal static class RangeDeletion
         }
     }
 
-    /// <summary>Deletes the first keys of a range, and any that are put among them after they were read. It takes fewer if the nodes' memory demands that.</summary>
-    /// <returns>With the range behind them; null: it was empty.</returns>
+    /// <summary>
+    /// Deletes the first keys of a range, and any keys that are put among them after they were read. It deletes fewer keys if the nodes' memory limits require
+    /// that.
+    /// </summary>
+    /// <returns>The result, and the remaining range, which is null if no keys are left.</returns>
     public static async Call<(DeleteResult Piece, KeyRange? Left)> FirstAsync(IKeyValueClient client, KeyRange keys, int limit, CancellationToken cancellationToken)
     {
         RangeOptions first = new() { KeysOnly = true, Limit = limit, Consistency = Consistency.Linearizable };
@@ -27,7 +30,7 @@ internal static class RangeDeletion
         if (page.Entries.Count == 0) return (new DeleteResult(0, page.Revision), null);
         for (int count = page.Entries.Count; ; count /= 2)
         {
-            // The key just behind the last could be longer than a key may be.
+            // Delete the last key separately, because the key immediately after it could exceed the key length limit.
             KeyValueEntry last = page.Entries[count - 1];
             TxnOperation lastOne = Txn.Delete(KeyRange.Key(last.Key));
             Txn piece = count == 1 ? Txn.Do(lastOne) : Txn.Do(Txn.Delete(KeyRange.Between(page.Entries[0].Key, last.Key)), lastOne);
@@ -39,7 +42,7 @@ internal static class RangeDeletion
             }
             catch (InvalidRequestException refusal) when (refusal.Code == ErrorCodes.TooLarge && count > 1)
             {
-                // Nothing was deleted. A single key is never refused.
+                // Nothing was deleted, so retry with half as many keys. A single key is never rejected.
             }
         }
     }

@@ -4,22 +4,22 @@ using DEngine.Threads;
 namespace DEngine.Store;
 
 /// <summary>
-/// Sends renewals that are asked for at about the same time as one command. A batch is closed before it is sent, so each caller's answer comes from a command
-/// that left after its call. Any thread.
+/// Sends renewals that are requested at about the same time as one command. A batch is closed before it is sent, so each caller's response comes from a command
+/// that was sent after its call. Thread-safe.
 /// </summary>
-/// <param name="send">Renews leases, and answers with the time to live of each in milliseconds.</param>
-/// <param name="time">For <see cref="GatheringTimeMax"/>.</param>
+/// <param name="send">Renews leases, and returns the time to live of each in milliseconds.</param>
+/// <param name="time">Measures <see cref="GatheringTimeMax"/>.</param>
 internal sealed class RenewalBatcher(Func<long[], CancellationToken, Call<long[]>> send, TimeProvider time)
 {
-    /// <summary>A batch gathers callers while the one before it is under way, but no longer than this: that one may hang.</summary>
+    /// <summary>A batch collects callers while the previous batch is in progress, but for no longer than this, because the previous batch may hang.</summary>
     public static readonly TimeSpan GatheringTimeMax = TimeSpan.FromMilliseconds(10);
 
     private readonly Lock _gate = new();
     private Batch? _open;
     private Task _previous = Task.CompletedTask;
 
-    /// <returns>The lease's time to live in milliseconds; 0: it does not exist.</returns>
-    /// <remarks>Not an async method, which would throw each caller's failure once more.</remarks>
+    /// <returns>The lease's time to live in milliseconds, or 0 if the lease does not exist.</returns>
+    /// <remarks>This is not an async method, because that would rethrow each caller's exception.</remarks>
     public Call<long> RenewAsync(long id, CancellationToken cancellationToken)
     {
         if (cancellationToken.IsCancellationRequested) return Call.Failed<long>(new OperationCanceledException(cancellationToken));
@@ -80,7 +80,7 @@ internal sealed class RenewalBatcher(Func<long[], CancellationToken, Call<long[]
         }
         catch (Exception error)
         {
-            // Else the last caller is just leaving, and gets a cancellation with its own token.
+            // If the batch was abandoned, its last caller is just leaving, and gets a cancellation with its own token.
             if (!batch.Abandoned.IsCancellationRequested) Array.ForEach(renewals, renewal => renewal.Fail(error));
         }
 
@@ -91,7 +91,7 @@ internal sealed class RenewalBatcher(Func<long[], CancellationToken, Call<long[]
     {
         public HashSet<Renewal> Waiting { get; } = [];
 
-        /// <summary>Ends the command when all its callers have left; null until it is sent.</summary>
+        /// <summary>Cancels the command when all its callers have left. It is null until the batch is sent.</summary>
         public CancellationTokenSource? Abandoned { get; set; }
     }
 

@@ -22,7 +22,7 @@ internal sealed partial class StoreCalls
         if (command.NamesKeys) ThrowIf(rules.MistakeOf(command.Keys));
         if (!command.NamesService) return (AccessStatus)(await ExecuteAsync(command.Encode(), cancellationToken)).Detail;
 
-        // Below its level, a release before 0.5 refuses the command as malformed, or its store answers that it is invalid.
+        // Below the required feature level, a release before 0.5 rejects the command as malformed, or its store replies that the command is invalid.
         return await channel.ExecuteAsync(command.Encode(), cancellationToken) is { } bytes && StoreReply.TryRead(bytes) is { } reply ? (AccessStatus)reply.Detail
             : throw Refusal.ServicePermissionsNeedUpgrade.ToException();
     }

@@ -3,15 +3,15 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Store;
 
-/// <content>For APIs with texts and answers of their own, such as etcd's.</content>
+/// <content>Calls for APIs that have their own messages and responses, such as etcd's.</content>
 internal sealed partial class StoreCalls
 {
     public TxnRules Rules => rules;
 
-    /// <summary>Carries out a command that the caller has checked. The reply says more than the public calls do.</summary>
+    /// <summary>Executes a command that the caller has validated. The reply has more details than the public calls return.</summary>
     public ValueTask<StoreReply> ReplyToAsync(StoreCommand command, CancellationToken cancellationToken) => ExecuteAsync(command.Encode(), cancellationToken);
 
-    /// <summary>The revision of the store's last change.</summary>
+    /// <summary>Returns the revision of the store's last change.</summary>
     public async ValueTask<long> GetRevisionAsync(ReadConsistency consistency, CancellationToken cancellationToken) =>
         (await QueryAsync(Nothing, consistency, cancellationToken)).StoreRevision;
 }

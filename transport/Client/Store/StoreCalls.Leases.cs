@@ -8,7 +8,10 @@ namespace DEngine.Store;
 /// <content>Leases.</content>
 internal sealed partial class StoreCalls
 {
-    /// <summary>In place of a time to live: a lease that the caller may not renew has failed the batch, and must not end the others.</summary>
+    /// <summary>
+    /// Returned in place of a time to live when the lease must be renewed individually. A lease that the caller has no permission to renew has failed the
+    /// batch, and must not cause the other leases to be lost.
+    /// </summary>
     private const long RenewAlone = -1;
 
     private RenewalBatcher? _renewals;
@@ -27,10 +30,10 @@ internal sealed partial class StoreCalls
         await FinishRenewalAsync(id, await Renewals.RenewAsync(id, cancellationToken), cancellationToken);
 
     /// <summary>
-    /// A renewal whose batch fails throws nothing here. In an outage thousands fail at once on the timers' thread, and their exceptions would make it late for
-    /// the losses and redials that are due.
+    /// Renews a lease, without throwing if its batch fails. In an outage, thousands of renewals fail at the same time on the timer thread, and their exceptions
+    /// would delay the loss notifications and reconnections that are due.
     /// </summary>
-    /// <returns>Whether the lease exists; null: the store has not said.</returns>
+    /// <returns>Whether the lease exists, or null if the store has not confirmed either way.</returns>
     public async Call<bool?> TryRenewLeaseAsync(long id, CancellationToken cancellationToken)
     {
         Task<long> batched = Renewals.RenewAsync(id, cancellationToken).AsTask();

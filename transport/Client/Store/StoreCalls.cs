@@ -11,15 +11,15 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
 {
     private static readonly StoreQuery.Ranges Nothing = new([]);
 
-    /// <summary>That of the cluster which has answered last.</summary>
+    /// <summary>The lineage of the cluster that responded last.</summary>
     public HistoryId History => channel.History;
 
-    /// <exception cref="NotSupportedException">The client is an application's own, and does not implement the member.</exception>
+    /// <exception cref="NotSupportedException">The client is an application's own implementation, and does not implement the member.</exception>
     public static StoreCalls Of(IKeyValueClient client) => (client as IStoreClient)?.Calls ?? throw new NotSupportedException(
         $"{client.GetType().Name} implements only the required members of IKeyValueClient. Implement the members that have a default implementation too, "
         + "by forwarding them to a DEngine client.");
 
-    /// <returns>Null: the client is an application's own.</returns>
+    /// <returns>The client's channel, or null if the client is an application's own implementation.</returns>
     public static IStoreChannel? ChannelOf(IKeyValueClient client) => (client as IStoreClient)?.Calls.Channel;
 
     private IStoreChannel Channel => channel;
@@ -56,7 +56,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         }
         catch (Exception error) when (error is DEngineException or OperationCanceledException or ObjectDisposedException or IOException)
         {
-            // The transaction is done. An exception would say that it is not.
+            // The transaction has been applied, and an exception would suggest that it has not.
             return outcome.ToResult(pages: null);
         }
     }
@@ -94,7 +94,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         if (!keys.End.IsEmpty && !keys.Contains(keys.Start.Span))
             throw new InvalidRequestException("The watch range is empty: its end must be greater than its start.");
 
-        // The watch outlives this call, and the caller's buffers need not.
+        // Copy the keys, because the watch outlives this call, while the caller's buffers may not.
         return channel.WatchAsync(new WatchRequest(keys.Copy(), options), cancellationToken);
     }
 
@@ -110,7 +110,10 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         return outcome.ToResult(await ReadPagesAsync(outcome, [.. answer.Pages], memory, cancellationToken));
     }
 
-    /// <summary>Reads the pages that are missing. Each names its revision, so any node that has reached it gives the same, and needs no quorum for it.</summary>
+    /// <summary>
+    /// Reads the missing pages. Each read specifies its revision, so any node that has reached that revision returns the same result, and needs no quorum for
+    /// it.
+    /// </summary>
     private async Call<List<RangeResult>> ReadPagesAsync(TxnOutcome outcome, List<RangeResult> pages, IAnswerMemory? memory, CancellationToken cancellationToken)
     {
         for (long bytes = 0; pages.Count < outcome.Reads.Count;)
@@ -140,13 +143,13 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         return reply.Status == StoreStatus.Ok ? reply : throw StoreErrors.Of(reply.Status, reply.Detail);
     }
 
-    /// <summary>The reply, also if it is a refusal of the store's.</summary>
+    /// <summary>Executes a command and returns its reply, even if the store has rejected the command.</summary>
     private async Call<StoreReply> TryExecuteAsync(CommandBuffer command, CancellationToken cancellationToken)
     {
         byte[]? bytes = await channel.ExecuteAsync(command, cancellationToken);
         if (bytes is not null && StoreReply.TryRead(bytes) is { } reply) return reply;
 
-        // A release before 0.5 does not say why it refuses.
+        // A release before 0.5 does not say why it rejects a command.
         bool isUpgraded = bytes is null && (await QueryAsync(Nothing, ReadConsistency.Linearizable, cancellationToken)).CompactRevision > 0;
         throw isUpgraded
             ? new InvalidRequestException(

@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Store;
 
-/// <summary>What the store's refusals say to a caller.</summary>
+/// <summary>Creates the exceptions for the store's rejections.</summary>
 internal static class StoreErrors
 {
     public static DEngineException Of(StoreStatus status, long detail) => status switch

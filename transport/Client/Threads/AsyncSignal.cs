@@ -3,8 +3,8 @@ using System.Threading.Tasks.Sources;
 namespace DEngine.Threads;
 
 /// <summary>
-/// Wakes one waiting task; a signal that comes while no task waits is kept, several count as one. <see cref="Set()"/> may be called by any thread and never runs
-/// the waiter on it; <see cref="WaitAsync"/> by one task at a time. Allocates nothing.
+/// A signal that wakes one waiting task. A signal that arrives while no task is waiting is remembered, and several signals count as one. Any thread may call
+/// <see cref="Set()"/>, which never runs the waiter on the calling thread. Only one task at a time may call <see cref="WaitAsync"/>. It does not allocate.
 /// </summary>
 internal sealed class AsyncSignal<TThreads> : IValueTaskSource
     where TThreads : struct, IThreads
@@ -18,15 +18,15 @@ internal sealed class AsyncSignal<TThreads> : IValueTaskSource
 
     public void Set() => Set(runsWaiter: false);
 
-    /// <summary>Like <see cref="Set()"/>, but a task that waits goes on here, until it waits again.</summary>
+    /// <summary>Works like <see cref="Set()"/>, but runs a waiting task on the calling thread until that task waits again.</summary>
     public void SetAndRun() => Set(runsWaiter: true);
 
     private void Set(bool runsWaiter)
     {
         while (true)
         {
-            // Exchanged, not only read: a full fence lies between what the caller has written before and this look at the state. Without one, the caller could
-            // find an earlier signal there, whose waiter then takes it and does not see yet what the caller has written.
+            // Use an interlocked operation instead of a plain read, so that a full fence separates the caller's earlier writes from this check of the state.
+            // Without the fence, the caller could find an earlier signal there, whose waiter then consumes it without yet seeing what the caller has written.
             TThreads.Step();
             if (Interlocked.CompareExchange(ref _state, Signalled, Idle) != Waiting) return;
             TThreads.Step();
@@ -43,7 +43,7 @@ internal sealed class AsyncSignal<TThreads> : IValueTaskSource
         TThreads.Step();
         if (Interlocked.CompareExchange(ref _state, Idle, Signalled) == Signalled) return ValueTask.CompletedTask;
 
-        // The core is completed only in the state Waiting, so it may be made ready before.
+        // The core is completed only in the Waiting state, so it is safe to reset it before entering that state.
         _core.Reset();
         TThreads.Step();
         if (Interlocked.CompareExchange(ref _state, Waiting, Idle) == Idle) return new ValueTask(this, _core.Version);

@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace DEngine.Threads;
 
 /// <summary>
-/// The result of a call that needs no thread of the pool. An <c>async Call</c> method that awaits one goes on at once, on the thread that completes it: so it
-/// must not block, and must run no code of the application. Any other method that awaits one goes on in the pool. Await it, or convert it, once.
+/// The awaitable result of a call that needs no thread pool thread. An <c>async Call</c> method that awaits it continues inline, on the thread that completes
+/// it, so such a method must not block or run application code. Any other method that awaits it continues on the thread pool. Await or convert it only once.
 /// </summary>
 [AsyncMethodBuilder(typeof(CallBuilder<>))]
 internal readonly struct Call<T> : ICriticalNotifyCompletion
@@ -18,17 +18,20 @@ internal readonly struct Call<T> : ICriticalNotifyCompletion
 
     public bool IsCompleted => _source is null || _source.Task.IsCompleted;
 
-    /// <summary>For the application. A thread that blocks on it is woken without the pool, and continuations run in the pool.</summary>
+    /// <summary>
+    /// Converts the call to a task for the application. A thread that blocks on the task is woken without the thread pool, and continuations run on the thread
+    /// pool.
+    /// </summary>
     public static implicit operator ValueTask<T>(Call<T> call) => call._source is null ? new(call._result) : new(call._source.Task);
 
     public Task<T> AsTask() => _source?.Task ?? Task.FromResult(_result);
 
-    /// <summary>A call never goes on in a captured context, so this only lets it be awaited like a task.</summary>
+    /// <summary>Has no effect, because a call never continues in a captured context. It exists so that a call can be awaited like a task.</summary>
     public Call<T> ConfigureAwait(bool _) => this;
 
     public Call<T> GetAwaiter() => this;
 
-    /// <summary>Blocks until there is one.</summary>
+    /// <summary>Blocks until the result is available.</summary>
     public T GetResult() => _source is null ? _result : _source.Task.GetAwaiter().GetResult();
 
     public void OnCompleted(Action continuation) => AsTask().ConfigureAwait(false).GetAwaiter().OnCompleted(continuation);
@@ -40,10 +43,12 @@ internal readonly struct Call<T> : ICriticalNotifyCompletion
     }
 }
 
-/// <summary>Makes a <see cref="Call{T}"/> of what is none.</summary>
+/// <summary>Helper methods that create a <see cref="Call{T}"/>, for example from a task.</summary>
 internal static class Call
 {
-    /// <summary>Completes on the thread that completes the task, also if that sends its continuations to the pool.</summary>
+    /// <summary>
+    /// Wraps a task in a call that completes on the thread that completes the task, even if the task queues its continuations to the thread pool.
+    /// </summary>
     public static Call<T> Of<T>(ValueTask<T> task)
     {
         if (task.IsCompletedSuccessfully) return new Call<T>(task.Result);
@@ -55,8 +60,8 @@ internal static class Call
     /// <inheritdoc cref="Of{T}(ValueTask{T})"/>
     public static Call<T> Of<T>(Task<T> task) => Of(new ValueTask<T>(task));
 
-    /// <summary>Completes when the task has ended in any way.</summary>
-    /// <returns>Whether it has succeeded.</returns>
+    /// <summary>Completes when the task has finished, whatever its outcome.</summary>
+    /// <returns>Whether the task succeeded.</returns>
     public static Call<bool> After(Task task)
     {
         var source = new CallSource<bool>();
@@ -65,7 +70,10 @@ internal static class Call
         return source.Call;
     }
 
-    /// <summary>As <see cref="Task.WaitAsync(CancellationToken)"/>, which needs the pool if the task sends its continuations there.</summary>
+    /// <summary>
+    /// Works like <see cref="Task.WaitAsync(CancellationToken)"/>, but without the thread pool, which that method needs if the task queues its continuations
+    /// there.
+    /// </summary>
     public static async Call<T> WaitAsync<T>(Task<T> task, CancellationToken cancellationToken)
     {
         var source = new CallSource<T>();
@@ -74,14 +82,14 @@ internal static class Call
         return await source.Call;
     }
 
-    /// <summary>Completes when the task has ended in any way, or the time is over.</summary>
+    /// <summary>Completes when the task has finished, whatever its outcome, or when the timeout has expired.</summary>
     public static async Call<bool> After(Task task, TimeSpan patience, TimeProvider time)
     {
         using var timeout = new CancellationTokenSource(patience, time);
         return await After(WaitAsync(After(task).AsTask(), timeout.Token).AsTask());
     }
 
-    /// <exception cref="OperationCanceledException">The token has ended the pause.</exception>
+    /// <exception cref="OperationCanceledException">The token canceled the delay.</exception>
     public static async Call<bool> PauseAsync(TimeSpan pause, TimeProvider time, CancellationToken cancellationToken) =>
         await After(Task.Delay(pause, time, cancellationToken)) ? true : throw new OperationCanceledException(cancellationToken);
 

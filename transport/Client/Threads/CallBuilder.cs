@@ -6,7 +6,7 @@ namespace DEngine.Threads;
 /// <summary>A suspended <c>async Call</c> method.</summary>
 internal interface ICallMethod;
 
-/// <summary>What the compiler needs for an <c>async Call</c> method. One that never waits allocates nothing.</summary>
+/// <summary>The async method builder for an <c>async Call</c> method. A method that never suspends allocates nothing.</summary>
 [SuppressMessage("Performance", "CA1822", Justification = "The compiler calls instance members.")]
 internal struct CallBuilder<T>
 {
@@ -17,7 +17,7 @@ internal struct CallBuilder<T>
 
     public static CallBuilder<T> Create() => default;
 
-    /// <summary>The framework's builder keeps the method's changes of the execution context from its caller.</summary>
+    /// <summary>Starts the method through .NET's builder, which keeps the method's changes to the execution context from flowing back to its caller.</summary>
     public readonly void Start<TMachine>(ref TMachine machine)
         where TMachine : IAsyncStateMachine => default(AsyncTaskMethodBuilder).Start(ref machine);
 
@@ -46,7 +46,7 @@ internal struct CallBuilder<T>
     {
         if (_source is not Method<TMachine> method)
         {
-            // This builder is part of the machine, so the source is set before the machine is copied.
+            // This builder is part of the state machine, so set the source before the state machine is copied.
             _source = method = new Method<TMachine>();
             method.Machine = machine;
         }

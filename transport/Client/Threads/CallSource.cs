@@ -3,10 +3,10 @@ using System.Runtime.CompilerServices;
 namespace DEngine.Threads;
 
 /// <summary>
-/// Completes a <see cref="Call{T}"/>; the first completion counts. It runs the <c>async Call</c> methods that wait, and they may start further requests: so hold
-/// no lock. It is never used again, so what a caller does with its task reaches no other. Any thread.
+/// Completes a <see cref="Call{T}"/>. Only the first completion has an effect. It runs the waiting <c>async Call</c> methods inline, and they may start further
+/// requests, so do not hold a lock when you complete it. A source is never reused, so what one caller does with its task cannot affect another. Thread-safe.
 /// </summary>
-/// <remarks>The base class only saves an allocation. Its own ways to complete would leave a waiting method behind.</remarks>
+/// <remarks>The base class only saves an allocation. Do not use its completion methods, which would not resume a waiting method.</remarks>
 internal class CallSource<T>() : TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
     private static readonly Action Over = static () => { };
@@ -20,7 +20,9 @@ internal class CallSource<T>() : TaskCompletionSource<T>(TaskCreationOptions.Run
         if (TrySetResult(result)) Continue();
     }
 
-    /// <summary>As an async method that throws: an <see cref="OperationCanceledException"/> cancels the task, and keeps its message.</summary>
+    /// <summary>
+    /// Fails the call in the same way as an async method that throws: an <see cref="OperationCanceledException"/> cancels the task, and keeps its message.
+    /// </summary>
     public void Fail(Exception error)
     {
         if (error is OperationCanceledException)
@@ -40,13 +42,15 @@ internal class CallSource<T>() : TaskCompletionSource<T>(TaskCreationOptions.Run
         if (TrySetFromTask(ended)) Continue();
     }
 
-    /// <summary>Runs it here if the call has completed meanwhile; a task would send it to the pool.</summary>
+    /// <summary>Registers the continuation, or runs it inline if the call has completed in the meantime. A task would queue it to the thread pool.</summary>
     public void ContinueWith(Action continuation)
     {
         if (Interlocked.CompareExchange(ref _continuation, continuation, null) is not null) continuation();
     }
 
-    /// <summary>One completion may cause the next, as among the waiters of a lock. However long that chain is, the stack must last.</summary>
+    /// <summary>
+    /// Runs the continuation. One completion may trigger the next, as among the waiters of a lock, so it moves to a new thread when the stack is running out.
+    /// </summary>
     private void Continue()
     {
         if (Interlocked.Exchange(ref _continuation, Over) is not { } continuation) return;

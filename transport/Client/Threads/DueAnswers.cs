@@ -1,6 +1,8 @@
 namespace DEngine.Threads;
 
-/// <summary>An outcome that is decided under a lock, and delivered after it: what waits for it may start further requests.</summary>
+/// <summary>
+/// An outcome that is decided under a lock and delivered after the lock is released, because the code that waits for it may start further requests.
+/// </summary>
 internal interface IDueAnswer
 {
     IDueAnswer? Next { get; set; }
@@ -8,13 +10,13 @@ internal interface IDueAnswer
     void Deliver();
 }
 
-/// <summary>Outcomes in the order in which they were decided. Under their owner's lock.</summary>
+/// <summary>A queue of outcomes, in the order in which they were decided. It is guarded by its owner's lock.</summary>
 internal sealed class DueAnswers
 {
     private IDueAnswer? _first;
     private IDueAnswer? _last;
 
-    /// <summary>Without the lock: delivers what <see cref="Take"/> has returned.</summary>
+    /// <summary>Delivers the outcomes that <see cref="Take"/> has returned. Call it without holding the lock.</summary>
     public static void Deliver(IDueAnswer? first)
     {
         while (first is { } answer)

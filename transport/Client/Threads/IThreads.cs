@@ -3,34 +3,34 @@ using System.Runtime.CompilerServices;
 namespace DEngine.Threads;
 
 /// <summary>
-/// What threads do to one another in a hand-over. Production has <see cref="RealThreads"/>. Tests put in threads of which one runs at a time, and try every
-/// order of their steps over the same class. Struct-constrained, so that production pays nothing for it.
+/// Abstracts the synchronization operations that threads use to hand work over. Production uses <see cref="RealThreads"/>. Tests substitute threads that run
+/// one at a time, and try every interleaving of their steps over the same class. It is used with a struct constraint, so it costs nothing in production.
 /// </summary>
 internal interface IThreads
 {
-    /// <summary>Comes before each operation on what several threads use without a gate.</summary>
+    /// <summary>Marks a scheduling point. Call it before each operation on data that several threads use without a lock.</summary>
     static abstract void Step([CallerMemberName] string at = "");
 
-    /// <summary>Takes the gate, as Monitor does.</summary>
+    /// <summary>Acquires the lock, as Monitor does.</summary>
     static abstract void Enter(object gate, string at);
 
     /// <inheritdoc cref="Enter"/>
     static abstract void Exit(object gate);
 
-    /// <summary>Waits until the signal is set, at most that long, and resets it.</summary>
+    /// <summary>Waits until the signal is set, for at most the given time, and resets it.</summary>
     static abstract void Wait(AutoResetEvent signal, TimeSpan time);
 
     /// <summary>Sets the signal.</summary>
     static abstract void Set(AutoResetEvent signal);
 
-    /// <summary>Has a cancellation call back, on the thread that cancels.</summary>
+    /// <summary>Registers a cancellation callback, which runs on the thread that cancels.</summary>
     static abstract CancellationTokenRegistration Register(Action<object?> callback, object state, CancellationToken cancellationToken);
 
-    /// <summary>Afterwards the callback does not run and will not run.</summary>
+    /// <summary>Unregisters a callback. When this returns, the callback is not running and will not run.</summary>
     static abstract void Unregister(CancellationTokenRegistration registration);
 }
 
-/// <summary>The threads of the runtime.</summary>
+/// <summary>The implementation that uses the runtime's real threads.</summary>
 internal readonly struct RealThreads : IThreads
 {
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -9,6 +9,6 @@ public sealed class MonotonicClock
 {
     private readonly TimeSpan _start = BootClock.Now;
 
-    /// <summary>Time since this clock was made.</summary>
+    /// <summary>The time since this clock was created.</summary>
     public TimeSpan Now => BootClock.Now - _start;
 }

@@ -1,13 +1,15 @@
 namespace DEngine.Threads;
 
-/// <summary>For work that may block, and must start although the pool is blocked.</summary>
+/// <summary>Runs work on a dedicated thread. It is for work that may block, and that must start even if the thread pool is blocked.</summary>
 internal static class OwnThread
 {
     public static Task<T> RunAsync<T>(Func<T> work) => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     public static Task RunAsync(Action work) => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    /// <summary>For work that is too frequent for a thread each: it gets one only if the pool is blocked.</summary>
+    /// <summary>
+    /// Runs work on the thread pool, and on a dedicated thread only if the pool is blocked. It is for work that is too frequent to get a thread each time.
+    /// </summary>
     public static async Call<T> RunUnlessPoolDoesAsync<T>(Func<T> work)
     {
         var outcome = new CallSource<T>();
@@ -34,6 +36,6 @@ internal static class OwnThread
         }
     }
 
-    /// <summary>The thread has none of its starter's execution context, and does not keep the process alive.</summary>
+    /// <summary>Starts a thread that does not inherit the caller's execution context, and does not keep the process alive.</summary>
     public static void Start(string name, ThreadStart work) => new Thread(work) { IsBackground = true, Name = name }.UnsafeStart();
 }

@@ -1,8 +1,8 @@
 namespace DEngine.Threads;
 
 /// <summary>
-/// Tells a caller that the thread pool leaves work waiting, until the caller disposes of it. One timer and one work item serve all callers, and both rest
-/// while there is no caller. Callbacks run on the timers' thread. Any thread.
+/// Notifies a caller, until it disposes of the probe, that work is waiting too long in the thread pool. All callers share one timer and one work item, which
+/// are idle while there is no caller. Callbacks run on the timer thread. Thread-safe.
 /// </summary>
 internal sealed class PoolProbe : IDisposable
 {
@@ -17,7 +17,7 @@ internal sealed class PoolProbe : IDisposable
     private readonly bool _repeats;
     private readonly Action<TimeSpan>? _onLate;
 
-    /// <summary>The last work item that has waited beyond this probe's patience.</summary>
+    /// <summary>The last work item that waited longer than this probe's threshold.</summary>
     private volatile Task? _lateItem;
 
     private PoolProbe(TimeSpan patience, bool repeats, Action<TimeSpan>? onLate)
@@ -30,13 +30,13 @@ internal sealed class PoolProbe : IDisposable
         }
     }
 
-    /// <summary>A work item has waited beyond the patience, and still waits.</summary>
+    /// <summary>Whether a work item has waited longer than the threshold, and is still waiting.</summary>
     public bool IsStalled => _lateItem is { IsCompleted: false };
 
-    /// <summary>For a caller that can do without the pool. It is called four times a second while the pool is blocked.</summary>
+    /// <summary>Creates a probe for a caller that can work without the thread pool. The callback runs four times a second while the pool is blocked.</summary>
     public static PoolProbe WhileBlocked(Action onBlocked) => new(IntervalMin, repeats: true, _ => onBlocked());
 
-    /// <summary>For a caller that reports a stall. It is called once for each stall, with the time that work has waited.</summary>
+    /// <summary>Creates a probe for a caller that reports stalls. The callback runs once for each stall, with the time that work has waited.</summary>
     public static PoolProbe ForStalls(TimeSpan patience, Action<TimeSpan>? onStall = null) => new(patience, repeats: false, onStall);
 
     public void Dispose()
@@ -60,7 +60,7 @@ internal sealed class PoolProbe : IDisposable
             _interval = TimeSpan.MaxValue;
             if (Probes.Count == 0) return;
 
-            // A late look counts as one interval, so that a pause of the whole process is not held against the pool.
+            // A late check counts as at most one interval, so that a pause of the whole process is not blamed on the thread pool.
             TimeSpan now = Clock.Now;
             (_item, _waited) = _item.IsCompleted ? (Task.Run(static () => { }), TimeSpan.Zero) : (_item, _waited + AtMostOneInterval(now - _lookedAt));
             _lookedAt = now;

@@ -3,8 +3,8 @@ using DEngine.Platform;
 namespace DEngine.Threads;
 
 /// <summary>
-/// Time whose timers fire on one thread of their own, whatever blocks the pool. Their callbacks must not block, and must run no code of the application.
-/// Its timestamps and timers count the time for which the machine was suspended, so everything that limits a lease or a leadership uses it. Any thread.
+/// A time provider whose timers fire on one dedicated thread, even if the thread pool is blocked. Their callbacks must not block or run application code. Its
+/// timestamps and timers include the time for which the machine was suspended, so everything that limits a lease or a leadership uses it. Thread-safe.
 /// </summary>
 internal sealed class TimerThread : TimeProvider
 {
@@ -35,7 +35,7 @@ internal sealed class TimerThread : TimeProvider
         return timer;
     }
 
-    /// <summary>For a timer that is never changed or stopped.</summary>
+    /// <summary>Starts a one-shot timer that is never changed or stopped.</summary>
     public void Once(TimeSpan dueTime, TimerCallback callback, object? state) => _ = CreateTimer(callback, state, dueTime, Timeout.InfiniteTimeSpan);
 
     private void Run()

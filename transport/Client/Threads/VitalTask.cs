@@ -1,12 +1,12 @@
 namespace DEngine.Threads;
 
 /// <summary>
-/// A task that the node cannot do without. A thread that throws ends the process; a task that throws only ends, and its exception is lost. So an unexpected
-/// exception goes where a broken invariant goes: it is logged, and the node stops.
+/// Runs a task that the node cannot work without. An unhandled exception in a thread ends the process, but in a task it only ends the task, and is lost. An
+/// unexpected exception is therefore handled like a violated invariant: it is logged, and the node stops.
 /// </summary>
 internal static class VitalTask
 {
-    /// <summary>Runs it on the pool. The result never fails, so a stop of the node can wait for it.</summary>
+    /// <summary>Runs the body on the thread pool. The returned task never fails, so a stopping node can wait for it.</summary>
     public static async Task RunAsync(Func<Task> body, Action<Exception> onFatal)
     {
         try

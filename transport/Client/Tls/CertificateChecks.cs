@@ -5,8 +5,9 @@ using System.Security.Cryptography.X509Certificates;
 namespace DEngine.Tls;
 
 /// <summary>
-/// What a certificate must be. Each check returns null, or the problem as a sentence without a subject: "expired on 2030-01-01 00:00 UTC". .NET decodes a
-/// certificate's parts only when they are asked for, and is stricter than the tools that issue them; a part that it cannot decode is a problem, not an exception.
+/// Checks on certificates. Each check returns null, or the problem as a sentence without a subject, such as "expired on 2030-01-01 00:00 UTC". .NET decodes a
+/// certificate's parts only on demand, and is stricter than the tools that issue certificates. A part that it cannot decode is reported as a problem, not
+/// thrown as an exception.
 /// </summary>
 internal static class CertificateChecks
 {
@@ -18,21 +19,26 @@ internal static class CertificateChecks
     private const string CommonName = "2.5.4.3";
     private const int ShownCharactersMax = 200;
 
-    /// <summary>Both usages must be written out: a certificate that names none is good for anything, and may be a client's.</summary>
+    /// <summary>
+    /// Returns whether the certificate is a member's. It must list both usages explicitly, because a certificate that lists none is valid for anything, and may
+    /// be a client's.
+    /// </summary>
     public static bool IsMember(X509Certificate2 certificate) => UsagesOf(certificate) is var usages && usages.Contains(ServerUsage) && usages.Contains(ClientUsage);
 
-    /// <summary>Null unless the subject has exactly one.</summary>
+    /// <summary>Returns the subject's common name, or null unless the subject has exactly one.</summary>
     public static string? CommonNameOf(X509Certificate2 certificate) => Decode(() => certificate.SubjectName.EnumerateRelativeDistinguishedNames()
         .Where(part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonName)
         .ToArray() is [var only] ? only.GetSingleElementValue() : null);
 
-    /// <summary>The names of a client's certificate are never read, so they may be anything.</summary>
+    /// <summary>Checks that a server certificate's names can be decoded. The names in a client certificate are never read, so they may be anything.</summary>
     public static string? CheckNames(X509Certificate2 certificate) => UsagesOf(certificate).Contains(ServerUsage) && NamesOf(certificate) is null ? UnreadableNames : null;
 
     public static string? CheckMark(X509Certificate2 certificate) =>
         IsMember(certificate) ? null : "is not a member certificate: its extended key usage must include both serverAuth and clientAuth";
 
-    /// <summary>The certificate must name one of the hosts, if there are any. A wildcard address means this machine, as it does for dialling.</summary>
+    /// <summary>
+    /// Checks that the certificate names one of the hosts, if any are given. A wildcard address means this machine, as it does when connecting.
+    /// </summary>
     public static string? CheckHosts(X509Certificate2 certificate, params IReadOnlyCollection<string> hosts)
     {
         if (hosts.Count == 0) return null;
@@ -50,7 +56,7 @@ internal static class CertificateChecks
         : certificate.NotBefore.ToUniversalTime() > DateTime.UtcNow ? $"is not valid before {Show(certificate.NotBefore)}; check the system clocks"
         : null;
 
-    /// <summary>A stranger's text, short and on one line.</summary>
+    /// <summary>Makes untrusted text safe to display, by shortening it and keeping it on one line.</summary>
     public static string Show(string text) =>
         string.Concat(text.Take(ShownCharactersMax).Select(c => c is >= ' ' and <= '~' || char.IsLetter(c) ? c : '?')) + (text.Length > ShownCharactersMax ? "..." : "");
 
@@ -62,7 +68,7 @@ internal static class CertificateChecks
     private static string?[] UsagesOf(X509Certificate2 certificate) => Decode(() => certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>()
         .SelectMany(all => all.EnhancedKeyUsages.Cast<Oid>()).Select(oid => oid.Value).ToArray()) ?? [];
 
-    /// <summary>Null: they cannot be read.</summary>
+    /// <summary>Returns the subject alternative names, or null if they cannot be decoded.</summary>
     private static string[]? NamesOf(X509Certificate2 certificate) => Decode(() => certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
         .SelectMany(all => all.EnumerateDnsNames().Concat(all.EnumerateIPAddresses().Select(address => address.ToString()))).ToArray());
 

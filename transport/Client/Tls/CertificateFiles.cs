@@ -5,17 +5,19 @@ using DEngine.Platform;
 namespace DEngine.Tls;
 
 /// <summary>
-/// The files of one side. Their content is compared, not their times: that also sees a link that is turned to a new directory, as Kubernetes does it.
-/// One thread at a time.
+/// The certificate files of one side of a connection. Changes are detected by content instead of by timestamp, which also detects a symbolic link that is
+/// switched to a new directory, as Kubernetes does. It is not thread-safe.
 /// </summary>
-/// <param name="authorityPath">Null: the operating system's authorities.</param>
-/// <param name="certificatePath">Null: none is shown.</param>
-/// <param name="keyPath">Null: the key is in the certificate's file.</param>
-/// <param name="passwordPath">Null: a password, if the key needs one, is in the variable.</param>
+/// <param name="authorityPath">The CA file, or null to use the operating system's CAs.</param>
+/// <param name="certificatePath">The certificate file, or null to present no certificate.</param>
+/// <param name="keyPath">The key file, or null if the key is in the certificate file.</param>
+/// <param name="passwordPath">The password file, or null if the password, if the key needs one, is in the environment variable.</param>
 /// <param name="passwordVariable">The value of <see cref="KeyPassword.Variable"/>.</param>
 internal sealed class CertificateFiles(string? authorityPath, string? certificatePath, string? keyPath, string? passwordPath, string? passwordVariable)
 {
-    /// <summary>Trying files costs a handshake. The same bad ones are tried again only seldom, in case the system was at fault.</summary>
+    /// <summary>
+    /// How long to wait before the same invalid files are tried again, in case the system was at fault. Retries are rare because each one costs a handshake.
+    /// </summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(30);
 
     private readonly string?[] _paths =
@@ -23,7 +25,7 @@ internal sealed class CertificateFiles(string? authorityPath, string? certificat
     private (string Content, CertificateSet Set)? _loaded;
     private (string Content, string Reason, long At)? _refused;
 
-    /// <summary>The same set as before, while the files are the same.</summary>
+    /// <summary>Loads the files. It returns the same set as before while the files are unchanged.</summary>
     /// <exception cref="IOException">The message names the file and what is wrong with it.</exception>
     public CertificateSet Load()
     {
@@ -39,7 +41,7 @@ internal sealed class CertificateFiles(string? authorityPath, string? certificat
         }
         catch (Exception error)
         {
-            // Whatever a file makes the platform throw, it is that file's fault and ends no node.
+            // Any exception that a file causes in the platform is blamed on that file, and must not stop a node.
             string reason = error is IOException ? error.Message : $"{_paths[1] ?? _paths[0]} cannot be used for TLS: {error.Message}";
             _refused = (content, reason, Stopwatch.GetTimestamp());
             throw new IOException(reason, error);

@@ -2,19 +2,21 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace DEngine.Tls;
 
-/// <summary>The way from a certificate up to a trusted one, and what is wrong on it.</summary>
-/// <param name="Certificates">The judged one first. The last is the trusted one, if one was reached.</param>
-/// <param name="Faults">Of all of them.</param>
+/// <summary>The chain from a certificate up to a trusted one, and its errors.</summary>
+/// <param name="Certificates">
+/// The chain, starting with the certificate that is being validated. The last one is the trusted certificate, if one was reached.
+/// </param>
+/// <param name="Faults">The combined errors of all the certificates.</param>
 internal sealed record CertificatePath(IReadOnlyList<X509Certificate2> Certificates, X509ChainStatusFlags Faults)
 {
     private const X509ChainStatusFlags Foreign = X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid;
 
     public bool IsAnchored => (Faults & Foreign) == 0;
 
-    /// <summary>Null: the certificate is good. Otherwise a sentence without a subject, as those of <see cref="CertificateChecks"/> are.</summary>
+    /// <summary>The problem as a sentence without a subject, like those of <see cref="CertificateChecks"/>, or null if the certificate is valid.</summary>
     public string? Problem => (IsAnchored ? TimeProblem ?? UsageProblem : null) ?? TrustProblem ?? (Faults == X509ChainStatusFlags.NoError ? null : $"is not valid ({Faults})");
 
-    /// <summary>It comes from no trusted authority, or from one that may not issue it.</summary>
+    /// <summary>The problem if the certificate does not come from a trusted CA, or comes from one that may not issue it. Otherwise, null.</summary>
     public string? TrustProblem =>
         !IsAnchored ? $"was issued by \"{CertificateChecks.Show(Certificates[0].Issuer)}\", which is not among the trusted certificate authorities"
         : (Faults & ~(X509ChainStatusFlags.NotTimeValid | X509ChainStatusFlags.NotValidForUsage)) != 0 ? $"is not valid ({Faults})"
@@ -32,7 +34,7 @@ internal sealed record CertificatePath(IReadOnlyList<X509Certificate2> Certifica
 
     public static CertificatePath Unanchored(X509Certificate2 certificate) => new([certificate], X509ChainStatusFlags.PartialChain);
 
-    /// <summary>Of a chain that the operating system has refused. It has a fault even where the system names none.</summary>
+    /// <summary>Creates the path for a chain that the operating system has rejected. The path has an error even if the system reports none.</summary>
     public static CertificatePath Refused(X509Chain chain, X509Certificate2 certificate) =>
         FaultsOf(chain.ChainStatus) is var faults and not X509ChainStatusFlags.NoError
             ? new CertificatePath([certificate, .. chain.ChainElements.Skip(1).Select(element => element.Certificate)], faults)

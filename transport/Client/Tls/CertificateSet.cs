@@ -6,12 +6,12 @@ using DEngine.Platform;
 namespace DEngine.Tls;
 
 /// <summary>
-/// One side's certificate and the authorities that it trusts. The certificate has passed a handshake. Immutable, and never disposed of: a connection may still
-/// use a replaced set.
+/// One side's certificate and the CAs that it trusts. The certificate has passed a test handshake. A set is immutable, and is never disposed of, because a
+/// connection may still use it after it has been replaced.
 /// </summary>
 internal sealed class CertificateSet
 {
-    /// <exception cref="ArgumentException">The certificate has no private key, or the authorities are none.</exception>
+    /// <exception cref="ArgumentException">The certificate has no private key, or the list of CAs is empty.</exception>
     private CertificateSet(X509Certificate2? certificate, IEnumerable<X509Certificate2>? authorities, IEnumerable<X509Certificate2>? intermediates)
     {
         HomeDirectory.Ensure();
@@ -21,37 +21,37 @@ internal sealed class CertificateSet
         Intermediates = [.. intermediates ?? []];
         if (certificate is null) return;
 
-        // Of two authorities with one name the first is sent along, so the one that has signed stands before the others.
+        // If two CAs have the same name, the first is sent with the certificate, so put the one that signed it before the others.
         IEnumerable<X509Certificate2> above = TrustAnchors.FindPath(certificate, Intermediates, Authorities ?? []).Certificates.Skip(1);
         Own = SslStreamCertificateContext.Create(certificate, [.. Intermediates, .. above, .. Authorities ?? []], offline: true);
     }
 
-    /// <summary>Null: this side shows no certificate.</summary>
+    /// <summary>This side's certificate, or null if it presents none.</summary>
     public SslStreamCertificateContext? Own { get; }
 
     public X509Certificate2Collection Intermediates { get; }
 
-    /// <summary>Null: those of the operating system.</summary>
+    /// <summary>The trusted CAs, or null to use the operating system's CAs.</summary>
     public X509Certificate2Collection? Authorities { get; }
 
-    /// <summary>For messages. Null: the certificate was given in code.</summary>
+    /// <summary>The path of the certificate file, for messages, or null if the certificate was provided in code.</summary>
     public string? CertificateFile { get; private init; }
 
-    /// <summary>The same for the authorities.</summary>
+    /// <summary>The path of the CA file, for messages, or null if the CAs did not come from a file.</summary>
     public string? AuthorityFile { get; private init; }
 
-    /// <summary>Of certificates that the application has loaded.</summary>
-    /// <exception cref="ArgumentException">They cannot be used for TLS.</exception>
+    /// <summary>Creates a set from certificates that the application has loaded.</summary>
+    /// <exception cref="ArgumentException">The certificates cannot be used for TLS.</exception>
     public static CertificateSet Of(X509Certificate2? certificate, IEnumerable<X509Certificate2>? authorities, IEnumerable<X509Certificate2>? intermediates)
     {
         CertificateSet set = new(certificate, authorities, intermediates);
         return set.CheckOwn() is { } problem ? throw new ArgumentException($"The certificate {problem}.", nameof(certificate)) : set;
     }
 
-    /// <param name="authorities">Null: those of the operating system.</param>
-    /// <param name="certificate">With its intermediates, in any order; PEM or PFX. Null: none.</param>
-    /// <param name="key">Null: it is in the certificate's file.</param>
-    /// <param name="password">Counts only if the key needs one.</param>
+    /// <param name="authorities">The CA file, or null to use the operating system's CAs.</param>
+    /// <param name="certificate">A PEM or PFX file with the certificate and its intermediates, in any order, or null for no certificate.</param>
+    /// <param name="key">The key file, or null if the key is in the certificate file.</param>
+    /// <param name="password">The password, which is used only if the key needs one.</param>
     /// <exception cref="IOException">The message names the file and what is wrong with it.</exception>
     public static CertificateSet Parse(PemFile? authorities, PemFile? certificate, PemFile? key, KeyPassword password)
     {
@@ -66,21 +66,26 @@ internal sealed class CertificateSet
         return set.CheckOwn() is { } problem ? throw new IOException($"the certificate in {certificate.Path} {problem}") : set;
     }
 
-    /// <summary>For a handshake, whose validation callback must ask <see cref="CheckShown"/>.</summary>
+    /// <summary>Creates the chain policy for a handshake, whose validation callback must call <see cref="CheckShown"/>.</summary>
     public X509ChainPolicy CreatePolicy() => TrustAnchors.CreatePolicy(Authorities);
 
-    /// <summary>Why the other side's certificate is not trusted, as a sentence without a subject; null: it is. Its names are the caller's to check.</summary>
-    /// <param name="shown">As the validation callback gets it.</param>
-    /// <param name="chain">The same. Its policy has the intermediates that were sent.</param>
-    /// <param name="errors">The same.</param>
-    /// <param name="usage">The other side's part: <see cref="CertificateChecks.ServerUsage"/> or <see cref="CertificateChecks.ClientUsage"/>.</param>
+    /// <summary>
+    /// Returns the reason why the remote side's certificate is not trusted, as a sentence without a subject, or null if it is trusted. The caller must check
+    /// the certificate's names.
+    /// </summary>
+    /// <param name="shown">The certificate that was passed to the validation callback.</param>
+    /// <param name="chain">The chain that was passed to the validation callback. Its policy contains the intermediates that were sent.</param>
+    /// <param name="errors">The errors that were passed to the validation callback.</param>
+    /// <param name="usage">The remote side's role: <see cref="CertificateChecks.ServerUsage"/> or <see cref="CertificateChecks.ClientUsage"/>.</param>
     public string? CheckShown(X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors, string usage) =>
         shown is not X509Certificate2 certificate || chain is null ? "is missing"
         : (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None ? null
         : Authorities is null ? CertificatePath.Refused(chain, certificate).Problem
         : TrustAnchors.FindPath(certificate, chain.ChainPolicy.ExtraStore, Authorities, usage).Problem;
 
-    /// <summary>Why no connection can be made with this side's certificate, whoever the other side trusts.</summary>
+    /// <summary>
+    /// Returns the reason why no connection can be made with this side's certificate, regardless of what the remote side trusts, or null if there is none.
+    /// </summary>
     private string? CheckOwn() => Own is null ? null
         : CertificateChecks.CheckNames(Own.TargetCertificate) ?? (TrialHandshake.Run(Own) is { } failure
             ? $"fails a TLS handshake ({failure}); this system may not accept its key, its elliptic curve or a signature in its chain"
@@ -98,7 +103,7 @@ internal sealed class CertificateSet
         throw new IOException($"{key.Path} has no RSA or ECDSA key that matches the certificate in {certificate.Path}");
     }
 
-    /// <summary>Null: the key is another certificate's.</summary>
+    /// <summary>Combines a certificate with a key. Returns null if the key belongs to a different certificate.</summary>
     private static X509Certificate2? WithKey(X509Certificate2 certificate, string key)
     {
         try

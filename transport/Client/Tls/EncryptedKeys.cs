@@ -4,10 +4,10 @@ using System.Text;
 
 namespace DEngine.Tls;
 
-/// <summary>Decrypts the two forms in which PEM holds a key with a password. Null: the password is wrong, or the key cannot be used.</summary>
+/// <summary>Decrypts the two forms of password-protected keys in PEM. The methods return null if the password is wrong or the key cannot be used.</summary>
 internal static class EncryptedKeys
 {
-    /// <summary>"ENCRYPTED PRIVATE KEY".</summary>
+    /// <summary>Decrypts an "ENCRYPTED PRIVATE KEY" block.</summary>
     /// <returns>The key as PKCS #8.</returns>
     public static byte[]? DecryptPkcs8(byte[] data, string password)
     {
@@ -29,10 +29,10 @@ internal static class EncryptedKeys
         }
     }
 
-    /// <summary>The older form with a "DEK-Info" header (RFC 1421), which OpenSSL 1.1 writes by default, and .NET does not read.</summary>
+    /// <summary>Decrypts the older form with a "DEK-Info" header (RFC 1421), which OpenSSL 1.1 writes by default, and which .NET cannot read.</summary>
     /// <param name="data">The block's body.</param>
     /// <param name="header">The header's value: the cipher, a comma, and the initialization vector in hexadecimal.</param>
-    /// <param name="password">Of the key.</param>
+    /// <param name="password">The key's password.</param>
     /// <returns>The body that the block would have without a password.</returns>
     public static byte[]? DecryptTraditional(byte[] data, string header, string password)
     {

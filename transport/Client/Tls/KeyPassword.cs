@@ -2,7 +2,9 @@ using System.Text;
 
 namespace DEngine.Tls;
 
-/// <summary>The password of a private key or a PFX file. It is no record, which would print it; messages name only where it comes from.</summary>
+/// <summary>
+/// The password of a private key or a PFX file. It is not a record, because a record would print the password. Messages name only its source.
+/// </summary>
 internal sealed class KeyPassword
 {
     public const string Variable = "DENGINE_KEY_PASSWORD";
@@ -11,10 +13,10 @@ internal sealed class KeyPassword
 
     private KeyPassword(string? text, string source) => (Text, _source) = (text, source);
 
-    /// <summary>Null: none is given.</summary>
+    /// <summary>The password, or null if none is given.</summary>
     public string? Text { get; }
 
-    /// <param name="file">Its first line is the password, as for openssl. Null: the variable has it, if it is set.</param>
+    /// <param name="file">A file whose first line is the password, as for openssl, or null to use the environment variable if it is set.</param>
     /// <param name="variable">The value of <see cref="Variable"/>.</param>
     public static KeyPassword Of(PemFile? file, string? variable)
     {
@@ -23,9 +25,9 @@ internal sealed class KeyPassword
         return new KeyPassword(lines.ReadLine() ?? "", file.Path);
     }
 
-    /// <summary>The error for a file that has stayed closed.</summary>
-    /// <param name="path">Of that file.</param>
-    /// <param name="otherCause">What else may be wrong with it.</param>
+    /// <summary>Creates the error for a file that could not be opened.</summary>
+    /// <param name="path">The path of that file.</param>
+    /// <param name="otherCause">What else may be wrong with the file.</param>
     public IOException DoesNotOpen(string path, string otherCause) => new(Text is null
         ? $"{path} requires a password; set {Variable}, or use a password file (tls.server_private_key_password_path, --key-password-file, keyPasswordFile=)"
         : $"{path} cannot be opened with the password in {_source}: the password is wrong, or {otherCause}");

@@ -6,18 +6,18 @@ using System.Text.RegularExpressions;
 namespace DEngine.Tls;
 
 /// <summary>
-/// A file of certificates or a key. Editors, terminals and YAML add byte order marks, indentation, quotes and other line ends to PEM, and all of that is
-/// read. A block that is cut off or damaged is never skipped: the file may be half written.
+/// A file with certificates or a key. The parser tolerates the byte order marks, indentation, quotes and different line endings that editors, terminals and
+/// YAML add to PEM. A truncated or corrupted block is never skipped, because the file may be only partly written.
 /// </summary>
-/// <param name="Path">For messages.</param>
-/// <param name="Bytes">Its content.</param>
+/// <param name="Path">The file's path, for messages.</param>
+/// <param name="Bytes">The file's content.</param>
 internal sealed partial record PemFile(string Path, byte[] Bytes)
 {
     private const int BytesMax = 4 << 20;
     private const byte DerSequence = 0x30;
     private const string EncryptedPkcs8 = "ENCRYPTED PRIVATE KEY";
 
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <exception cref="IOException">The file cannot be read.</exception>
     public static PemFile Read(string path)
     {
         try
@@ -37,8 +37,8 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
         }
     }
 
-    /// <summary>At least one, in the file's order.</summary>
-    /// <exception cref="IOException">There is none, or one is damaged.</exception>
+    /// <summary>Returns the file's certificates in order. There is at least one.</summary>
+    /// <exception cref="IOException">The file has no certificate, or a certificate is corrupted.</exception>
     public List<X509Certificate2> Certificates()
     {
         List<Block> blocks = Blocks();
@@ -54,8 +54,8 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
         }
     }
 
-    /// <summary>The first private key, as well-formed PEM without a password.</summary>
-    /// <exception cref="IOException">There is none that can be used.</exception>
+    /// <summary>Returns the first private key, as well-formed PEM without a password.</summary>
+    /// <exception cref="IOException">The file has no usable private key.</exception>
     public string PrivateKey(KeyPassword password)
     {
         List<Block> blocks = Blocks();
@@ -69,8 +69,8 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
         return PemEncoding.WriteString(label, plain ?? throw password.DoesNotOpen(Path, "the key is not an RSA or ECDSA key encrypted with AES or 3DES"));
     }
 
-    /// <summary>.NET decodes names and dates at their first use, which must not be in a running node.</summary>
-    /// <exception cref="CryptographicException">They are damaged.</exception>
+    /// <summary>Decodes a certificate's names and dates now. .NET decodes them on first use, which must not happen in a running node.</summary>
+    /// <exception cref="CryptographicException">The names or dates are corrupted.</exception>
     public static X509Certificate2 Decoded(X509Certificate2 certificate)
     {
         _ = (certificate.Subject, certificate.Issuer, certificate.NotBefore, certificate.NotAfter);
@@ -117,7 +117,7 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
     [GeneratedRegex("-----(?:(?<begin>BEGIN)|END) (?<label>[A-Z0-9 ]{1,40})-----")]
     private static partial Regex Mark();
 
-    /// <summary>A line end may also be written as in a JSON string.</summary>
+    /// <summary>Matches the characters to ignore in a block's body, including line breaks that are escaped as in a JSON string.</summary>
     [GeneratedRegex("""\\[rn]|[\s"\uFEFF\u200B]""")]
     private static partial Regex Filler();
 
@@ -126,6 +126,6 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
 
     /// <param name="Label">What follows BEGIN.</param>
     /// <param name="Data">The body.</param>
-    /// <param name="Encryption">The value of its header "DEK-Info"; null: it has none.</param>
+    /// <param name="Encryption">The value of the block's "DEK-Info" header, or null if it has none.</param>
     private sealed record Block(string Label, byte[] Data, string? Encryption);
 }

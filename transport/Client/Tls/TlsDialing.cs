@@ -5,23 +5,23 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace DEngine.Tls;
 
-/// <summary>The dialling side of TLS, for peers, native clients and HTTP callers alike.</summary>
-/// <param name="Certificates">Its own, and whom it trusts.</param>
+/// <summary>The client side of TLS, for peers, native clients and HTTP callers.</summary>
+/// <param name="Certificates">This side's certificate and the CAs that it trusts.</param>
 internal sealed record TlsDialing(TlsCertificates Certificates)
 {
     public TlsVersions Versions { get; init; }
 
-    /// <summary>A node dials: the other side must have a member's certificate.</summary>
+    /// <summary>Whether the connecting side is a node, in which case the remote side must have a member certificate.</summary>
     public bool IsNode { get; init; }
 
-    /// <summary>A node that does not speak TLS is dialled again in clear text. One with a bad certificate never is.</summary>
+    /// <summary>Whether to reconnect in clear text to a node that does not support TLS. This never applies to a node with a bad certificate.</summary>
     public bool AllowsClearText { get; init; }
 
-    /// <summary>Does the handshake. The stream owns the wire.</summary>
-    /// <exception cref="TlsException">It has failed.</exception>
+    /// <summary>Performs the handshake. The returned stream owns the underlying stream.</summary>
+    /// <exception cref="TlsException">The handshake failed.</exception>
     public async Task<Stream> SecureAsync(Stream wire, string host, CancellationToken cancellationToken)
     {
-        // A node looks at its files every second. A client has no timer, and dials seldom.
+        // A node checks its files every second. A client has no such timer, and seldom connects, so it checks them here.
         if (!IsNode) Certificates.Refresh();
         CertificateSet set = Certificates.Current;
         string? problem = null;
@@ -58,7 +58,7 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
         }
     }
 
-    /// <summary>The name is checked here, because a wildcard address stands for several.</summary>
+    /// <summary>Checks the remote certificate's identity. The host name is checked here, because a wildcard address stands for several names.</summary>
     private string? CheckIdentity(X509Certificate2 certificate, string host) =>
         CertificateChecks.CheckHosts(certificate, host) ?? (IsNode ? CertificateChecks.CheckMark(certificate) : null);
 }

@@ -2,19 +2,21 @@ using System.Text;
 
 namespace DEngine.Tls;
 
-/// <summary>The line that a node sends in place of its greeting when it refuses a certificate, or clear text. A TLS alert could not say why.</summary>
+/// <summary>
+/// The line of text that a node sends instead of its handshake when it rejects a certificate or a clear-text connection. A TLS alert could not give the reason.
+/// </summary>
 internal static class TlsRefusal
 {
-    /// <summary>With which no greeting begins.</summary>
+    /// <summary>The first byte of the line. No handshake begins with it.</summary>
     public const byte FirstByte = (byte)'!';
 
     private const int BytesMax = 1024;
 
     public static byte[] Write(string reason) => Encoding.UTF8.GetBytes($"{(char)FirstByte}{reason}\n");
 
-    /// <param name="stream">Has the rest.</param>
-    /// <param name="received">What has been read of the line.</param>
-    /// <param name="cancellationToken">The deadline.</param>
+    /// <param name="stream">The stream that has the rest of the line.</param>
+    /// <param name="received">The part of the line that has already been read.</param>
+    /// <param name="cancellationToken">Cancels the read at the deadline.</param>
     public static async Task<TlsException> ReadAsync(Stream stream, ReadOnlyMemory<byte> received, CancellationToken cancellationToken)
     {
         byte[] line = new byte[Math.Max(BytesMax, received.Length)];

@@ -5,12 +5,12 @@ using DEngine.Connection;
 namespace DEngine.Tls;
 
 /// <summary>
-/// A TLS stream that any thread may close at any time, like a socket. A call that meets the closing fails with an <see cref="IOException"/>: the base class
-/// would throw an <see cref="InvalidOperationException"/>, which its callers take for a bug that stops the node.
+/// A TLS stream that any thread may close at any time, like a socket. A call that races with closing fails with an <see cref="IOException"/>. The base class
+/// would throw an <see cref="InvalidOperationException"/>, which callers treat as a bug that stops the node.
 /// </summary>
 internal sealed class TlsStream(Stream wire) : SslStream(wire)
 {
-    /// <summary>Of a node's connection.</summary>
+    /// <summary>The underlying stream. It is valid only for a node's connection.</summary>
     public MovableStream Wire => (MovableStream)InnerStream;
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)

@@ -5,15 +5,18 @@ using System.Security.Cryptography.X509Certificates;
 namespace DEngine.Tls;
 
 /// <summary>
-/// Shows a certificate to itself in memory, as server and as client. Only a handshake tells whether the system's TLS library takes its key, its curve and the
-/// signatures of its chain.
+/// Tests a certificate with an in-memory handshake, in which it serves as both server and client. Only a handshake shows whether the system's TLS library
+/// accepts its key, its curve and the signatures in its chain.
 /// </summary>
 internal static class TrialHandshake
 {
-    /// <summary>Why the handshake fails; null: it succeeds. It blocks for some milliseconds, and needs no thread of the pool, which may be exhausted.</summary>
+    /// <summary>
+    /// Returns the reason why the handshake fails, or null if it succeeds. It blocks for a few milliseconds, and does not use the thread pool, which may be
+    /// exhausted.
+    /// </summary>
     public static string? Run(SslStreamCertificateContext own)
     {
-        // Whom the certificate is from is judged elsewhere.
+        // The certificate's issuer is validated elsewhere.
         X509ChainPolicy policy = TrustAnchors.CreatePolicy([]);
         SslServerAuthenticationOptions asServer = new()
         {
@@ -38,7 +41,7 @@ internal static class TrialHandshake
         Play(new Wire(toClient, toServer), stream => stream.AuthenticateAsClient(asClient), failures);
         server.Join();
 
-        // The side that fails first knows why. The other only sees it go.
+        // The side that fails first knows the reason. The other side only sees the connection close.
         return failures.TryPeek(out Exception? first) ? first.GetBaseException().Message.TrimEnd('.') : null;
 
         static bool IsShown(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors) => shown is not null;
@@ -59,7 +62,7 @@ internal static class TrialHandshake
         }
     }
 
-    /// <summary>One end of a connection in memory. Disposing of it ends what the other end reads.</summary>
+    /// <summary>One end of an in-memory connection. Disposing of it ends the stream that the other end reads.</summary>
     private sealed class Wire(BlockingCollection<byte> incoming, BlockingCollection<byte> outgoing) : Stream
     {
         public override bool CanRead => true;

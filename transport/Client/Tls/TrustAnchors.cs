@@ -4,18 +4,19 @@ using System.Security.Cryptography.X509Certificates;
 namespace DEngine.Tls;
 
 /// <summary>
-/// The rule of trust, as etcd has it: each trusted certificate, a root or not, admits itself and what lies below it. <see cref="X509Chain"/> alone ends a
-/// chain only at a root, and of two authorities with one name it tries only the first. So it is asked once for each anchor, and checks only the way up to it.
+/// Implements etcd's trust rule: each trusted certificate, whether it is a root or not, is trusted itself and vouches for the certificates below it.
+/// <see cref="X509Chain"/> by itself ends a chain only at a root, and tries only the first of two CAs with the same name. It is therefore run once for each
+/// anchor, and only the path up to that anchor is checked.
 /// </summary>
 internal static class TrustAnchors
 {
-    /// <summary>Bounds the work that a stranger's chain causes.</summary>
+    /// <summary>Limits the work that an untrusted chain can cause.</summary>
     private const int IntermediatesMax = 16;
 
-    /// <summary>The best path from a certificate to one of the anchors.</summary>
-    /// <param name="certificate">To be judged.</param>
-    /// <param name="intermediates">Those that came with it. They are not trusted.</param>
-    /// <param name="anchors">The trusted ones.</param>
+    /// <summary>Returns the best path from a certificate to one of the anchors.</summary>
+    /// <param name="certificate">The certificate to validate.</param>
+    /// <param name="intermediates">The intermediate certificates that came with it. They are not trusted.</param>
+    /// <param name="anchors">The trusted certificates.</param>
     /// <param name="usages">Extended key usages that the path must allow.</param>
     public static CertificatePath FindPath(
         X509Certificate2 certificate, IEnumerable<X509Certificate2> intermediates, IEnumerable<X509Certificate2> anchors, params string[] usages)
@@ -33,8 +34,8 @@ internal static class TrustAnchors
         return best;
     }
 
-    /// <summary>Nothing is downloaded: a stranger's certificate must not make this process fetch a URL.</summary>
-    /// <param name="anchors">Null: those of the operating system.</param>
+    /// <summary>Creates a chain policy that downloads nothing, because an untrusted certificate must not make this process fetch a URL.</summary>
+    /// <param name="anchors">The trusted certificates, or null to use those of the operating system.</param>
     public static X509ChainPolicy CreatePolicy(X509Certificate2Collection? anchors)
     {
         X509ChainPolicy policy = new() { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
@@ -44,13 +45,14 @@ internal static class TrustAnchors
         return policy;
     }
 
-    /// <summary>Null: the chain does not pass the anchor.</summary>
+    /// <summary>Builds the path to one anchor, or returns null if the chain does not include the anchor.</summary>
     private static CertificatePath? PathTo(X509Certificate2 anchor, X509Certificate2 certificate, X509Certificate2[] sent, string[] usages)
     {
         using X509Chain chain = new() { ChainPolicy = CreatePolicy([anchor]) };
         foreach (string usage in usages) chain.ChainPolicy.ApplicationPolicy.Add(new Oid(usage));
 
-        // Another issue of the anchor would take its place in the chain, and what lies above it has no say.
+        // Exclude other certificates with the anchor's subject, which would replace the anchor in the chain, and its issuer, because anything above the anchor
+        // is irrelevant.
         chain.ChainPolicy.ExtraStore.AddRange(sent.Where(other => other.Subject != anchor.Subject && other.Subject != anchor.Issuer).ToArray());
         try
         {

@@ -4,7 +4,9 @@ using DEngine.Threads;
 
 namespace DEngine.Tracing;
 
-/// <summary>The instruments of one <see cref="DEngineClient"/>; docs/reference/metrics.md lists them. Listeners are the application's, so they run in the pool.</summary>
+/// <summary>
+/// The metrics of one <see cref="DEngineClient"/>, which docs/reference/metrics.md lists. Listeners are application code, so they run on the thread pool.
+/// </summary>
 internal sealed class ClientMetrics : IDisposable
 {
     public const string MeterName = "DEngine.Client";
@@ -15,9 +17,9 @@ internal sealed class ClientMetrics : IDisposable
     private readonly Histogram<double> _duration;
     private readonly KeyValuePair<string, object?> _cluster;
 
-    /// <param name="cluster">Tells the clients of one process apart.</param>
-    /// <param name="isConnected">Any thread.</param>
-    /// <param name="waiting">Any thread.</param>
+    /// <param name="cluster">Distinguishes the clients of one process.</param>
+    /// <param name="isConnected">Returns whether the client is connected. It may be called on any thread.</param>
+    /// <param name="waiting">Returns the number of pending requests. It may be called on any thread.</param>
     public ClientMetrics(string cluster, Func<bool> isConnected, Func<int> waiting)
     {
         _cluster = new("dengine.cluster", cluster);
@@ -36,7 +38,7 @@ internal sealed class ClientMetrics : IDisposable
 
     public bool IsEnabled => _duration.Enabled;
 
-    /// <summary>Times a call that has just been made, and gives it back.</summary>
+    /// <summary>Measures the duration of a call that has just been started, and returns the same call.</summary>
     public Call<T> Time<T>(string operation, long start, Call<T> call)
     {
         _ = call.AsTask().ContinueWith(ended => Record(operation, start, ended), CancellationToken.None, TaskContinuationOptions.RunContinuationsAsynchronously, TaskScheduler.Default);

@@ -18,12 +18,12 @@ internal static class EngineActivities
     public static bool HasListeners => Source.HasListeners();
 
     /// <summary>
-    /// It counts as failed until <see cref="End"/> says otherwise, so no way out by an exception is missed. It does not become the current span of the caller,
-    /// whose method goes on. A listener that throws costs the span, and nothing else.
+    /// Starts a span. It counts as failed until <see cref="End"/> says otherwise, so no exit by an exception is missed. It does not become the current span of
+    /// the caller, whose method continues. If a listener throws, only the span is lost.
     /// </summary>
     public static Activity? Start(string name, ActivityKind kind = ActivityKind.Internal, ActivityContext? remoteCaller = null)
     {
-        // Setting the caller's span again would not do: that is ignored if it has ended.
+        // Restore the whole context, because setting the caller's span again is ignored if that span has ended.
         ExecutionContext? context = ExecutionContext.Capture();
         Activity? callers = Activity.Current;
         try
@@ -41,16 +41,22 @@ internal static class EngineActivities
         }
     }
 
-    /// <summary>Ends a span. Its listeners are the application's: an exporter may block or throw, so they run in the pool.</summary>
+    /// <summary>Ends a span. Its listeners are application code, and an exporter may block or throw, so they run on the thread pool.</summary>
     public static void Stop(Activity? span)
     {
         if (span is not null) ThreadPool.UnsafeQueueUserWorkItem(Export, span.SetEndTime(DateTime.UtcNow), preferLocal: false);
     }
 
-    /// <summary>A listener runs where a span starts, and nothing of the application's may delay a renewal.</summary>
+    /// <summary>
+    /// Returns whether to trace a command. Lease renewals are not traced, because listeners run inline when a span starts, and application code must not delay
+    /// a renewal.
+    /// </summary>
     public static bool IsWantedFor(CommandBuffer command) => HasListeners && !RenewalReserve.IsFor(command.Span);
 
-    /// <summary>For a request from the network. Without a caller's span it begins a trace, and does not join that of the code which started the node.</summary>
+    /// <summary>
+    /// Starts a span for a request from the network. Without a caller's span, it starts a new trace instead of joining the trace of the code that started the
+    /// node.
+    /// </summary>
     public static Activity? StartServing(string name, ActivityContext caller)
     {
         Activity.Current = null;
@@ -61,7 +67,10 @@ internal static class EngineActivities
         where TOutcome : struct, Enum =>
         activity?.SetTag("dengine.outcome", outcome.ToString()).SetStatus(outcome.Equals(success) ? ActivityStatusCode.Unset : ActivityStatusCode.Error);
 
-    /// <summary>After <see cref="End"/>: the entry that the store's reply comes from, and its refusal if it is one.</summary>
+    /// <summary>
+    /// Tags the span with the index of the entry that the store's reply comes from, and with the status if the reply is a rejection. Call it after
+    /// <see cref="End"/>.
+    /// </summary>
     public static void SetReply(this Activity activity, ReadOnlySpan<byte> reply)
     {
         if (KeyValueReply.TryRead(reply, out KeyValueReply simple)) activity.SetReply(simple);
@@ -81,7 +90,7 @@ internal static class EngineActivities
         return new ClientTrace(BinaryPrimitives.ReadUInt128LittleEndian(ids), BinaryPrimitives.ReadUInt64LittleEndian(ids[16..]), activity.Recorded);
     }
 
-    /// <summary>An id of zeros names no span.</summary>
+    /// <summary>Converts a trace message to a span context. An all-zero ID means that there is no span.</summary>
     public static ActivityContext ToContext(this ClientTrace message)
     {
         if (message.TraceId == 0 || message.SpanId == 0) return default;
@@ -100,7 +109,7 @@ internal static class EngineActivities
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
-            // No caller waits for it, and it must not end the process.
+            // No caller waits for the export, and its exception must not end the process.
         }
     }
 

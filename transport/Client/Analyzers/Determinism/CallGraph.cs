@@ -4,14 +4,18 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>Visits the project's code that entry points reach. It goes breadth first, so each member is visited once, by its shortest path.</summary>
+/// <summary>
+/// Visits the project's code that is reachable from entry points. The search is breadth-first, so each member is visited once, by its shortest path.
+/// </summary>
 internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Logging logging, Dispatch dispatch)
 {
     private readonly HashSet<ISymbol> _reached = new(SymbolEqualityComparer.Default);
     private readonly Queue<(ISymbol Member, CallPath Path)> _pending = new();
     private readonly ImplicitCalls _implicit = new(project, dispatch);
 
-    /// <summary>Its logging is its own, because that remembers answers which it gives before all reads of fields are known.</summary>
+    /// <summary>
+    /// Uses a separate logging analysis, because that analysis caches its results, and here it produces them before all field reads are known.
+    /// </summary>
     private readonly TextCalls _texts = new(dispatch, new Logging(project, fields));
 
     public IEnumerable<(IOperation Operation, CallPath Path)> Visit(IEnumerable<IMethodSymbol> entryPoints, Purpose purpose)
@@ -21,7 +25,7 @@ internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Loggi
             if (_reached.Add(entryPoint.OriginalDefinition)) _pending.Enqueue((entryPoint, new CallPath(entryPoint, purpose)));
         }
 
-        // An override in a subclass replaces an entry point without being one by itself.
+        // An override in a subclass replaces an entry point, although it is not found as an entry point itself.
         foreach ((ISymbol entryPoint, _) in _pending.ToArray())
         {
             foreach (IMethodSymbol replacement in dispatch.Overrides((IMethodSymbol)entryPoint, entryPoint.ContainingType))
@@ -52,7 +56,10 @@ internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Loggi
         }
     }
 
-    /// <summary>A lambda counts where it is written, and a local function where it is called. The text of an exception is in no reply.</summary>
+    /// <summary>
+    /// Returns whether the walk skips an operation. A lambda is checked where it is written, and a local function where it is called. A throw is skipped
+    /// because an exception's text is never part of a reply.
+    /// </summary>
     private bool IsSkipped(IOperation operation) =>
         operation is ILocalFunctionOperation or INameOfOperation or IThrowOperation || operation.Syntax is AttributeSyntax
         || logging.IsLogging(operation);
@@ -73,13 +80,16 @@ internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Loggi
         _ => [],
     };
 
-    /// <summary>The value that a long-lived field started with counts once it is read. A command's initializers do not count: its proposer ran them.</summary>
+    /// <summary>
+    /// Returns a long-lived field whose initial value must be checked because the field is read. A command's initializers are not checked, because its proposer
+    /// ran them.
+    /// </summary>
     private IEnumerable<ISymbol> Initialized(IMemberReferenceOperation reference)
     {
         if (!SharedFields.IsLongLived(reference.Member) || !SharedFields.IsRead(reference)) return [];
         fields.OnRead(reference.Member);
 
-        // A call that returns nothing, as to a class of metrics, takes nothing out of its object.
+        // A void call, such as one to a metrics class, takes no data out of its object.
         bool isOnlyTold = reference.Parent is IInvocationOperation { TargetMethod: { ReturnsVoid: true, MethodKind: MethodKind.Ordinary } method }
             && !method.TakesContext();
         return !isOnlyTold && fields.Check(reference) is null ? [reference.Member] : [];
@@ -94,7 +104,7 @@ internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Loggi
         return isWritten ? getters.Concat(dispatch.Targets(reference.Property.SetMethod, reference.Instance)) : getters;
     }
 
-    /// <summary>The comparisons that .NET calls back while it sorts.</summary>
+    /// <summary>Returns the comparison methods that .NET calls back while it sorts.</summary>
     private IEnumerable<ISymbol> Callbacks(IOperation call)
     {
         if (call.PassedArguments().FirstOrDefault(static argument => argument.Parameter?.Type.Name == "IComparer") is { } comparer && call.Passes("IComparer"))

@@ -3,10 +3,13 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>Finds comparing, casing, formatting and parsing by the culture of the thread.</summary>
+/// <summary>Finds comparison, casing, formatting and parsing that depend on the thread's culture.</summary>
 internal sealed class CultureUse(ProjectIndex project, MachineKind kind)
 {
-    /// <summary>The invariant culture formats alike everywhere. It still sorts by the ICU library of the node, or ordinally where that is missing.</summary>
+    /// <summary>
+    /// Whether the state machine runs under the invariant culture. That culture formats identically everywhere, but still sorts with the node's ICU library, or
+    /// ordinally if ICU is missing.
+    /// </summary>
     private bool IsInvariant => kind == MachineKind.VersionedJson;
 
     private Risk CollationRisk => IsInvariant ? Risk.Possible : Risk.Likely;
@@ -35,7 +38,7 @@ internal sealed class CultureUse(ProjectIndex project, MachineKind kind)
         return canBeStored ? Finding.Of(Hazard.SortedStrings, subject) : Finding.Of(Hazard.Collation, subject, CollationRisk);
     }
 
-    /// <summary>Whether a new collection serves only to sort, so that it cannot end up in the state.</summary>
+    /// <summary>Returns whether a new collection is used only for sorting, so that it cannot end up in the state.</summary>
     private bool IsOnlyRead(IOperation collection) =>
         (collection.StoredIn() is { } variable ? project.UsesOf(variable, collection) : [collection]).All(use => use.Consumer() switch
         {
@@ -57,7 +60,7 @@ internal sealed class CultureUse(ProjectIndex project, MachineKind kind)
         if (HasText(method.SortKey()) || (HasText(type) && method.Name is "Compare" or "CompareTo"))
             return Finding.Of(Hazard.Collation, method.ShortName(), CollationRisk);
 
-        // Cultures agree on these searches for nearly all texts.
+        // These searches give the same result in every culture for nearly all text.
         bool isSearch = type.IsString() && method.Name is "StartsWith" or "EndsWith" or "IndexOf" or "LastIndexOf" && method.Parameters[0].Type.IsString();
         return isSearch && !IsInvariant ? Finding.Of(Hazard.Collation, method.ShortName(), Risk.Possible) : null;
     }
@@ -98,7 +101,7 @@ internal sealed class CultureUse(ProjectIndex project, MachineKind kind)
         }
     }
 
-    /// <summary>Whether the interpolated string around this part is formatted by a culture that the code names.</summary>
+    /// <summary>Returns whether the interpolated string that contains this part is formatted with an explicit culture.</summary>
     private static bool HasProvider(IOperation part)
     {
         IOperation text = part;
@@ -119,14 +122,14 @@ internal sealed class CultureUse(ProjectIndex project, MachineKind kind)
 
     private static Risk FormatRisk(ITypeSymbol? type, string? format)
     {
-        // Cultures write plain integers alike, but for the minus sign of a few.
+        // Plain integers are formatted identically in every culture, except for the minus sign in a few.
         if (type.IsInteger())
             return format is { Length: > 0 } && ("CcEeFfNnPp".Contains(format[0]) || format.Any(static c => c is ',' or '.')) ? Risk.Likely : Risk.None;
         if (type.IsFloatingPoint() || type?.SpecialType == SpecialType.System_Decimal) return format is "0" or "F0" or "f0" ? Risk.None : Risk.Likely;
         if (type?.Name is not ("DateTime" or "DateTimeOffset" or "DateOnly" or "TimeOnly") || !type.IsIn("System")) return Risk.None;
         if (format is "O" or "o" or "R" or "r" or "s" or "u") return Risk.None;
 
-        // A pattern of digits, such as yyyy-MM-dd, differs only under another calendar or time separator.
+        // An all-digit pattern, such as yyyy-MM-dd, differs only with a different calendar or time separator.
         bool isDigits = format is { Length: > 1 } && !format.Contains("MMM") && !format.Contains("ddd") && !format.Any(static c => c is '/' or 't');
         return isDigits ? Risk.Possible : Risk.Likely;
     }

@@ -4,7 +4,7 @@ using Microsoft.CodeAnalysis.Diagnostics;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>Warns of code of a state machine that can give each node another result. See docs/guides/determinism.md.</summary>
+/// <summary>Warns about state machine code that can produce a different result on each node. See docs/guides/determinism.md.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 {
@@ -28,7 +28,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
             .SelectMany(entryPoints => Check(project, state, entryPoints.Key.Kind, entryPoints.Key.Purpose, entryPoints, HasCultures(context.Options)))
             .Concat(ServiceHandlers.NeverAdded(project));
 
-        // One mistake often takes several operations, as in TimeProvider.System.GetUtcNow(). A line gets each warning once.
+        // One error often spans several operations, as in TimeProvider.System.GetUtcNow(), so report each warning only once per line.
         HashSet<(string Id, SyntaxTree? File, int Line)> reported = [];
         foreach (Diagnostic found in diagnostics)
         {
@@ -45,7 +45,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         var references = new ReferenceUse(project, state, kind);
         CultureUse? culture = hasCultures ? new CultureUse(project, kind) : null;
 
-        // The whole graph comes first, because the checks ask which fields the state machine reads.
+        // Build the whole graph first, because the checks need to know which fields the state machine reads.
         foreach ((IOperation operation, CallPath path) in new CallGraph(project, fields, logging, new Dispatch(project)).Visit(entryPoints, purpose).ToList())
         {
             Finding? local = NodeLocalCalls.Check(operation, project.Compilation) ?? ZoneUse.Check(operation) ?? InjectedCalls.Check(operation, project);
@@ -61,7 +61,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         }
     }
 
-    /// <summary>A program that is built with InvariantGlobalization has one culture, which compares ordinally.</summary>
+    /// <summary>Returns false for an application that is built with InvariantGlobalization. It has only one culture, which compares ordinally.</summary>
     private static bool HasCultures(AnalyzerOptions options) =>
         !options.AnalyzerConfigOptionsProvider.GlobalOptions.TryGetValue("build_property.InvariantGlobalization", out string? value)
         || !string.Equals(value, "true", StringComparison.OrdinalIgnoreCase);

@@ -17,11 +17,11 @@ internal sealed class Dispatch(ProjectIndex project)
         if (!method.IsVirtual && !method.IsAbstract && !method.IsOverride) return [method.ReducedFrom ?? method];
         ITypeSymbol receiver = type is INamedTypeSymbol known && !known.IsIn("System") ? known : method.ContainingType;
 
-        // Any type of the project could stand behind an object or an IEnumerable. Following them all would warn of code that no state machine runs.
+        // An object or an IEnumerable could be any type in the project. Following them all would warn about code that no state machine runs.
         return receiver.IsIn("System") ? [] : Overrides(method, receiver).Prepend(method);
     }
 
-    /// <summary>What a type of the project runs for the methods of one of .NET's interfaces, such as IDisposable.</summary>
+    /// <summary>Returns the methods that a type in the project runs for the methods of a .NET interface, such as IDisposable.</summary>
     public IEnumerable<ISymbol> TargetsAs(ITypeSymbol? type, string interfaceName)
     {
         if (type is null || !type.IsInSource(project.Compilation)) return [];
@@ -38,7 +38,9 @@ internal sealed class Dispatch(ProjectIndex project)
         ? type.AndBases().SelectMany(ancestor => ancestor.GetMembers(name)).OfType<IMethodSymbol>()
         : [];
 
-    /// <summary>What a virtual call can run on a receiver of this type. A second question about the same method and type gets an empty answer.</summary>
+    /// <summary>
+    /// Returns the methods that a virtual call can run on a receiver of this type. A second call for the same method and type returns nothing.
+    /// </summary>
     public IEnumerable<IMethodSymbol> Overrides(IMethodSymbol method, ITypeSymbol receiver)
     {
         IMethodSymbol declared = FirstDeclaration(method);

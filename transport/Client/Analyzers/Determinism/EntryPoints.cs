@@ -6,7 +6,7 @@ namespace DEngine.Analyzers.Determinism;
 /// <summary>What the engine guarantees to a state machine's code, which decides what that code may do.</summary>
 internal enum MachineKind
 {
-    /// <summary>An IStateMachine of the application's own. Its fields are its state.</summary>
+    /// <summary>An application's own IStateMachine implementation. Its fields are its state.</summary>
     Custom,
 
     /// <summary>A JsonStateMachine without a version. Its fields are not state.</summary>
@@ -19,13 +19,13 @@ internal enum MachineKind
 /// <summary>Why the engine runs an entry point, which decides what is checked.</summary>
 internal enum Purpose
 {
-    /// <summary>Every replica runs it for a command.</summary>
+    /// <summary>Every replica runs the entry point for a command.</summary>
     Command,
 
-    /// <summary>One node runs it, so it may read a clock. Its answer must still not change at a restore.</summary>
+    /// <summary>One node runs the entry point, so it may read a clock. Its result must still not change after a restore.</summary>
     Query,
 
-    /// <summary>Every replica runs this getter to write JSON, which the replicas compare.</summary>
+    /// <summary>Every replica runs the entry point, a getter, to write JSON that the replicas compare.</summary>
     Saving,
 }
 
@@ -65,8 +65,9 @@ internal static class EntryPoints
     }
 
     /// <summary>
-    /// Picks the overrides that a state machine of another assembly calls while it applies. That code cannot be read, so the signature decides: the method
-    /// takes the context, or it is a protected member of a JsonStateMachine, whose job is to apply. Only the leader asks Shrinks.
+    /// Returns whether the method is an override that a state machine base class in another assembly calls while it applies a command. That code cannot be
+    /// analyzed, so the signature decides: either the method takes the context, or it is a protected member of a JsonStateMachine, whose purpose is to apply
+    /// commands. Shrinks is excluded because only the leader calls it.
     /// </summary>
     private static bool IsCalledByBase(IMethodSymbol method, MachineKind kind, Compilation compilation)
     {
@@ -76,7 +77,7 @@ internal static class EntryPoints
         return method.TakesContext() || (method.Name != "Shrinks" && kind != MachineKind.Custom && method.DeclaredAccessibility == Accessibility.Protected);
     }
 
-    /// <summary>A version that is no constant, or that another assembly passes, counts as declared.</summary>
+    /// <summary>Determines the kind of a state machine. A version that is not a constant, or that another assembly passes, counts as declared.</summary>
     private static MachineKind KindOf(INamedTypeSymbol machine, ProjectIndex project)
     {
         if (machine.DerivesFrom(Symbols.Service)) return MachineKind.VersionedJson;

@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>An operation that asks whether values are equal: an operator, a call of Equals, a search, a grouping, or a new hash table.</summary>
+/// <summary>An operation that tests values for equality: an operator, a call to Equals, a search, a grouping, or the creation of a hash table.</summary>
 internal sealed class Equality
 {
     private static readonly HashSet<string> Searches =
@@ -33,18 +33,21 @@ internal sealed class Equality
     /// <summary>The type of the items or keys, or the types of two operands.</summary>
     public ITypeSymbol?[] Types { get; }
 
-    /// <summary>The type of the comparer that decides. Null: the values decide themselves.</summary>
+    /// <summary>The type of the comparer, or null if no custom comparer decides.</summary>
     public ITypeSymbol? Comparer { get; }
 
-    /// <summary>Only the references are compared, whatever Equals says.</summary>
+    /// <summary>Whether only references are compared, regardless of Equals.</summary>
     public bool IsIdentity { get; private set; }
 
     public bool UsesHashCodes { get; private set; }
 
-    /// <summary>The two operands, or a collection and what is sought in it. Null where an operation has no such pair.</summary>
+    /// <summary>The two operands, or a collection and the item that is searched for. It is null if the operation has no such pair.</summary>
     public (IOperation One, IOperation Other)? Sides { get; private set; }
 
-    /// <summary>Null: the operation compares nothing, compares with null, or runs a method of the application, which is checked like any other.</summary>
+    /// <summary>
+    /// Describes an operation's equality test. Returns null if the operation compares nothing, compares with null, or runs an application method, which is
+    /// checked like any other.
+    /// </summary>
     public static Equality? Of(IOperation operation) => operation switch
     {
         IBinaryOperation { OperatorKind: BinaryOperatorKind.Equals or BinaryOperatorKind.NotEquals } binary => OfOperator(binary),
@@ -53,7 +56,7 @@ internal sealed class Equality
         _ => OfHashTable(operation) ?? OfQuery(operation),
     };
 
-    /// <summary>The methods of this name, Equals or GetHashCode, that the application has written and that the operation runs.</summary>
+    /// <summary>Returns the application's own methods with this name (Equals or GetHashCode) that the operation runs.</summary>
     public IEnumerable<IMethodSymbol> OwnMethods(string name) => IsIdentity ? []
         : (Comparer is null ? Types.SelectMany(EqualityParts.Of).Select(static part => part.Type) : Comparer.AndBases())
             .SelectMany(type => EqualityParts.OwnMethods(type, name));
@@ -90,14 +93,14 @@ internal sealed class Equality
         (one, other) = (one.WithoutConversions(), other.WithoutConversions());
         if (IsNull(one) || IsNull(other)) return null;
 
-        // An operand of the type object says nothing about what it holds.
+        // An operand of type object gives no information about what it holds.
         ITypeSymbol?[] types = [.. new[] { one.Type, other.Type }.Where(static type => type?.SpecialType != SpecialType.System_Object)];
         var equality = new Equality(subject, types, comparer) { Sides = (one, other) };
         equality.IsIdentity |= isIdentity;
         return equality;
     }
 
-    /// <summary>A hash table gets its comparer when it is made, so its later uses need no check.</summary>
+    /// <summary>Describes the creation of a hash table. The table gets its comparer when it is created, so its later uses need no check.</summary>
     private static Equality? OfHashTable(IOperation operation)
     {
         if (operation.Type?.WithoutBuilder() is not { } table || !HashTables.Contains(table.Name) || !table.IsIn("System.Collections")) return null;

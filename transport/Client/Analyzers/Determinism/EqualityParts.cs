@@ -2,20 +2,20 @@ using Microsoft.CodeAnalysis;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>Takes the default equality of a type apart. Records, structs and tuples are equal if their members are.</summary>
+/// <summary>Breaks down the default equality of a type into its parts. Records, structs and tuples are equal if their members are.</summary>
 internal static class EqualityParts
 {
     /// <summary>
-    /// The types within this type that have an Equals of the application, or that are compared by reference. Plain values are left out. The member holds
-    /// the part, and is null for the type itself.
+    /// Returns the types within this type that have an application-defined Equals or are compared by reference. Plain values are omitted. Each result includes
+    /// the member that holds the part, which is null for the type itself.
     /// </summary>
     public static IEnumerable<(ITypeSymbol Type, ISymbol? Member)> Of(ITypeSymbol? type) => Of(type, member: null, new(SymbolEqualityComparer.Default));
 
-    /// <summary>The methods of this name that the application has written for a type, explicit implementations included.</summary>
+    /// <summary>Returns the methods with this name that the application has written for a type, including explicit interface implementations.</summary>
     public static IEnumerable<IMethodSymbol> OwnMethods(ITypeSymbol type, string name) => type.IsIn("System") ? [] : type.GetMembers().OfType<IMethodSymbol>()
         .Where(method => !method.IsStatic && method.Name.Split('.').Last() == name && method.IsHandwritten());
 
-    /// <summary>A collection of .NET, or a struct that only points to its data.</summary>
+    /// <summary>Returns whether the type is a .NET collection, or a struct that only points to its data.</summary>
     public static bool IsCollection(ITypeSymbol type) => type is IArrayTypeSymbol || (type.IsIn("System") && !type.IsString()
         && (type.Name is "JsonElement" or "Memory" or "ReadOnlyMemory" || type.AllInterfaces.Any(static face => face.Name == "IEnumerable")));
 
@@ -42,7 +42,10 @@ internal static class EqualityParts
         return withEquals is null ? parts : parts.Append((withEquals, member));
     }
 
-    /// <summary>The compiler hides the private fields of another assembly, so there the properties with a setter stand for the fields.</summary>
+    /// <summary>
+    /// Returns the members that hold a type's data. The compiler hides another assembly's private fields, so for such a type the properties with a setter are
+    /// used instead.
+    /// </summary>
     private static IEnumerable<ISymbol> DataOf(INamedTypeSymbol type)
     {
         bool showsFields = !type.DeclaringSyntaxReferences.IsEmpty && !type.IsAnonymousType;

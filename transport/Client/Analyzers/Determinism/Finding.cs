@@ -1,14 +1,14 @@
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>How likely a piece of code makes replicas differ. The greater of two risks counts.</summary>
+/// <summary>How likely a piece of code is to make replicas diverge. When two risks combine, the greater one applies.</summary>
 internal enum Risk
 {
     None,
 
-    /// <summary>It depends on data or on installations that the compiler does not see. This gives a suggestion.</summary>
+    /// <summary>The risk depends on data or installations that the compiler cannot see. It is reported as a suggestion.</summary>
     Possible,
 
-    /// <summary>This gives a warning.</summary>
+    /// <summary>The risk is reported as a warning.</summary>
     Likely,
 }
 

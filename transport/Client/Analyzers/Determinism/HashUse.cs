@@ -31,7 +31,7 @@ internal sealed class HashUse(ProjectIndex project, Logging logging, MachineKind
         { SpecialType: >= SpecialType.System_Boolean and <= SpecialType.System_Double } => true,
         { Name: "Guid" or "DateTime" or "DateTimeOffset" or "DateOnly" or "TimeOnly" or "TimeSpan" } => true,
 
-        // The hash code of a record class includes that of its Type object. That of a record struct is made of its fields' alone.
+        // The hash code of a record class includes that of its Type object. The hash code of a record struct is computed only from its fields.
         { IsRecord: true, IsValueType: true } record =>
             record.GetMembers().OfType<IFieldSymbol>().All(static field => field.IsStatic || HasStableHash(field.Type)),
         _ => false,
@@ -43,7 +43,7 @@ internal sealed class HashUse(ProjectIndex project, Logging logging, MachineKind
         if (method.Name != "GetHashCode") return false;
         ITypeSymbol? hashed = (call.PassedArguments().FirstOrDefault()?.Value ?? call.Receiver())?.WithoutConversions().Type;
 
-        // A method that the project wrote is visited like any other.
+        // A method that is written in the project is visited like any other.
         return !HasStableHash(hashed) && !IsWritten(method) && hashed?.GetMembers(method.Name).Any(IsWritten) != true;
 
         bool IsWritten(ISymbol member) => member.IsInSource(project.Compilation) && !member.IsImplicitlyDeclared;
@@ -60,8 +60,9 @@ internal sealed class HashUse(ProjectIndex project, Logging logging, MachineKind
     } && type.IsIn("System.Collections");
 
     /// <summary>
-    /// Dictionary and HashSet list their items as they were added, whatever the hash codes. But a new item takes the place of a removed one, and a node that
-    /// has restored a snapshot lacks those gaps. So only such a collection in the state, from which items are removed, differs between nodes.
+    /// Returns whether a collection's order depends on past removals. Dictionary and HashSet enumerate their items in insertion order, regardless of hash
+    /// codes. However, a new item reuses the slot of a removed one, and a node that has restored a snapshot does not have those gaps. Such a collection
+    /// therefore differs between nodes only if it is part of the state and has items removed from it.
     /// </summary>
     private bool HasOrderOfRemovals(IOperation operation, ITypeSymbol type)
     {

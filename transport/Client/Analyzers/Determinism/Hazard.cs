@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>One way in which replicas come to differ: the rule that it breaks, and what to write instead. All advice is in this table.</summary>
+/// <summary>One cause of replica divergence, with the rule that it breaks and what to write instead. All the advice is in this class.</summary>
 internal sealed class Hazard
 {
     public static readonly Hazard Clock = new(
@@ -81,14 +81,14 @@ internal sealed class Hazard
         "can find a different one of several equal items on a node that has restored a snapshot",
         "Use an ordering in which no two items are equal, or use an ImmutableSortedSet");
 
-    /// <summary>Replaces the advice of any hazard in a getter that JSON runs.</summary>
+    /// <summary>Replaces the advice of any hazard in a getter that JSON serialization runs.</summary>
     public const string ComputedPropertyAdvice = "Mark the property [JsonIgnore], or store its value when the command runs";
 
     private Hazard(DiagnosticDescriptor rule, string problem, string advice) => (Rule, Problem, Advice) = (rule, problem, advice);
 
     public DiagnosticDescriptor Rule { get; }
 
-    /// <summary>Continues a sentence whose subject is the offending code.</summary>
+    /// <summary>Describes the problem, as the rest of a sentence whose subject is the offending code.</summary>
     public string Problem { get; }
 
     public string Advice { get; }

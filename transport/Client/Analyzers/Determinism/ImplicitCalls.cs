@@ -40,7 +40,7 @@ internal sealed class ImplicitCalls(ProjectIndex project, Dispatch dispatch)
     private static IMethodSymbol? SetterOf(IImplicitIndexerReferenceOperation element) =>
         (element.Parent as IAssignmentOperation)?.Target == element ? (element.IndexerSymbol as IPropertySymbol)?.SetMethod : null;
 
-    /// <summary>What calls of these methods, or reads of these properties, can run.</summary>
+    /// <summary>Returns the methods that calls to these methods, or reads of these properties, can run.</summary>
     private IEnumerable<ISymbol> Calls(params ISymbol?[] members) =>
         members.SelectMany(member => dispatch.TargetsOn(type: null, (member as IPropertySymbol)?.GetMethod ?? member as IMethodSymbol));
 
@@ -51,7 +51,9 @@ internal sealed class ImplicitCalls(ProjectIndex project, Dispatch dispatch)
         _ => [],
     };
 
-    /// <summary>The constructors of base classes that no code calls, and the initializers of those members that the creation does not set itself.</summary>
+    /// <summary>
+    /// Returns the base class constructors that are called implicitly, and the initializers of the members that the object creation does not set itself.
+    /// </summary>
     private IEnumerable<ISymbol?> Construction(ITypeSymbol? created, IObjectOrCollectionInitializerOperation? initializer)
     {
         HashSet<string?> given = [.. initializer?.Initializers.Select(static set => (set as ISimpleAssignmentOperation)?.Target.Member()?.Name) ?? []];
@@ -67,7 +69,7 @@ internal sealed class ImplicitCalls(ProjectIndex project, Dispatch dispatch)
             }
         }
 
-        // A loop may know its enumerator only as an IEnumerator, so the enumerator counts where it is made.
+        // A loop may see its enumerator only as an IEnumerator, so the enumerator's methods are checked where it is created.
         foreach (ISymbol step in dispatch.TargetsAs(created, "IEnumerator")) yield return step;
     }
 
@@ -77,7 +79,7 @@ internal sealed class ImplicitCalls(ProjectIndex project, Dispatch dispatch)
         where constructor.Parameters.Length == 1 && SymbolEqualityComparer.Default.Equals(constructor.Parameters[0].Type, type)
         select constructor;
 
-    /// <summary>A collection expression calls the builder that its type names, or else a constructor, and Add for each item.</summary>
+    /// <summary>Returns what a collection expression calls: the builder that its type names, or otherwise a constructor and an Add for each item.</summary>
     private IEnumerable<ISymbol?> Filling(ITypeSymbol type, IOperation collection)
     {
         if (type is not INamedTypeSymbol named || !type.IsInSource(project.Compilation)) return [];

@@ -4,8 +4,8 @@ using Microsoft.CodeAnalysis.Operations;
 namespace DEngine.Analyzers.Determinism;
 
 /// <summary>
-/// Finds calls through an injected interface that no type of the project implements. Their code cannot be read and may well be right, so only a
-/// signature that shows a clock, a new id or I/O gives a warning.
+/// Finds calls through an injected interface that no type in the project implements. Their code cannot be analyzed and may well be correct, so a call gets a
+/// warning only if its signature indicates a clock, a new ID or I/O.
 /// </summary>
 internal static class InjectedCalls
 {
@@ -13,7 +13,7 @@ internal static class InjectedCalls
     {
         if (operation.Member() is not { } member || operation.Receiver() is not { Type: { TypeKind: TypeKind.Interface } face } receiver) return null;
 
-        // Options that are read once are like any other value that a constructor is given.
+        // Options that are read only once are like any other constructor argument.
         if (face.IsIn("System") || face.IsIn("DEngine") || face.IsNamed("Microsoft.Extensions.Options.IOptions") || member.IsIn("System")) return null;
         if (!IsInjected(receiver.Origin())) return null;
         if (project.CodeOf(member) is not null || project.SubtypesOf(face).Any(static type => type.TypeKind != TypeKind.Interface)) return null;
@@ -31,7 +31,10 @@ internal static class InjectedCalls
         return use is IInvocationOperation && use.Type.IsNamed("System.Guid") ? Hazard.RandomId : null;
     }
 
-    /// <summary>An object in the state or in a command is the same on every node, and one that a handler makes may only wrap its context.</summary>
+    /// <summary>
+    /// Returns whether the receiver was injected into the state machine. Other objects are not reported: an object in the state or in a command is the same on
+    /// every node, and one that a handler creates may only be a wrapper around its context.
+    /// </summary>
     private static bool IsInjected(IOperation? receiver) => receiver switch
     {
         IParameterReferenceOperation { Parameter.ContainingSymbol: IMethodSymbol { MethodKind: MethodKind.Constructor } constructor } =>

@@ -23,7 +23,7 @@ internal sealed class Logging(ProjectIndex project, SharedFields fields)
         return IsOfLibrary(method);
     }
 
-    /// <summary>Whether a value ends in logs alone, as the start of a measurement does, or in a field that is no part of the state.</summary>
+    /// <summary>Returns whether a value ends up only in logs, like the start time of a measurement, or in a field that is not part of the state.</summary>
     public bool IsOnlyObserved(IOperation value)
     {
         for (; value.Parent is { } parent; value = parent)

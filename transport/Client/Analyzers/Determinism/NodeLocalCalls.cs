@@ -3,10 +3,13 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>The calls of .NET and DEngine whose results belong to one node: clocks, random sources, I/O and the environment.</summary>
+/// <summary>Finds the .NET and DEngine calls whose results are specific to one node: clocks, random number sources, I/O and the environment.</summary>
 internal static class NodeLocalCalls
 {
-    /// <summary>By the full name of a member, or of a type with its subclasses. A member's entry wins over its type's, and null allows the member.</summary>
+    /// <summary>
+    /// The hazards, keyed by the full name of a member, or of a type (which includes its subclasses). A member's entry overrides its type's entry, and a null
+    /// entry allows the member.
+    /// </summary>
     private static readonly Dictionary<string, Hazard?> Hazards = new (Hazard? Hazard, string Prefix, string Names)[]
     {
         (Hazard.Clock, "System", "DateTime.Now DateTime.UtcNow DateTime.Today DateTimeOffset.Now DateTimeOffset.UtcNow TimeProvider Diagnostics.Stopwatch"),

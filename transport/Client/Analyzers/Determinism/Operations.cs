@@ -3,14 +3,14 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>What the rules ask of operations.</summary>
+/// <summary>Helper methods with which the rules inspect operations.</summary>
 internal static class Operations
 {
-    // The compiler that runs the analyzers knows these kinds. The older one that they are built against has no names for them.
+    // The compiler that runs the analyzers has these operation kinds, but the older compiler that they are built against has no names for them.
     public const OperationKind CollectionExpression = (OperationKind)0x7f;
     public const OperationKind Spread = (OperationKind)0x80;
 
-    /// <summary>The method, constructor, property or field that an operation uses.</summary>
+    /// <summary>Returns the method, constructor, property or field that an operation uses.</summary>
     public static ISymbol? Member(this IOperation operation) => operation switch
     {
         IInvocationOperation call => call.TargetMethod,
@@ -21,11 +21,11 @@ internal static class Operations
 
     public static IEnumerable<IArgumentOperation> PassedArguments(this IOperation operation) => operation.ChildOperations.OfType<IArgumentOperation>();
 
-    /// <summary>The instance of a call, if it has one, and then its arguments.</summary>
+    /// <summary>Returns the instance of a call, if it has one, followed by its arguments.</summary>
     public static IEnumerable<IOperation> Inputs(this IInvocationOperation call) =>
         call.Arguments.Select(static argument => argument.Value).Prepend(call.Instance).OfType<IOperation>();
 
-    /// <summary>The value of an argument, or those that a params argument gathers.</summary>
+    /// <summary>Returns the value of an argument, or the individual values of a params argument.</summary>
     public static IEnumerable<IOperation> Values(this IArgumentOperation argument) => argument.Value.WithoutConversions() switch
     {
         IArrayCreationOperation { Initializer: { } items } => items.ElementValues,
@@ -33,11 +33,11 @@ internal static class Operations
         var value => [value],
     };
 
-    /// <summary>What the lambda returns that a query such as OrderBy or Select gets after its items.</summary>
+    /// <summary>Returns the value returned by the lambda that a query such as OrderBy or Select takes after its source.</summary>
     public static IOperation? Selected(this IOperation query) =>
         query.PassedArguments().ElementAtOrDefault(1)?.Descendants().OfType<IReturnOperation>().FirstOrDefault()?.ReturnedValue;
 
-    /// <summary>What stands before the dot, also in the call of an extension method.</summary>
+    /// <summary>Returns the expression before the dot, including in a call to an extension method.</summary>
     public static IOperation? Receiver(this IOperation operation) => operation switch
     {
         IInvocationOperation { Instance: null, TargetMethod.IsExtensionMethod: true } call => call.Arguments.FirstOrDefault()?.Value.WithoutConversions(),
@@ -47,7 +47,7 @@ internal static class Operations
         _ => null,
     };
 
-    /// <summary>The operation that takes this value, past conversions and the wrapper of an argument.</summary>
+    /// <summary>Returns the operation that consumes this value, skipping conversions and argument wrappers.</summary>
     public static IOperation? Consumer(this IOperation value)
     {
         IOperation? consumer = value.Parent;
@@ -55,7 +55,7 @@ internal static class Operations
         return consumer;
     }
 
-    /// <summary>The local variable that this value is stored in.</summary>
+    /// <summary>Returns the local variable that this value is stored in, if any.</summary>
     public static ILocalSymbol? StoredIn(this IOperation value) => value.Consumer() switch
     {
         IVariableInitializerOperation { Parent: IVariableDeclaratorOperation declarator } => declarator.Symbol,
@@ -68,11 +68,11 @@ internal static class Operations
     public static bool IsStatement(this IOperation operation) =>
         operation.Parent is IExpressionStatementOperation or IConditionalAccessOperation { Parent: IExpressionStatementOperation };
 
-    /// <summary>Whether a call gets an argument of one of these types, such as IComparer, that is not null.</summary>
+    /// <summary>Returns whether a call gets a non-null argument of one of these types, such as IComparer.</summary>
     public static bool Passes(this IOperation call, params string[] typeNames) => call.PassedArguments().Any(argument =>
         typeNames.Contains(argument.Parameter?.Type.Name) && argument.Value.WithoutConversions().ConstantValue is not { HasValue: true, Value: null });
 
-    /// <summary>The method, lambda or initialized field that contains the operation.</summary>
+    /// <summary>Returns the method, lambda or initialized field that contains the operation.</summary>
     public static ISymbol? Owner(this IOperation operation) => operation.SemanticModel?.GetEnclosingSymbol(operation.Syntax.SpanStart);
 
     public static IOperation Root(this IOperation operation)
@@ -92,7 +92,10 @@ internal static class Operations
         return operation is IConstructorBodyOperation or ISymbolInitializerOperation;
     }
 
-    /// <summary>An operation and those within it. Operations that <paramref name="isSkipped"/> picks are left out with all that they contain.</summary>
+    /// <summary>
+    /// Enumerates an operation and its descendants. A descendant for which <paramref name="isSkipped"/> returns true is omitted, with everything that it
+    /// contains.
+    /// </summary>
     public static IEnumerable<IOperation> Walk(this IOperation root, Func<IOperation, bool> isSkipped)
     {
         Stack<IOperation> pending = new();

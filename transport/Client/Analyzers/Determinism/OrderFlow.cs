@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>Follows items that come in no fixed order through queries, variables and calls, to see whether their order can reach a result.</summary>
+/// <summary>Tracks items that have no deterministic order through queries, variables and calls, to find out whether their order can affect a result.</summary>
 internal sealed class OrderFlow(ProjectIndex project, Logging logging)
 {
     private readonly Ties _ties = new(project, logging);
@@ -11,7 +11,9 @@ internal sealed class OrderFlow(ProjectIndex project, Logging logging)
     private readonly Dictionary<ISymbol, Risk> _ofSequences = new(SymbolEqualityComparer.Default);
 
     /// <param name="items">The collection, or a query over it.</param>
-    /// <param name="isSet">A set or dictionary may be stored or returned as it is. In a list, the order has become part of the value.</param>
+    /// <param name="isSet">
+    /// Whether the items are a set or a dictionary, which may be stored or returned as it is. In a list, the order has become part of the value.
+    /// </param>
     public Risk RiskOf(IOperation items, bool isSet)
     {
         if (items.IsAssigned()) return Risk.None;
@@ -36,7 +38,10 @@ internal sealed class OrderFlow(ProjectIndex project, Logging logging)
     private static bool IsDeclaredIn(IOperation target, IOperation loop) =>
         target is ILocalReferenceOperation variable && variable.Local.Locations.Any(place => loop.Syntax.Span.Contains(place.SourceSpan));
 
-    /// <summary>A stable sort leaves items with equal keys in the order in which they came. That matters if the order of the sorted items does.</summary>
+    /// <summary>
+    /// Returns the risk from ties in a sort. A stable sort keeps items with equal keys in their original order, which matters if the order of the sorted items
+    /// matters.
+    /// </summary>
     private Risk RiskOfTies(IOperation sort)
     {
         Risk risk = _ties.RiskOf(sort);
@@ -44,7 +49,9 @@ internal sealed class OrderFlow(ProjectIndex project, Logging logging)
         return isOrderIgnored ? Risk.Possible : risk;
     }
 
-    /// <summary>A sorted or immutable set forgets the order in which it was filled. A list, a HashSet and a Dictionary keep it.</summary>
+    /// <summary>
+    /// Returns the risk of a copy of the items. A sorted or immutable set discards the insertion order, whereas a list, a HashSet and a Dictionary keep it.
+    /// </summary>
     private Risk RiskOfCopy(IOperation copy)
     {
         bool isSet = copy.Type.IsSetOrDictionary();
@@ -52,7 +59,10 @@ internal sealed class OrderFlow(ProjectIndex project, Logging logging)
         return keepsOrder ? RiskOf(copy, isSet) : Risk.None;
     }
 
-    /// <summary>A variable of a hashed type needs no following: each of its uses is checked by itself, and warns at its own line.</summary>
+    /// <summary>
+    /// Returns the risk of a variable that holds the items. A variable of a hash-ordered type is not tracked, because each of its uses is checked separately
+    /// and reported on its own line.
+    /// </summary>
     private Risk RiskOfVariable(ISymbol variable, ITypeSymbol type, IOperation near, bool isSet) =>
         HashUse.HasHashOrder(type) ? Risk.None : Follow(variable, () => project.UsesOf(variable, near), isSet);
 
@@ -74,7 +84,7 @@ internal sealed class OrderFlow(ProjectIndex project, Logging logging)
         if (isSet) return Risk.None;
         if (function is IAnonymousFunctionOperation || result.Owner() is not IMethodSymbol method) return Risk.Likely;
 
-        // The callers of an override name another method, and may be in another assembly.
+        // The callers of an override refer to a different method, and may be in another assembly.
         if (method.IsOverride || !method.ExplicitInterfaceImplementations.IsEmpty) return Risk.Likely;
         return Follow(method, () => project.UsesOf(method.AssociatedSymbol ?? method), isSet);
     }
@@ -107,7 +117,7 @@ internal sealed class OrderFlow(ProjectIndex project, Logging logging)
             "Sum" or "Average" =>
                 (method.Parameters.Last().Type as INamedTypeSymbol)?.TypeArguments.LastOrDefault().IsFloatingPoint() == true ? Risk.Likely : Risk.None,
 
-            // A search is right if at most one item matches, and a fold is right if its steps commute.
+            // A search is deterministic if at most one item matches, and a fold is deterministic if its steps commute.
             "First" or "FirstOrDefault" or "Last" or "LastOrDefault" when call.Passes("Func") || call.Receiver()?.Member()?.Name == "Where" => Risk.Possible,
             "Find" or "ForEach" or "ForAll" or "Aggregate" when !call.Type.IsString() => Risk.Possible,
             "Take" or "TakeLast" or "TakeWhile" or "Skip" or "SkipLast" or "SkipWhile" or "Chunk" or "Zip" or "Index" or "DistinctBy" => Risk.Likely,
@@ -122,7 +132,9 @@ internal sealed class OrderFlow(ProjectIndex project, Logging logging)
     private bool IsIrrelevantInLoop(IOperation step) =>
         step is IAnonymousFunctionOperation or ILocalFunctionOperation or IThrowOperation || logging.IsLogging(step);
 
-    /// <summary>Judges one operation in a loop over the items. Counting, and filling a set or dictionary, give the same result in any order.</summary>
+    /// <summary>
+    /// Returns the risk of one operation in a loop over the items. Counting, and filling a set or a dictionary, give the same result in any order.
+    /// </summary>
     private Risk RiskInLoop(IOperation step, IForEachLoopOperation loop)
     {
         switch (step)

@@ -17,7 +17,7 @@ internal sealed class ProjectIndex(Compilation compilation, CancellationToken ca
 
     public IEnumerable<INamedTypeSymbol> Types => TypesIn(compilation.Assembly.GlobalNamespace);
 
-    /// <summary>The body of a method, or the initializer of a field or property. Null if the project has none.</summary>
+    /// <summary>Returns the body of a method, or the initializer of a field or property, or null if the project has none.</summary>
     public IOperation? CodeOf(ISymbol member)
     {
         member = (member.OriginalDefinition as IMethodSymbol)?.PartialImplementationPart ?? member.OriginalDefinition;
@@ -32,7 +32,7 @@ internal sealed class ProjectIndex(Compilation compilation, CancellationToken ca
         return code is null ? null : OperationAt(code);
     }
 
-    /// <summary>The references to a field or property, or the calls of a method, in the whole project.</summary>
+    /// <summary>Returns the references to a field or property, or the calls to a method, in the whole project.</summary>
     public IEnumerable<IOperation> UsesOf(ISymbol member)
     {
         if (member is IFieldSymbol { AssociatedSymbol: IPropertySymbol property }) return UsesInGetter(member, property);
@@ -48,7 +48,7 @@ internal sealed class ProjectIndex(Compilation compilation, CancellationToken ca
         return uses[member.OriginalDefinition];
     }
 
-    /// <summary>The references to a local variable or parameter, in the member that contains the operation <paramref name="near"/>.</summary>
+    /// <summary>Returns the references to a local variable or parameter within the member that contains the operation <paramref name="near"/>.</summary>
     public IEnumerable<IOperation> UsesOf(ISymbol variable, IOperation near)
     {
         IOperation root = near.Root();
@@ -59,7 +59,7 @@ internal sealed class ProjectIndex(Compilation compilation, CancellationToken ca
         static ISymbol? VariableOf(IOperation use) => (use as ILocalReferenceOperation)?.Local ?? (ISymbol?)(use as IParameterReferenceOperation)?.Parameter;
     }
 
-    /// <summary>The project's types that derive from a class, at any distance, or that implement an interface.</summary>
+    /// <summary>Returns the project's types that derive from a class, directly or indirectly, or that implement an interface.</summary>
     public IEnumerable<INamedTypeSymbol> SubtypesOf(ITypeSymbol type)
     {
         _subtypes ??= Types
@@ -72,7 +72,10 @@ internal sealed class ProjectIndex(Compilation compilation, CancellationToken ca
         ? type.GetTypeMembers().SelectMany(TypesIn).Prepend(type)
         : container.GetMembers().OfType<INamespaceOrTypeSymbol>().SelectMany(TypesIn);
 
-    /// <summary>The keyword <c>field</c> is no name. Its uses in a setter are left out, because each use of that setter is one of the property.</summary>
+    /// <summary>
+    /// Returns the uses of a backing field in its property's getter. The <c>field</c> keyword is not a name, so the name index does not find them. Uses in the
+    /// setter are omitted, because each use of the setter is a use of the property.
+    /// </summary>
     private IEnumerable<IOperation> UsesInGetter(ISymbol field, IPropertySymbol property) =>
         (property.GetMethod is { } getter ? CodeOf(getter) : null).Descendants()
         .Where(use => SymbolEqualityComparer.Default.Equals(use.Member()?.OriginalDefinition, field.OriginalDefinition));
@@ -85,7 +88,7 @@ internal sealed class ProjectIndex(Compilation compilation, CancellationToken ca
 
     private IOperation? OperationAt(SyntaxNode node)
     {
-        // Binding on demand reads only the code that a state machine reaches. Callbacks for operations would run for every method of the project.
+        // Binding on demand analyzes only the code that a state machine reaches. Operation callbacks would run for every method in the project.
 #pragma warning disable RS1030
         if (!_models.TryGetValue(node.SyntaxTree, out SemanticModel? model)) _models[node.SyntaxTree] = model = compilation.GetSemanticModel(node.SyntaxTree);
 #pragma warning restore RS1030

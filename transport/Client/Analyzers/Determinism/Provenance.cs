@@ -4,16 +4,16 @@ using Microsoft.CodeAnalysis.Operations;
 namespace DEngine.Analyzers.Determinism;
 
 /// <summary>
-/// Traces two compared values back to where they came from. An item that a command takes from a collection is the same object as the item in that
-/// collection, on every node. Only two places of a state stop sharing an object at a restore.
+/// Traces two compared values back to their sources. An item that a command takes from a collection is the same object as the item in that collection, on every
+/// node. A restore breaks the sharing of an object only between two locations in the state.
 /// </summary>
 internal static class Provenance
 {
     private const int StepsMax = 32;
 
-    /// <summary>The risk that comparing these values by reference gives another answer after a restore.</summary>
+    /// <summary>Returns the risk that comparing these values by reference gives a different result after a restore.</summary>
     /// <param name="one">An operand, or the collection that is searched.</param>
-    /// <param name="other">The other operand, or what is sought.</param>
+    /// <param name="other">The other operand, or the item that is searched for.</param>
     /// <param name="isSearch">Whether <paramref name="one"/> is a collection that is searched.</param>
     public static Risk RiskOf(IOperation one, IOperation other, bool isSearch)
     {
@@ -24,10 +24,10 @@ internal static class Provenance
         // Two versions of one value, as in "has Remove changed the list?".
         if (!isSearch && IsOfType(first[0], source) && IsOfType(second[0], source)) return Risk.None;
 
-        // Two items that were picked by their keys or places, as in orders[a] == orders[b], may share parts on one node only.
+        // Two items that were selected by key or position, as in orders[a] == orders[b], may share parts on some nodes but not on others.
         if (!isSearch && !first.Concat(second).Any(IsEachItem)) return Risk.Likely;
 
-        // An earlier item may equal the sought item on one node only. The first match of a search has no such item before it.
+        // An earlier item may equal the target item on some nodes but not on others. The first match of a search has no such earlier item.
         bool isFirstMatch = first.Concat(second)
             .Any(static step => step.Member()?.Name is "Find" or "First" or "FirstOrDefault" or "Single" or "SingleOrDefault");
         return isFirstMatch ? Risk.None : Risk.Possible;
@@ -46,7 +46,9 @@ internal static class Provenance
         return steps;
     }
 
-    /// <summary>The collection that a value is an item or a selection of, or the value that it is a changed copy of. Null: the trace ends here.</summary>
+    /// <summary>
+    /// Returns the collection that a value is an item or a selection of, or the value that it is a modified copy of. Returns null if the trace ends here.
+    /// </summary>
     private static IOperation? SourceOf(IOperation value) => value switch
     {
         ILocalReferenceOperation variable => SourceOfVariable(DeclarationOf(variable)),
@@ -81,7 +83,7 @@ internal static class Provenance
         _ => (declaration as IVariableDeclaratorOperation)?.GetVariableInitializer()?.Value,
     };
 
-    /// <summary>The collection whose items a query of .NET passes to the lambda that has this parameter.</summary>
+    /// <summary>Returns the collection whose items a .NET query passes to the lambda that has this parameter.</summary>
     private static IOperation? ItemsGivenTo(IParameterReferenceOperation reference)
     {
         for (IOperation? outer = reference; outer is not null; outer = outer.Parent)

@@ -4,8 +4,8 @@ using Microsoft.CodeAnalysis.Operations;
 namespace DEngine.Analyzers.Determinism;
 
 /// <summary>
-/// Finds code whose result depends on how a state lies in memory. A restore keeps every value, but makes a new object for each place that holds one,
-/// and builds each tree anew.
+/// Finds code whose result depends on the memory layout of a state. A restore preserves every value, but creates a separate object for each location that holds
+/// one, and rebuilds each tree.
 /// </summary>
 internal sealed class ReferenceUse(ProjectIndex project, SavedTypes state, MachineKind kind)
 {
@@ -17,7 +17,7 @@ internal sealed class ReferenceUse(ProjectIndex project, SavedTypes state, Machi
         if (Equality.Of(operation) is not { } equality) return operation is IInvocationOperation call ? CheckGeneric(call) : null;
         if (equality.Types.Length == 0 || IsShortcut(operation, equality)) return null;
 
-        // Two operands differ by their types alone, unless both can hold a reference.
+        // Unless both operands can hold a reference, their types alone make them differ.
         (Risk risk, string part) = equality.Types.Select(type => RiskOf(type, equality)).OrderBy(static found => found.Risk).First();
         if (risk != Risk.None) risk = Lesser(risk, RiskOfSides(operation, equality));
         return Finding.Of(Hazard.Reference, $"{equality.Subject} compares {part}", risk);
@@ -29,7 +29,10 @@ internal sealed class ReferenceUse(ProjectIndex project, SavedTypes state, Machi
         ? Provenance.RiskOf(one, other, isSearch: operation is IInvocationOperation { TargetMethod.Name: not ("Equals" or "ReferenceEquals") })
         : Risk.Likely;
 
-    /// <summary>An own equality often tests the references first, and compares the values if those differ. The answer is then the same either way.</summary>
+    /// <summary>
+    /// Returns whether a reference comparison is only a fast path. A custom equality often tests the references first, and compares the values if those differ,
+    /// so the result is the same either way.
+    /// </summary>
     private static bool IsShortcut(IOperation operation, Equality equality)
     {
         if (operation.Parent is IBinaryOperation { OperatorKind: BinaryOperatorKind.ConditionalOr } either && either.LeftOperand == operation
@@ -42,7 +45,7 @@ internal sealed class ReferenceUse(ProjectIndex project, SavedTypes state, Machi
     private static string NameOf(ITypeSymbol type, ISymbol? member) =>
         member?.ShortName() ?? type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat);
 
-    /// <summary>The values whose hash codes a GetHashCode of the application combines.</summary>
+    /// <summary>Returns the values whose hash codes an application's GetHashCode combines.</summary>
     private static IEnumerable<IOperation> HashedBy(IOperation step) => step switch
     {
         IInvocationOperation { TargetMethod: { Name: "Combine" or "Add", ContainingType.Name: "HashCode" } } call when !call.Passes("IEqualityComparer") =>
@@ -51,7 +54,7 @@ internal sealed class ReferenceUse(ProjectIndex project, SavedTypes state, Machi
         _ => [],
     };
 
-    /// <summary>A generic method of the project compares values whose type only its caller knows.</summary>
+    /// <summary>Checks a call to a generic method in the project, which may compare values whose type only its caller knows.</summary>
     private Finding? CheckGeneric(IInvocationOperation call)
     {
         if (!call.TargetMethod.IsGenericMethod || project.CodeOf(call.TargetMethod) is not { } body) return null;
@@ -90,12 +93,16 @@ internal sealed class ReferenceUse(ProjectIndex project, SavedTypes state, Machi
         if (EqualityParts.IsCollection(type)) return MayBeRestored(type) ? Risk.Likely : Risk.None;
         if (type.IsIn("System") || type.TypeKind is not (TypeKind.Class or TypeKind.Interface)) return Risk.None;
 
-        // An own encoding or converter may restore one object for all the places that shared it. An object that is in no state is never restored.
+        // A custom encoding or converter may restore a single object for all the locations that shared it. An object that is not part of any state is never
+        // restored.
         if (kind == MachineKind.Custom) return Risk.Possible;
         return !state.Contains(type) ? Risk.None : SavedTypes.HasConverter(type) ? Risk.Possible : Risk.Likely;
     }
 
-    /// <summary>A state in JSON holds no List and no array, so those belong to one command. An interface may stand for an immutable collection.</summary>
+    /// <summary>
+    /// Returns whether a collection may come from a restored state. A JSON state holds no List and no array, so those are local to one command. An interface
+    /// may refer to an immutable collection.
+    /// </summary>
     private bool MayBeRestored(ITypeSymbol collection) => !collection.IsIn("System.Linq")
         && (kind == MachineKind.Custom || collection.TypeKind == TypeKind.Interface || collection.IsIn("System.Collections.Immutable")
             || state.Contains(collection));

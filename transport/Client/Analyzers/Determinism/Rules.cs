@@ -13,10 +13,10 @@ internal static class Rules
     public static readonly DiagnosticDescriptor ChangingField = Create("DENGINE009", "A state machine reads a mutable field outside of its state");
     public static readonly DiagnosticDescriptor Reference = Create("DENGINE012", "A state machine compares by reference");
 
-    /// <summary>Takes the place of any other rule in a getter that JSON runs, because all of those have one cure.</summary>
+    /// <summary>Replaces any other rule in a getter that JSON serialization runs, because the fix is the same for all of them.</summary>
     public static readonly DiagnosticDescriptor ComputedProperty = Create("DENGINE013", "A serialized property can differ between nodes");
 
-    /// <summary>Takes the place of any other rule where the code is often right. A suggestion fails no build.</summary>
+    /// <summary>Replaces any other rule where the code is often correct. It is a suggestion, which does not fail a build.</summary>
     public static readonly DiagnosticDescriptor Doubt = Create("DENGINE010", "A state machine may not be deterministic", DiagnosticSeverity.Info);
 
     public static readonly DiagnosticDescriptor NeverAdded = new(

@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>Finds the types that every node writes as JSON, and the getters that this runs.</summary>
+/// <summary>Finds the types that every node serializes as JSON, and the getters that serialization runs.</summary>
 internal sealed class SavedTypes
 {
     private const string Serialization = "System.Text.Json.Serialization";
@@ -25,15 +25,15 @@ internal sealed class SavedTypes
     public IEnumerable<IMethodSymbol> Getters =>
         _types.SelectMany(WrittenMembersOf).Select(static member => (member as IPropertySymbol)?.GetMethod).OfType<IMethodSymbol>();
 
-    /// <summary>The states of the project's services and JsonStateMachines, with all that they hold.</summary>
+    /// <summary>Finds the state types of the project's services and JsonStateMachines, and all the types that they contain.</summary>
     public static SavedTypes OfStates(ProjectIndex project) => new(project.Types.SelectMany(Symbols.AndBases)
         .Where(static type => type.IsNamed(Symbols.Service) || type.IsNamed(Symbols.JsonStateMachine))
         .Select(Symbols.FirstTypeArgument));
 
-    /// <summary>What a command makes beside the state: its reply, events, calls and timers.</summary>
+    /// <summary>Finds the types that a command produces in addition to the state: its reply, events, calls and timers.</summary>
     public static SavedTypes OfResults(ProjectIndex project) => new(project.Types.SelectMany(ResultsNamedBy).Concat(ServiceHandlers.TimerCommands(project)));
 
-    /// <summary>The types that a JsonDerivedType names on this type. No other derived type can be saved in its place.</summary>
+    /// <summary>Returns the types that JsonDerivedType attributes declare on this type. No other derived type can be serialized in its place.</summary>
     public static IEnumerable<ITypeSymbol> KindsOf(ITypeSymbol type) =>
         AttributesOf(type, "JsonDerivedType").Select(static kind => kind.ConstructorArguments.FirstOrDefault().Value).OfType<ITypeSymbol>();
 

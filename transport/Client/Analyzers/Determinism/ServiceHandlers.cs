@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>Finds the handlers that a project's services and replicated databases add, and those that they forget to add.</summary>
+/// <summary>Finds the handlers that a project's services and replicated databases register, and those that are never registered.</summary>
 internal static class ServiceHandlers
 {
     private static readonly string[] BaseTypes = [Symbols.Service + "`1", Symbols.Database];
@@ -16,14 +16,14 @@ internal static class ServiceHandlers
     public static IEnumerable<ITypeSymbol?> TimerCommands(ProjectIndex project) =>
         CallsOf(project, "AddTimer").Select(static call => (call.Member() as IMethodSymbol)?.TypeArguments.FirstOrDefault());
 
-    /// <summary>Warns of each method that has the signature of a handler, and that nothing in the project uses.</summary>
+    /// <summary>Warns about each method that has the signature of a handler, but is not used anywhere in the project.</summary>
     public static IEnumerable<Diagnostic> NeverAdded(ProjectIndex project) =>
         from type in project.Types
         let state = type.AndBases().FirstOrDefault(static ancestor => ancestor.IsNamed(Symbols.Service)).FirstTypeArgument()
         where state is not null
         from method in type.GetMembers().OfType<IMethodSymbol>()
 
-            // A subclass in another project may add what it inherits.
+            // A subclass in another project may register a method that it inherits.
         where method is { MethodKind: MethodKind.Ordinary, IsOverride: false } && (method.DeclaredAccessibility == Accessibility.Private || !type.IsAbstract)
         let call = CallThatAdds(method, state)
         where call is not null && !project.UsesOf(method).Any()
@@ -41,7 +41,7 @@ internal static class ServiceHandlers
         .OfType<IMethodSymbol>()
         .Where(handler => handler.IsInSource(project.Compilation));
 
-    /// <summary>Null: the method is no handler.</summary>
+    /// <summary>Returns the call that would register the method, or null if the method is not a handler.</summary>
     private static string? CallThatAdds(IMethodSymbol method, ITypeSymbol state)
     {
         if (method.Parameters.Length < 2 || !SymbolEqualityComparer.Default.Equals(method.Parameters[0].Type, state)) return null;

@@ -4,8 +4,8 @@ using Microsoft.CodeAnalysis.Operations;
 namespace DEngine.Analyzers.Determinism;
 
 /// <summary>
-/// Finds reads of fields and properties that are outside of the state, and that the project changes after their initialization. A table that is filled once
-/// is harmless, and so is a counter that the state machine only raises.
+/// Finds reads of fields and properties that are outside the state, and that the project modifies after their initialization. A table that is filled once is
+/// harmless, and so is a counter that the state machine only increments.
 /// </summary>
 internal sealed class SharedFields(ProjectIndex project, MachineKind kind)
 {
@@ -17,13 +17,16 @@ internal sealed class SharedFields(ProjectIndex project, MachineKind kind)
     /// <summary>Whether a member outlives a command: it is static, or belongs to the state machine.</summary>
     public static bool IsLongLived(ISymbol member) => member.IsStatic || member.ContainingType.IsStateMachine();
 
-    /// <summary>False if the reference only changes the member, in a statement of its own.</summary>
+    /// <summary>Returns false if the reference only modifies the member, in a statement of its own.</summary>
     public static bool IsRead(IOperation reference) => !reference.IsAssigned() && ChangeAt(reference)?.IsStatement() != true;
 
     /// <summary>Notes that the state machine reads a member.</summary>
     public void OnRead(ISymbol member) => _read.Add(member.OriginalDefinition);
 
-    /// <summary>Whether a value that is stored here needs no warning: the state machine never reads it, or the read has a warning of its own.</summary>
+    /// <summary>
+    /// Returns whether a value that is stored in this member needs no warning, because the state machine never reads it, or because the read gets its own
+    /// warning.
+    /// </summary>
     public bool IsDeadEnd(ISymbol member) => IsOutsideState(member) && (!_read.Contains(member.OriginalDefinition) || Changes(member));
 
     public Finding? Check(IOperation operation)
@@ -35,17 +38,18 @@ internal sealed class SharedFields(ProjectIndex project, MachineKind kind)
         if (operation is not (IFieldReferenceOperation or IPropertyReferenceOperation) || operation.Member() is not { } member) return null;
         if (!member.IsInSource(project.Compilation) || member is IFieldSymbol { IsConst: true } || !IsLongLived(member) || !IsRead(operation)) return null;
 
-        // A generator with a seed starts again after a restart, while the other nodes' generators go on.
+        // A seeded generator starts over after a restart, while the other nodes' generators continue.
         if (operation.Type.DerivesFrom("System.Random") && !IsReassigned(member)) return Finding.Of(Hazard.RandomNumber, member.ShortName());
         if (!IsOutsideState(member) || IsSetup(operation) || !Changes(member)) return null;
         return Finding.Of(Hazard.ChangingField, member.ShortName());
     }
 
-    /// <summary>The assignments and calls by which constructors fill a member.</summary>
+    /// <summary>Returns the assignments and calls with which constructors fill a member.</summary>
     public IEnumerable<IOperation> SetupOf(ISymbol member) => project.UsesOf(member).Where(IsSetup).Select(ChangeAt).OfType<IOperation>();
 
     /// <summary>
-    /// The operation that changes a member or something in it, as in <c>Limits.ByName["a"] = 1</c>. Filling a cache by ??= or GetOrAdd is no change.
+    /// Returns the operation that modifies a member or something in it, as in <c>Limits.ByName["a"] = 1</c>. Filling a cache with ??= or GetOrAdd does not
+    /// count as a modification.
     /// </summary>
     private static IOperation? ChangeAt(IOperation reference)
     {
@@ -68,7 +72,9 @@ internal sealed class SharedFields(ProjectIndex project, MachineKind kind)
             or "TryRemove" or "Clear" or "Enqueue" or "Dequeue" or "TryDequeue" or "Push" or "Pop" or "TryPop" or "UnionWith" or "ExceptWith"
         && collection is not null && collection.IsIn("System.Collections") && !collection.IsIn("System.Collections.Immutable");
 
-    /// <summary>Whether the first use in a method empties or overwrites the member, whatever the command. Nothing is then left of earlier commands.</summary>
+    /// <summary>
+    /// Returns whether the first use in a method unconditionally clears or overwrites the member, so that nothing remains from earlier commands.
+    /// </summary>
     private static bool Resets(IOperation firstUse) => ChangeAt(firstUse) is { Parent.Parent: IBlockOperation { Parent: IMethodBodyOperation } } change
         && (change.Member()?.Name == "Clear"
             || (firstUse.IsAssigned() && change.Descendants().Count(use => SymbolEqualityComparer.Default.Equals(use.Member(), firstUse.Member())) == 1));
@@ -81,7 +87,7 @@ internal sealed class SharedFields(ProjectIndex project, MachineKind kind)
 
     private bool IsOutsideState(ISymbol member) => member.IsStatic || (kind != MachineKind.Custom && member.ContainingType.IsStateMachine());
 
-    /// <summary>Whether a use runs only while the member's object is initialized, or its type if the member is static.</summary>
+    /// <summary>Returns whether a use runs only during the initialization of the member's object, or of its type if the member is static.</summary>
     private bool IsSetup(IOperation use)
     {
         if (use.Receiver() is IInstanceReferenceOperation { ReferenceKind: InstanceReferenceKind.ImplicitReceiver }) return true;

@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>What the rules ask of types and members.</summary>
+/// <summary>Helper methods with which the rules inspect types and members.</summary>
 internal static class Symbols
 {
     public const string StateMachine = "DEngine.Core.StateMachine.IStateMachine";
@@ -12,11 +12,11 @@ internal static class Symbols
     public const string JsonStateMachine = "DEngine.Core.StateMachine.JsonStateMachine";
     public const string ApplyContext = "DEngine.Core.StateMachine.ApplyContext";
 
-    /// <summary>The name with its namespace and without type arguments, such as System.Collections.Generic.List.</summary>
+    /// <summary>Returns the name with its namespace and without type arguments, such as System.Collections.Generic.List.</summary>
     public static string FullName(this ISymbol symbol) =>
         symbol.ContainingSymbol is null or INamespaceSymbol { IsGlobalNamespace: true } ? symbol.Name : $"{symbol.ContainingSymbol.FullName()}.{symbol.Name}";
 
-    /// <summary>The name in a message, such as DateTime.UtcNow or new Random.</summary>
+    /// <summary>Returns the name to use in a message, such as DateTime.UtcNow or new Random.</summary>
     public static string ShortName(this ISymbol member) => member switch
     {
         IMethodSymbol { MethodKind: MethodKind.Constructor } => $"new {member.ContainingType.Name}",
@@ -33,13 +33,18 @@ internal static class Symbols
     public static bool IsInSource(this ISymbol symbol, Compilation compilation) =>
         SymbolEqualityComparer.Default.Equals(symbol.ContainingAssembly, compilation.Assembly);
 
-    /// <summary>Whether the application has written a method, in this project or another. The compiler writes the equality of a record.</summary>
+    /// <summary>
+    /// Returns whether a method is written in the application's source, in this project or another. A record's equality is not, because the compiler generates
+    /// it.
+    /// </summary>
     public static bool IsHandwritten(this IMethodSymbol method) => !method.IsImplicitlyDeclared && !method.IsIn("System")
         && !method.GetAttributes().Any(static attribute => attribute.AttributeClass?.Name == "CompilerGeneratedAttribute");
 
     public static ITypeSymbol? TypeOfValue(this ISymbol member) => (member as IPropertySymbol)?.Type ?? (member as IFieldSymbol)?.Type;
 
-    /// <summary>Ends a walk through a generic type that holds itself with ever deeper type arguments.</summary>
+    /// <summary>
+    /// Returns whether type arguments are nested too deeply. This ends the walk through a generic type that contains itself with ever deeper type arguments.
+    /// </summary>
     public static bool IsNestedTooDeeply(this ITypeSymbol type, int levelsLeft = 8) =>
         levelsLeft == 0 || (type is IArrayTypeSymbol array ? array.ElementType.IsNestedTooDeeply(levelsLeft - 1)
             : type is INamedTypeSymbol named && named.TypeArguments.Any(argument => argument.IsNestedTooDeeply(levelsLeft - 1)));
@@ -69,7 +74,7 @@ internal static class Symbols
 
     public static bool IsString(this ITypeSymbol? type) => type?.SpecialType == SpecialType.System_String;
 
-    /// <summary>A set or dictionary of .NET, sorted or hashed, or the builder of one.</summary>
+    /// <summary>Returns whether the type is a .NET set or dictionary, sorted or hashed, or the builder of one.</summary>
     public static bool IsSetOrDictionary(this ITypeSymbol? type) =>
         type is not null && type.IsIn("System.Collections") && type.WithoutBuilder().Name is var name
         && (name.EndsWith("Set", StringComparison.Ordinal) || name.EndsWith("Dictionary", StringComparison.Ordinal) || name is "SortedList" or "ILookup");
@@ -78,7 +83,7 @@ internal static class Symbols
 
     public static ITypeSymbol? FirstTypeArgument(this ITypeSymbol? type) => (type as INamedTypeSymbol)?.TypeArguments.FirstOrDefault();
 
-    /// <summary>The type of the keys by which a call of .NET sorts, such as OrderBy or List.Sort. Null for any other call.</summary>
+    /// <summary>Returns the type of the keys by which a .NET call such as OrderBy or List.Sort sorts, or null for any other call.</summary>
     public static ITypeSymbol? SortKey(this IMethodSymbol method)
     {
         bool isSort = method.Name is "Order" or "OrderDescending" or "OrderBy" or "OrderByDescending" or "ThenBy" or "ThenByDescending"

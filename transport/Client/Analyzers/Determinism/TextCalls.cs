@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>Finds the members that run when a value of the project becomes part of a text.</summary>
+/// <summary>Finds the members that run when a value of one of the project's types is converted to text.</summary>
 internal sealed class TextCalls(Dispatch dispatch, Logging logging)
 {
     public IEnumerable<ISymbol> In(IOperation operation)
@@ -12,7 +12,7 @@ internal sealed class TextCalls(Dispatch dispatch, Logging logging)
         return printed.Length == 0 || logging.IsOnlyObserved(operation) ? [] : printed.SelectMany(Printing);
     }
 
-    /// <summary>What a member calls that the compiler has written: the ToString of a record prints its public members.</summary>
+    /// <summary>Returns what a compiler-generated member calls. A record's ToString prints its public members.</summary>
     public IEnumerable<ISymbol?> InGenerated(ISymbol member) => member switch
     {
         IMethodSymbol { IsImplicitlyDeclared: true, Name: "ToString" } => dispatch.MethodsOf(member.ContainingType, "PrintMembers"),
@@ -37,7 +37,10 @@ internal sealed class TextCalls(Dispatch dispatch, Logging logging)
         is ("String", "Format" or "Join" or "Concat") or ("StringBuilder", "Append" or "AppendFormat" or "AppendJoin") or ("Convert", "ToString")
         or (_, "AppendFormatted") && method.IsIn("System");
 
-    /// <summary>A value with a conversion of its own, such as to a string, is printed as what that gives.</summary>
+    /// <summary>
+    /// Returns the types that the values are printed as. A value with a user-defined conversion, such as to a string, is printed as the result of that
+    /// conversion.
+    /// </summary>
     private static IEnumerable<ITypeSymbol?> TypesOf(IEnumerable<IOperation> values) =>
         values.Select(static value => (value is IConversionOperation { OperatorMethod: null } boxed ? boxed.Operand : value).Type.WithoutNullable());
 

@@ -3,10 +3,13 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>Judges whether a sort meets items with equal keys. A number or a text may be unique, such as a serial number, so most keys leave that open.</summary>
+/// <summary>
+/// Estimates whether a sort encounters items with equal keys. A number or a string may be unique, like a serial number, so for most keys this remains
+/// uncertain.
+/// </summary>
 internal sealed class Ties(ProjectIndex project, Logging logging)
 {
-    /// <summary>The ends of names that stand for a quantity, which two items can have alike.</summary>
+    /// <summary>Name suffixes that denote a quantity, which can be equal for two items.</summary>
     private static readonly string[] Quantities = ["Count", "Length", "Size", "Quantity", "Total", "Amount", "Cents", "Price", "Priority", "Score", "Votes"];
 
     /// <param name="sort">A call such as OrderBy or MinBy.</param>
@@ -20,7 +23,7 @@ internal sealed class Ties(ProjectIndex project, Logging logging)
         return key is not null && IsShared(key) && ShowsMoreThanKey(sort, key.Member(), new(SymbolEqualityComparer.Default)) ? Risk.Likely : Risk.Possible;
     }
 
-    /// <summary>The member that a value is stored in, by an assignment or as the parameter of a record.</summary>
+    /// <summary>Returns the member that a value is stored in, by an assignment or as a record's parameter.</summary>
     private static (ITypeSymbol? Type, string? Name) DestinationOf(IOperation value)
     {
         while (value.Parent is IBinaryOperation or IConversionOperation || (value.Parent is { } parent && parent.Receiver() == value)) value = value.Parent;
@@ -31,12 +34,15 @@ internal sealed class Ties(ProjectIndex project, Logging logging)
     private bool IsShared(IOperation key) => key.Type is { TypeKind: TypeKind.Enum } or { SpecialType: SpecialType.System_Boolean }
         || (key.Member() is { } member && (Quantities.Any(name => member.Name.EndsWith(name, StringComparison.Ordinal)) || HoldsTimeOfCommand(member)));
 
-    /// <summary>Commands that arrive together get the same time.</summary>
+    /// <summary>Returns whether the member stores a command's time, which is the same for commands that arrive together.</summary>
     private bool HoldsTimeOfCommand(ISymbol member) => project.Compilation.GetTypeByMetadataName(Symbols.ApplyContext) is { } context
         && context.GetMembers().Where(static time => time.Name is "UtcNow" or "Time").SelectMany(project.UsesOf).Select(DestinationOf)
             .Any(place => place.Name == member.Name && SymbolEqualityComparer.Default.Equals(place.Type, member.ContainingType));
 
-    /// <summary>A tie does not matter to code that takes only the key from the items, as in <c>MaxBy(bid => bid.Price).Price</c>.</summary>
+    /// <summary>
+    /// Returns whether the code uses more of the sorted items than their key. Ties do not matter to code that takes only the key, as in <c>MaxBy(bid =>
+    /// bid.Price).Price</c>.
+    /// </summary>
     private bool ShowsMoreThanKey(IOperation items, ISymbol? key, HashSet<ISymbol> followed)
     {
         if (SymbolEqualityComparer.Default.Equals(items.Member(), key) && key is not null) return false;

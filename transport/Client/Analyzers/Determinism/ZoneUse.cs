@@ -5,7 +5,10 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>Finds parsing by the node's time zone. A DateTimeOffset assumes it for a text without an offset, and a DateTime converts a text with one to it.</summary>
+/// <summary>
+/// Finds parsing that depends on the node's time zone. DateTimeOffset assumes that zone for text without an offset, and DateTime converts text with an offset
+/// to that zone.
+/// </summary>
 internal static class ZoneUse
 {
     private static readonly Regex TextWithOffset = new(@"(Z|GMT|:\d\d(\.\d+)? ?[+-]\d\d?(:?\d\d)?)$");
@@ -30,7 +33,7 @@ internal static class ZoneUse
 
     private static IOperation TextOf(IInvocationOperation call) => call.Arguments.First(static argument => argument.Parameter?.Ordinal == 0).Value.Origin();
 
-    /// <summary>Null: neither the text nor its format is a constant.</summary>
+    /// <summary>Returns whether the parsed text has an offset, or null if neither the text nor its format is a constant.</summary>
     private static bool? HasOffset(IInvocationOperation call)
     {
         if (TextOf(call).ConstantValue.Value is string text) return TextWithOffset.IsMatch(text);
@@ -38,7 +41,9 @@ internal static class ZoneUse
         return format?.ConstantValue.Value is string pattern ? FormatWithOffset.IsMatch(pattern) : null;
     }
 
-    /// <summary>Whether a text is part of a command. A caller can send any text, while one in the state may always have its offset.</summary>
+    /// <summary>
+    /// Returns whether a string is part of a command. A caller can send any string, whereas a string in the state may always include its offset.
+    /// </summary>
     private static bool IsOfCaller(IOperation? text) => text is not null
         && (text is IParameterReferenceOperation { Parameter: { Ordinal: 1, ContainingSymbol: IMethodSymbol { Name: "Apply", IsOverride: true } } }
             || text.Type?.AllInterfaces.Any(static face => face.IsNamed("DEngine.ICommand")) == true

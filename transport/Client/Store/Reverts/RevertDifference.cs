@@ -3,13 +3,13 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Store;
 
-/// <summary>Compares a past state of a range with the present one. It holds a page of each, however large the range is.</summary>
+/// <summary>Compares a past state of a range with the current one. It holds only one page of each, no matter how large the range is.</summary>
 internal static class RevertDifference
 {
-    /// <param name="client">The store.</param>
-    /// <param name="keys">What to compare.</param>
-    /// <param name="past">The entries of that range as they were, in order of key: from history, or from an archive.</param>
-    /// <param name="cancellationToken">Stops the reading.</param>
+    /// <param name="client">The key-value client.</param>
+    /// <param name="keys">The range to compare.</param>
+    /// <param name="past">The range's past entries, in key order, from the store's history or from an archive.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
     public static async IAsyncEnumerable<RevertChange> ReadAsync(
         IKeyValueClient client, KeyRange keys, IAsyncEnumerable<KeyValueEntry> past, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -29,7 +29,7 @@ internal static class RevertDifference
         async ValueTask<KeyValueEntry?> NextAsync() => await then.MoveNextAsync().ConfigureAwait(false) ? then.Current : null;
     }
 
-    /// <summary>Those of some changes, in order of key, whose keys are not as the change has left them.</summary>
+    /// <summary>Returns the changes whose keys are no longer in the state that the change left them in. The changes must be in key order.</summary>
     public static async IAsyncEnumerable<RevertChange> ReadUndoneAsync(
         IKeyValueClient client, KeyRange keys, IEnumerable<RevertChange> changes, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -43,8 +43,8 @@ internal static class RevertDifference
         }
     }
 
-    /// <param name="change">Of one key.</param>
-    /// <param name="now">That key; null: it does not exist.</param>
+    /// <param name="change">The change to one key.</param>
+    /// <param name="now">The key's current entry, or null if the key does not exist.</param>
     public static bool IsInEffect(in RevertChange change, KeyValueEntry? now) =>
         change.Action == RevertAction.Delete ? now is null : now is { Lease: 0 } entry && entry.Value.Span.SequenceEqual(change.Value.Span);
 
@@ -56,7 +56,10 @@ internal static class RevertDifference
         : value.Span.SequenceEqual(now.Value.Span) ? null
         : new(RevertAction.Replace, now.Key, value, now.Revision);
 
-    /// <summary>Each page is of the newest state, so no compaction can overtake the reading. Pages need not agree, because each key is compared again when it is written.</summary>
+    /// <summary>
+    /// Reads the range's current entries. Each page comes from the newest state, so a compaction cannot interrupt the read. The pages need not be consistent
+    /// with each other, because each key is compared again when it is written.
+    /// </summary>
     private static async IAsyncEnumerable<KeyValueEntry> ReadPresentAsync(IKeyValueClient client, KeyRange keys, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         RangeOptions options = RevertPlan.Pages with { Consistency = ReadConsistency.Linearizable };

@@ -17,7 +17,7 @@ public sealed class RevertPlan : IDisposable
     private readonly IKeyValueClient _client;
     private readonly KeyRange _keys;
 
-    /// <summary>The keys that were left alone because they had changed, in order.</summary>
+    /// <summary>The keys that were skipped because they had changed, in key order.</summary>
     private readonly List<ReadOnlyMemory<byte>> _conflicts = [];
     private long _bytes;
 
@@ -50,10 +50,10 @@ public sealed class RevertPlan : IDisposable
 
     internal static RangeOptions Pages { get; } = new() { Limit = StoreLimits.PageEntriesMax };
 
-    /// <summary>Of the archive that the old values are from; null: they are from the store's history.</summary>
+    /// <summary>The lineage of the archive that the old values come from, or null if they come from the store's history.</summary>
     internal string? ArchiveHistory { get; set; }
 
-    /// <summary>Told the progress after each transaction.</summary>
+    /// <summary>Called with the progress after each transaction.</summary>
     internal Action<RevertResult>? OnProgress { get; set; }
 
     /// <summary>Returns the number of keys in the plan that have the specified action.</summary>
@@ -101,18 +101,18 @@ public sealed class RevertPlan : IDisposable
         _spool.Dispose();
     }
 
-    /// <summary>Fails if the cluster cannot be reached, or the caller may not read the keys.</summary>
+    /// <summary>Returns the store's current revision. It fails if the cluster cannot be reached, or if the caller has no permission to read the keys.</summary>
     internal static async Task<long> ReadStoreRevisionAsync(IKeyValueClient client, KeyRange keys, CancellationToken cancellationToken)
     {
         RangeOptions first = new() { Limit = 1, KeysOnly = true, Consistency = ReadConsistency.Linearizable };
         return (await client.GetRangeAsync(keys, first, cancellationToken).ConfigureAwait(false)).StoreRevision;
     }
 
-    /// <param name="client">The store.</param>
-    /// <param name="keys">What to put back.</param>
-    /// <param name="revision">Of the past state.</param>
-    /// <param name="past">The entries that the range had then, in order of key.</param>
-    /// <param name="cancellationToken">Stops the reading.</param>
+    /// <param name="client">The key-value client.</param>
+    /// <param name="keys">The range to revert.</param>
+    /// <param name="revision">The revision of the past state.</param>
+    /// <param name="past">The range's entries at that revision, in key order.</param>
+    /// <param name="cancellationToken">Cancels the reads.</param>
     internal static async Task<RevertPlan> MakeAsync(
         IKeyValueClient client, KeyRange keys, long revision, IAsyncEnumerable<KeyValueEntry> past, CancellationToken cancellationToken)
     {

@@ -1,8 +1,8 @@
 namespace DEngine.Store;
 
 /// <summary>
-/// The changes of a plan, in order: in memory while they are few, and else in a temporary file that only this user can read. All are added before any is read.
-/// One thread at a time.
+/// Stores the changes of a plan in order: in memory while they are small, and otherwise in a temporary file that only this user can read. All changes are added
+/// before any is read. It is not thread-safe.
 /// </summary>
 internal sealed class RevertSpool : IDisposable
 {
@@ -31,10 +31,10 @@ internal sealed class RevertSpool : IDisposable
         _bytes = Stream.Position;
     }
 
-    /// <summary>Ends the adding, so that a full disk shows while the plan is made.</summary>
+    /// <summary>Flushes after the last change, so that a full disk is detected while the plan is being created.</summary>
     public void Complete() => _writer.Flush();
 
-    /// <summary>Several readers may take turns.</summary>
+    /// <summary>Enumerates the changes. Several enumerations may be interleaved.</summary>
     public IEnumerable<RevertChange> Read()
     {
         using BinaryReader reader = new(Stream, System.Text.Encoding.UTF8, leaveOpen: true);
@@ -72,7 +72,7 @@ internal sealed class RevertSpool : IDisposable
                 return new FileStream(path, options);
             }
 
-            // The file loses its name at once, so that a process that is killed leaves no values behind.
+            // Unlink the file immediately, so that a process that is killed leaves no values behind.
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
             var file = new FileStream(path, options);
             File.Delete(path);

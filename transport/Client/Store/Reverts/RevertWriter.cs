@@ -3,13 +3,17 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Store;
 
-/// <summary>Writes the changes of a plan, as many in each transaction as fit. Each key has a condition of its own, so one that has changed holds up no other.</summary>
+/// <summary>
+/// Writes the changes of a plan, with as many in each transaction as fit. Each key has its own condition, so a key that has changed does not block the others.
+/// </summary>
 internal sealed class RevertWriter(IKeyValueClient client, IEnumerable<RevertChange> changes) : IDisposable
 {
-    /// <summary>A nested transaction gets what its parent leaves of the limit, and needs one operation.</summary>
+    /// <summary>
+    /// The maximum number of keys in a batch. A nested transaction gets only what its parent leaves of the operation limit, and needs one operation.
+    /// </summary>
     private const int BatchKeysMax = StoreLimits.OperationsMax - 1;
 
-    /// <summary>Half of what every node takes. A larger change goes alone.</summary>
+    /// <summary>The maximum size of a batch, which is half of what every node accepts. A larger change is sent by itself.</summary>
     private const int BatchBytesMax = StoreLimits.TransactionBytesLeast / 2;
 
     private const int AttemptsMax = 4;
@@ -19,10 +23,10 @@ internal sealed class RevertWriter(IKeyValueClient client, IEnumerable<RevertCha
     private readonly IEnumerator<RevertChange> _changes = changes.Where(static change => change.Action != RevertAction.Leased).GetEnumerator();
     private readonly List<RevertChange> _batch = [];
 
-    /// <summary>Has been read, and did not fit into the batch.</summary>
+    /// <summary>The change that has been read, but did not fit into the batch.</summary>
     private RevertChange? _next;
 
-    /// <summary>An attempt at the present batch may have been applied.</summary>
+    /// <summary>Whether an attempt to write the current batch may have been applied.</summary>
     private bool _isInDoubt;
 
     public RevertResult Progress { get; private set; }
@@ -33,8 +37,8 @@ internal sealed class RevertWriter(IKeyValueClient client, IEnumerable<RevertCha
 
     public static bool FitsOneTransaction(long keys, long bytes) => keys <= 1 || (keys <= BatchKeysMax && bytes <= BatchBytesMax);
 
-    /// <summary>Writes the next batch. After an exception, the next call goes on with the same batch.</summary>
-    /// <returns>Its keys that were left alone; null: nothing was left to write.</returns>
+    /// <summary>Writes the next batch. After an exception, the next call continues with the same batch.</summary>
+    /// <returns>The batch's keys that were skipped, or null if nothing was left to write.</returns>
     public async Task<List<RevertChange>?> WriteNextAsync(CancellationToken cancellationToken)
     {
         if (_batch.Count == 0) Fill();
@@ -48,7 +52,7 @@ internal sealed class RevertWriter(IKeyValueClient client, IEnumerable<RevertCha
             }
             catch (DEngineException error) when (attempt < AttemptsMax && PassingErrors.OfRepeatableWrite(error))
             {
-                // A repeat writes only keys that are still as the plan has shown them. One that the first attempt has written has another revision.
+                // A retry writes only the keys that are still as the plan recorded them. A key that the first attempt wrote has a different revision.
                 await Task.Delay(Pause * attempt, cancellationToken).ConfigureAwait(false);
             }
         }
@@ -95,7 +99,9 @@ internal sealed class RevertWriter(IKeyValueClient client, IEnumerable<RevertCha
         return conflicts;
     }
 
-    /// <summary>Tells the write of an attempt whose answer was lost from another writer's.</summary>
+    /// <summary>
+    /// Returns whether the change is in effect. This distinguishes the write of an attempt whose response was lost from another writer's change.
+    /// </summary>
     private async Task<bool> IsRevertedAsync(RevertChange change, CancellationToken cancellationToken)
     {
         RangeOptions newest = new() { Consistency = ReadConsistency.Linearizable };
