@@ -5,12 +5,14 @@ using Aspire.Hosting;
 
 namespace DEngine.Aspire;
 
-/// <summary>The ports and the directory of a cluster. Members remember each other's addresses, so a directory that is kept also keeps its ports.</summary>
+/// <summary>The ports and the data directory of a cluster. Members store each other's addresses, so a persistent directory also records its ports.</summary>
 internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : IDisposable
 {
     public const string Host = "127.0.0.1";
 
-    /// <summary>Below the ports of outgoing connections, so that none of those has a node's port when it comes back.</summary>
+    /// <summary>
+    /// The range for automatic ports. It is below the ephemeral port range, so that no outgoing connection has taken a node's port when the node restarts.
+    /// </summary>
     private const int PortMin = 30_000, PortMax = 32_767;
 
     private const string PortsFile = "ports";
@@ -21,10 +23,10 @@ internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : ID
 
     public IReadOnlyList<int> Ports { get; private set; } = firstPort is { } first ? [.. Enumerable.Range(first, nodes)] : FreePorts(nodes);
 
-    /// <param name="field">Such as <c>store.max_bytes</c>.</param>
+    /// <param name="field">The name of a setting, such as <c>store.max_bytes</c>.</param>
     public static string VariableOf(string field) => $"DENGINE__{field.Replace(".", "__", StringComparison.Ordinal).ToUpperInvariant()}";
 
-    /// <exception cref="DistributedApplicationException">The directory is that of a cluster with other nodes or ports.</exception>
+    /// <exception cref="DistributedApplicationException">The directory belongs to a cluster with a different node count or different ports.</exception>
     public void KeepIn(string directory)
     {
         _keptDirectory = directory;
@@ -50,7 +52,7 @@ internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : ID
         return path;
     }
 
-    /// <summary>The same settings as environment variables, for a project that embeds a node.</summary>
+    /// <summary>Returns a node's configuration as environment variables, for a project that embeds the node.</summary>
     public IEnumerable<(string Name, string Value)> VariablesOf(int node) =>
         FieldsOf(node, static text => text).Select(static field => (VariableOf($"cluster.{field.Name}"), field.Value));
 

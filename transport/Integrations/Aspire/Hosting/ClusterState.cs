@@ -3,7 +3,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace DEngine.Aspire;
 
-/// <summary>Gives the cluster's resource, which is no process, a state and a health from those of its nodes.</summary>
+/// <summary>Derives the state and health of the cluster's resource, which is not a process, from those of its nodes.</summary>
 internal sealed class ClusterState(DEngineResource cluster, ResourceNotificationService notifications) : IHealthCheck
 {
     private IEnumerable<CustomResourceSnapshot> Nodes =>
@@ -15,7 +15,7 @@ internal sealed class ClusterState(DEngineResource cluster, ResourceNotification
         return Task.FromResult(new HealthCheckResult(ready > 0 ? HealthStatus.Healthy : HealthStatus.Unhealthy, $"{ready} of {cluster.Processes.Count} nodes are ready."));
     }
 
-    /// <summary>Ends with the application.</summary>
+    /// <summary>Publishes the cluster's state whenever it changes, until the application stops.</summary>
     public async Task FollowAsync(InitializeResourceEvent initializing, CancellationToken cancellationToken)
     {
         string? published = null;

@@ -125,7 +125,8 @@ public static class DEngineBuilderExtensions
             .WithInitialState(new CustomResourceSnapshot { ResourceType = "DEngine", State = KnownResourceStates.Starting, Properties = [] })
             .OnInitializeResource((_, initializing, cancellationToken) =>
             {
-                // RunAsync stops the application and disposes of nothing. A test may dispose of it without a stop; the services then dispose of the layout.
+                // RunAsync stops the application but disposes nothing, so the layout is disposed when the application stops. A test may dispose the application
+                // without stopping it, and the service provider then disposes the layout.
                 ClusterLayout layout = initializing.Services.GetRequiredKeyedService<ClusterLayout>(name);
                 initializing.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopped.Register(layout.Dispose);
                 Task following = new ClusterState(resource, initializing.Notifications).FollowAsync(initializing, cancellationToken);
@@ -163,7 +164,7 @@ public static class DEngineBuilderExtensions
         return instance;
     }
 
-    /// <summary>The port has no proxy, because nodes and clients learn each other's own addresses.</summary>
+    /// <summary>Adds a node's endpoint and health check. The port is not proxied, because nodes and clients learn each other's real addresses.</summary>
     private static IResourceBuilder<TProcess> AsNode<TProcess>(IResourceBuilder<TProcess> process, DEngineResource cluster, int node)
         where TProcess : IResourceWithEndpoints
     {

@@ -47,11 +47,11 @@ public sealed class DEngineResource : Resource, IResourceWithConnectionString
 
     internal ClusterLayout Layout { get; }
 
-    /// <summary>Of the node's port in each process. A project keeps the name "http" for its own web server.</summary>
+    /// <summary>The name of the endpoint for the node's port in each process. A project keeps the name "http" for its own web server.</summary>
     internal string EndpointName { get; }
 
     internal List<IResourceBuilder<IResourceWithEndpoints>> NodeBuilders { get; } = [];
 
-    /// <summary>Its servers or its instances.</summary>
+    /// <summary>The cluster's server processes or project instances.</summary>
     internal IReadOnlyList<IResourceWithEndpoints> Processes => [.. NodeBuilders.Select(static node => node.Resource)];
 }

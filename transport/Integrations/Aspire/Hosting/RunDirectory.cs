@@ -1,11 +1,14 @@
 namespace DEngine.Aspire;
 
-/// <summary>A temporary directory for the data of one run. An app host that is killed, or stopped during its start, leaves it behind, so each run also deletes those of ended ones.</summary>
+/// <summary>
+/// A temporary directory for the data of one run. An app host that is killed, or stopped during startup, leaves it behind, so each run also deletes the
+/// directories of runs that have ended.
+/// </summary>
 internal sealed class RunDirectory : IDisposable
 {
     private const string Prefix = "dengine-aspire-", OwnerFile = "owner";
 
-    /// <summary>The system keeps it locked for as long as this process lives.</summary>
+    /// <summary>The owner file, which the operating system keeps locked for as long as this process runs.</summary>
     private readonly FileStream _owner;
 
     public RunDirectory()
@@ -34,7 +37,7 @@ internal sealed class RunDirectory : IDisposable
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            // It is another app host's, or a node that is still stopping has a file open.
+            // The directory belongs to another app host, or a node that is still stopping has a file open.
         }
     }
 }
