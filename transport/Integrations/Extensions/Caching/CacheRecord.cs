@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace DEngine.Extensions.Caching;
 
-/// <summary>A stored entry: a byte for the format, a byte that says whether it slides, its deadline in UTC ticks, and the value.</summary>
+/// <summary>A stored cache entry. Its encoding is a format byte, a byte that indicates sliding expiration, the deadline in UTC ticks, and the value.</summary>
 internal readonly record struct CacheRecord(bool Slides, long DeadlineTicks, ReadOnlyMemory<byte> Value)
 {
     private const byte Format = 1;

@@ -3,8 +3,9 @@ using Microsoft.Extensions.Caching.Distributed;
 namespace DEngine.Extensions.Caching;
 
 /// <summary>
-/// An entry has a lease of its own, which ends when the entry is replaced or removed. Sliding renews that lease and writes no value, so it cannot undo
-/// another instance's change. Readers check the absolute deadline themselves, because a lease may end late.
+/// A distributed cache on the store. An expiring entry has its own lease, which ends when the entry is replaced or removed. Sliding expiration renews that
+/// lease without writing the value, so it cannot undo another instance's change. Readers check the absolute deadline themselves, because a lease may expire
+/// late.
 /// </summary>
 internal sealed class StoreCache(IKeyValueClient store, string folder, TimeProvider time) : IDistributedCache
 {
@@ -38,7 +39,7 @@ internal sealed class StoreCache(IKeyValueClient store, string folder, TimeProvi
         }
         catch (DEngineException)
         {
-            // The value is right all the same: a full disk, or a role that only reads, must not fail a read.
+            // The value is still valid. A full disk or a read-only role must not make a read fail.
         }
 
         return record.Value.ToArray();
@@ -53,7 +54,7 @@ internal sealed class StoreCache(IKeyValueClient store, string folder, TimeProvi
         if (absolute <= TimeSpan.Zero)
             throw new ArgumentOutOfRangeException(nameof(options), options.AbsoluteExpiration, $"AbsoluteExpiration must be later than now ({now:O}).");
 
-        // Beyond the longest lease an entry is permanent. HybridCache asks for centuries when it invalidates a tag.
+        // An entry that would outlast the longest possible lease is permanent. HybridCache asks for centuries when it invalidates a tag.
         bool slides = options.SlidingExpiration < absolute && options.SlidingExpiration <= LeaseMax;
         TimeSpan life = slides ? options.SlidingExpiration!.Value : absolute;
         var expiry = new PutOptions { TimeToLive = life > LeaseMax ? null : life < LeaseMin ? LeaseMin : life };
@@ -67,7 +68,10 @@ internal sealed class StoreCache(IKeyValueClient store, string folder, TimeProvi
             await WriteAsync(store.RenewLeaseAsync(lease, token).WaitIf(blocks), token).ConfigureAwait(false);
     }
 
-    /// <summary>Callers such as the session middleware know a cancellation only by its own exception.</summary>
+    /// <summary>
+    /// Awaits a write, and reports a canceled one as OperationCanceledException, because callers such as the session middleware recognize cancellation only by
+    /// that type.
+    /// </summary>
     private static async Task WriteAsync<T>(ValueTask<T> write, CancellationToken token)
     {
         try

@@ -30,7 +30,7 @@ public static class DEngineConfigurationExtensions
         var settings = new StoreSettings();
         builder.Configuration.Add(new Source(() => settings));
 
-        // Hosted services start in this order. An embedded node starts in the phase before.
+        // Hosted services start in registration order, so this one is inserted first. An embedded node starts in the phase before.
         builder.Services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider =>
         {
             ILogger log = provider.GetRequiredService<ILogger<SettingsFollower>>();

@@ -3,10 +3,10 @@ using Microsoft.Extensions.Hosting;
 
 namespace DEngine.Extensions.Configuration;
 
-/// <summary>Keeps the settings current. Whatever ends the watch, the settings stay, and it reads them again.</summary>
+/// <summary>Keeps the settings up to date. If the watch ends for any reason, the current settings remain in effect, and they are read again.</summary>
 internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEngineConfigurationOptions options, StoreSettings settings) : IHostedService, IDisposable
 {
-    /// <summary>The short pause keeps the settings current by reads alone while the node has no free watch.</summary>
+    /// <summary>The background loop. Its short pause lets reads alone keep the settings up to date while the node has no watch available.</summary>
     private readonly Background _following = new() { PauseInOutageMax = PassingErrors.Pause };
     private readonly KeyRange _keys = KeyRange.Prefix(folder);
     private readonly TaskCompletionSource _firstRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -19,7 +19,9 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
 
     public void Dispose() => _ = _following.StopAsync();
 
-    /// <summary>For a synchronous caller. The first read is on its thread, so a store that answers needs no thread of the pool.</summary>
+    /// <summary>
+    /// Starts the follower for a synchronous caller. The first read blocks the caller's thread, so it needs no thread pool thread if the store responds.
+    /// </summary>
     public Task StartBlocking()
     {
         long start = Stopwatch.GetTimestamp();
@@ -70,7 +72,7 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
         }
     }
 
-    /// <summary>Needs no watch, so an application starts also at a node that has none to give.</summary>
+    /// <summary>Reads and publishes all settings. It needs no watch, so an application can start even on a node that has none available.</summary>
     private async Task ReadAsync(bool blocks, CancellationToken cancellationToken)
     {
         var stored = new SortedDictionary<string, string>(StringComparer.Ordinal);
@@ -89,7 +91,7 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
         }
         catch (AggregateException listeners)
         {
-            // An options monitor throws for a value that it cannot bind. The correction must still arrive.
+            // An options monitor throws for a value that it cannot bind. The watch must continue, so that the corrected value still arrives.
             Report(listeners.GetBaseException());
         }
     }
@@ -102,7 +104,7 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
         }
         catch (Exception)
         {
-            // There is no one left to tell, and the settings must go on following the store.
+            // There is nowhere left to report this error, and the settings must continue to follow the store.
         }
     }
 }

@@ -5,7 +5,9 @@ namespace DEngine.Extensions.Configuration;
 /// <summary>The settings of one revision. They are replaced as a whole, so a transaction is one reload.</summary>
 internal class StoreSettings : ConfigurationProvider
 {
-    /// <param name="stored">Sorted, so that all instances choose the same of two keys that differ only in case or separator.</param>
+    /// <param name="stored">
+    /// The stored settings. They are sorted so that, of two keys that differ only in case or separator, all instances choose the same one.
+    /// </param>
     public void Publish(SortedDictionary<string, string> stored)
     {
         var next = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);

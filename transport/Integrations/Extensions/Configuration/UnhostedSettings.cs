@@ -1,6 +1,6 @@
 namespace DEngine.Extensions.Configuration;
 
-/// <summary>Settings whose follower starts and ends with the configuration, not with a host.</summary>
+/// <summary>Settings whose follower starts and stops with the configuration instead of with a host.</summary>
 internal sealed class UnhostedSettings : StoreSettings, IDisposable
 {
     private readonly SettingsFollower _follower;

@@ -23,7 +23,7 @@ public static class DEngineDataProtectionExtensions
         services.AddSingleton(provider => new KeyRingRepository(provider.GetStore(), folder));
         services.AddOptions<KeyManagementOptions>().Configure<KeyRingRepository>((options, repository) => options.XmlRepository = repository);
 
-        // An application's own key manager stays, and decides when to reload.
+        // An application's own key manager is not replaced, and decides itself when to reload.
         if (services.LastOrDefault(service => service.ServiceType == typeof(IKeyManager))?.ImplementationType != typeof(XmlKeyManager)) return builder;
         services.AddSingleton<XmlKeyManager>().Replace(ServiceDescriptor.Singleton<IKeyManager, ExpiringKeyManager>()).AddHostedService<KeyRingWatcher>();
         return builder;

@@ -2,7 +2,9 @@ using Microsoft.AspNetCore.DataProtection.KeyManagement;
 
 namespace DEngine.Extensions.DataProtection;
 
-/// <summary>The framework's key manager, which expires the cached ring only for its own changes, with a way to expire it for those of others.</summary>
+/// <summary>
+/// Wraps the framework's key manager, which expires the cached key ring only for its own changes, and adds a way to expire it for changes by other instances.
+/// </summary>
 internal sealed class ExpiringKeyManager(XmlKeyManager inner) : IDeletableKeyManager
 {
     private const int KeysInRowMax = 5;
@@ -16,10 +18,13 @@ internal sealed class ExpiringKeyManager(XmlKeyManager inner) : IDeletableKeyMan
 
     public bool CanDeleteKeys => inner.CanDeleteKeys;
 
-    /// <summary>No load has begun since <see cref="Expire"/>. The framework asks for the token first, and reads the keys then.</summary>
+    /// <summary>Whether no load has begun since <see cref="Expire"/>. A load requests the expiration token first, and then reads the keys.</summary>
     public bool AwaitsLoad => Volatile.Read(ref _cached) is null;
 
-    /// <summary>A load makes a key if it finds none that it can use, and that change would cause the next load, without end.</summary>
+    /// <summary>
+    /// Whether this instance has created several keys in quick succession. A load creates a key if it finds none that it can use, and that change would trigger
+    /// the next load, in an endless loop.
+    /// </summary>
     public bool KeepsMakingKeys
     {
         get
@@ -28,7 +33,10 @@ internal sealed class ExpiringKeyManager(XmlKeyManager inner) : IDeletableKeyMan
         }
     }
 
-    /// <summary>Reads the keys first, so that the load cannot fail over the store: the framework would keep its old ring for two minutes.</summary>
+    /// <summary>
+    /// Expires the cached key ring. It reads the keys first, so that the next load cannot fail because of the store. After a failed load, the framework would
+    /// keep its old key ring for two minutes.
+    /// </summary>
     public void Expire()
     {
         IReadOnlyCollection<IKey> keys = inner.GetAllKeys();

@@ -4,7 +4,9 @@ using Microsoft.AspNetCore.DataProtection.Repositories;
 
 namespace DEngine.Extensions.DataProtection;
 
-/// <summary>One key for each element, so that instances never overwrite each other. The contract is synchronous.</summary>
+/// <summary>
+/// Stores each element of the key ring under its own key, so that instances never overwrite each other. The interface is synchronous, so its methods block.
+/// </summary>
 internal sealed class KeyRingRepository(IKeyValueClient store, string folder) : IDeletableXmlRepository
 {
     public IReadOnlyCollection<XElement> GetAllElements() => [.. Read().Select(stored => stored.Element)];
@@ -24,7 +26,7 @@ internal sealed class KeyRingRepository(IKeyValueClient store, string folder) : 
         chooseElements(elements);
         try
         {
-            // In order, and no further than the first failure: a revocation must outlive its key.
+            // Elements are deleted in order, stopping at the first failure, because a revocation must outlive its key.
             foreach (StoredElement chosen in elements.Where(stored => stored.DeletionOrder is not null).OrderBy(stored => stored.DeletionOrder))
                 store.DeleteAsync(chosen.Key).AsTask().GetAwaiter().GetResult();
             return true;
@@ -35,7 +37,7 @@ internal sealed class KeyRingRepository(IKeyValueClient store, string folder) : 
         }
     }
 
-    /// <summary>Yields when the watch has begun, for what was missed before, and then for each change.</summary>
+    /// <summary>Yields once when the watch has started, to cover changes that were missed before, and then for each change.</summary>
     public IAsyncEnumerable<WatchBatch> WatchAsync(CancellationToken cancellationToken) => store
         .WatchAsync(KeyRange.Prefix(folder), new KeyWatchOptions { WithProgress = true, EndWhenStale = true }, cancellationToken)
         .Where((batch, index) => index == 0 || batch.Events.Count > 0);
@@ -48,7 +50,7 @@ internal sealed class KeyRingRepository(IKeyValueClient store, string folder) : 
         }
         catch (XmlException error)
         {
-            // It is not passed over, because it may have been a revocation.
+            // The element is not skipped, because it may have been a revocation.
             throw new InvalidDataException($"The key \"{entry.KeyText}\" is not valid XML. Delete it, or use a dedicated key ring prefix.", error);
         }
     }

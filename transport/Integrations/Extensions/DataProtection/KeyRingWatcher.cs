@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.Extensions.DataProtection;
 
 /// <summary>
-/// Reloads the ring when it changes. The framework caches it for a day. Instances that start together on an empty ring each make a key, and could refuse
-/// each other's cookies for that long.
+/// Reloads the key ring when it changes, because the framework caches it for a day. Instances that start together with an empty key ring each create a key, and
+/// could otherwise reject each other's cookies for that long.
 /// </summary>
 internal sealed class KeyRingWatcher(KeyRingRepository repository, IKeyManager keys, IDataProtectionProvider protection, ILogger<KeyRingWatcher> log)
     : BackgroundService
@@ -35,7 +35,10 @@ internal sealed class KeyRingWatcher(KeyRingRepository repository, IKeyManager k
         }
     }
 
-    /// <summary>The call that starts a load is still served from the old ring, so it should not be a user's. An earlier load may have to end first.</summary>
+    /// <summary>
+    /// Expires the key ring, and triggers its reload. The call that starts a load is still served from the old key ring, so it should not be a user's call. An
+    /// earlier load may have to finish first.
+    /// </summary>
     private async Task ReloadAsync(ExpiringKeyManager manager, CancellationToken stoppingToken)
     {
         for (bool isFirst = true; await Task.Run(() => TryExpire(manager), stoppingToken).ConfigureAwait(false) is { } failure; isFirst = false)
@@ -48,7 +51,7 @@ internal sealed class KeyRingWatcher(KeyRingRepository repository, IKeyManager k
             await Task.Run(() => protection.CreateProtector(nameof(KeyRingWatcher)).Protect([]), stoppingToken).ConfigureAwait(false);
     }
 
-    /// <returns>Why the store does not answer at the moment; null: it has answered.</returns>
+    /// <returns>The transient error if the store is unavailable, or null on success.</returns>
     private DEngineException? TryExpire(ExpiringKeyManager manager)
     {
         try
@@ -63,7 +66,7 @@ internal sealed class KeyRingWatcher(KeyRingRepository repository, IKeyManager k
         }
     }
 
-    /// <summary>No load revokes a key, so these reloads cannot cause each other.</summary>
+    /// <summary>Expires the key ring only if its revocations have changed. A load never revokes a key, so these reloads cannot trigger each other.</summary>
     private void ExpireIfRevoked(ExpiringKeyManager manager)
     {
         log.LogWarning("The key ring is reloaded only for revocations, because this instance keeps creating keys. Check that all instances can decrypt each "

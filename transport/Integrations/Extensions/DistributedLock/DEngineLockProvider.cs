@@ -19,10 +19,12 @@ namespace DEngine;
 public sealed class DEngineLockProvider(IKeyValueClient client, string prefix = "locks/", TimeSpan? timeToLive = null)
     : IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider
 {
-    /// <summary>The holders must fit into one page of a range.</summary>
+    /// <summary>The maximum number of holders, which must fit in one page of a range read.</summary>
     private const int HoldersMax = 10_000;
 
-    /// <summary>The default limit of a key, less what a contender appends. Every process has to draw the line at the same length.</summary>
+    /// <summary>
+    /// The default key size limit, minus the suffix that a contender appends. It is a constant because every process must use the same limit.
+    /// </summary>
     private const int QueueBytesMax = 4096 - 56;
 
     private readonly IKeyValueClient _client = client ?? throw new ArgumentNullException(nameof(client));
@@ -45,18 +47,23 @@ public sealed class DEngineLockProvider(IKeyValueClient client, string prefix = 
     /// <inheritdoc/>
     public IDistributedReaderWriterLock CreateReaderWriterLock(string name)
     {
-        // Writers' keys have a digit after the tilde, so they are the range below the readers'.
+        // Writers' keys have a digit after the tilde, so they form the range that sorts before the readers' keys.
         string queue = QueueOf(name);
         string readers = queue + "~read.";
         return new QueuedReaderWriterLock(new QueuedLock(_client, _lease, name, readers, KeyRange.Between(queue, readers), 1), Admitting(name, 1));
     }
 
-    /// <summary>A name that does not fit into a key stands there as its hash. No escaped name has "%#".</summary>
+    /// <summary>
+    /// Returns the key prefix of a lock's queue. A name that does not fit in a key is replaced by its hash. No escaped name contains "%#", so the two forms
+    /// cannot collide.
+    /// </summary>
     private string QueueOf(string name) => KeyNames.Subfolder(_folder, name) is var queue && Encoding.UTF8.GetByteCount(queue) <= QueueBytesMax
         ? queue
         : $"{_folder}%#{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))}/";
 
-    /// <summary>The count is in the key, so that the live page can tell holders from waiters.</summary>
+    /// <summary>
+    /// Creates a lock for up to <paramref name="maxCount"/> holders. The count is part of the key, so that the web UI can distinguish holders from waiters.
+    /// </summary>
     private QueuedLock Admitting(string name, int maxCount)
     {
         string queue = QueueOf(name);

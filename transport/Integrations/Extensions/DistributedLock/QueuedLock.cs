@@ -4,8 +4,8 @@ using Medallion.Threading;
 namespace DEngine.Extensions.DistributedLock;
 
 /// <summary>
-/// A caller puts a key under <paramref name="placePrefix"/>, and holds the lock once fewer than <paramref name="maxCount"/> keys of
-/// <paramref name="rivals"/> are older. Older keys only leave, so that stays true.
+/// A lock or semaphore based on a queue of keys. A caller puts a key under <paramref name="placePrefix"/>, and holds the lock once fewer than
+/// <paramref name="maxCount"/> keys in <paramref name="rivals"/> are older. Older keys can only be removed, so that condition then stays true.
 /// </summary>
 internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, string name, string placePrefix, KeyRange rivals, int maxCount)
     : IDistributedLock, IDistributedSemaphore
@@ -26,7 +26,7 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
         TryTakeAsync(Checked(timeout), cancellationToken);
 
-    /// <summary>The interfaces throw at the call, not in its task.</summary>
+    /// <summary>Validates a timeout. The interfaces require the exception to be thrown by the call itself, not by its task.</summary>
     private static TimeSpan Checked(TimeSpan timeout) => timeout == Timeout.InfiniteTimeSpan || timeout.TotalMilliseconds is >= 0 and <= int.MaxValue
         ? timeout
         : throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "The timeout must be between zero and 24 days, or Timeout.InfiniteTimeSpan.");
@@ -38,7 +38,7 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
     {
         using var patience = new CancellationTokenSource(timeout, TimerThread.Shared);
 
-        // A lock of a unique name is had at once. It brings the lease, the repetition after an unknown outcome, and the notice of a loss.
+        // A lock with a unique name is acquired immediately. It provides the lease, the retry after an unknown outcome, and the notification of a loss.
         LockContender place = (await LockContender.AcquireAsync(store, $"{placePrefix}{Guid.NewGuid():N}", default, lease, Timeout.InfiniteTimeSpan, cancellationToken))!;
         bool isHeld = false;
         try
@@ -58,7 +58,9 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
         }
     }
 
-    /// <summary>The timeout ends only the wait for others, never a read, so a free lock is had with any timeout.</summary>
+    /// <summary>
+    /// Waits until this caller holds the lock. The timeout cancels only the wait for others, never a read, so a free lock is acquired with any timeout.
+    /// </summary>
     private async Call<bool> WaitForTurnAsync(LockContender place, CancellationToken timeout, CancellationToken aborted)
     {
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(timeout, aborted);
@@ -71,7 +73,7 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
                 if (older.Entries.Count < maxCount && !older.More) return true;
                 if (timeout.IsCancellationRequested) return false;
 
-                // There is no room until one of those just ahead leaves, so a release makes only the next in line read again.
+                // No slot can become free until one of the keys directly ahead is deleted, so a release makes only the next waiters read again.
                 await place.UntilOneLeavesAsync(older.Entries, revision, waiting.Token);
             }
             catch (DEngineException error) when (PassingErrors.OfReadFromPresent(error) && !timeout.IsCancellationRequested)

@@ -5,10 +5,12 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace DEngine.DependencyInjection;
 
-/// <summary>Healthy while a majority confirms a read, and no leader service hangs. It reads no key, so it needs a valid login but no permission.</summary>
+/// <summary>
+/// Reports healthy while a majority confirms a read and no leader service is hung. It reads no key, so it needs valid credentials but no permissions.
+/// </summary>
 internal sealed class ClientHealthCheck(IKeyValueClient client, Elections? elections) : IHealthCheck
 {
-    /// <summary>The client's own timeout may be infinite.</summary>
+    /// <summary>The timeout of the check, because the client's own timeout may be infinite.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(6);
 
     public static ClientHealthCheck For(IServiceProvider provider) => new(provider.GetStore(), provider.GetService<Elections>());
@@ -18,7 +20,7 @@ internal sealed class ClientHealthCheck(IKeyValueClient client, Elections? elect
             ? new HealthCheckResult(context.Registration.FailureStatus, problem)
             : HealthCheckResult.Healthy("the cluster is available");
 
-    /// <returns>Null: there is none.</returns>
+    /// <returns>A description of the problem, or null if there is none.</returns>
     public async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
     {
         if (elections?.Hung is { } hung) return LeaderRuns.ProblemOfHung(hung);
@@ -31,7 +33,7 @@ internal sealed class ClientHealthCheck(IKeyValueClient client, Elections? elect
         }
         catch (DEngineException error)
         {
-            // A cluster that lacks transactions has answered all the same.
+            // A cluster that does not support transactions yet has still responded.
             return error.Code == ErrorCodes.UpgradeRequired ? null : error.Message;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

@@ -25,9 +25,11 @@ internal sealed partial class ClientRegistration : IDisposable
 
     public DEngineClient Client { get; }
 
-    /// <param name="services">The application's.</param>
-    /// <param name="key">Null: it is the application's client.</param>
-    /// <param name="sourceOf">Is also called at the start, so that a mistake ends that.</param>
+    /// <param name="services">The application's service collection.</param>
+    /// <param name="key">The service key, or null for the application's default client.</param>
+    /// <param name="sourceOf">
+    /// Returns the source of the client's options. It is also called at startup, so that a configuration error makes startup fail.
+    /// </param>
     public static IServiceCollection Add(IServiceCollection services, string? key, Func<IServiceProvider, ClientSource> sourceOf)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -45,7 +47,7 @@ internal sealed partial class ClientRegistration : IDisposable
         return FencedClient.Arrange(services);
     }
 
-    /// <summary>The services dispose of the client, which they have handed out.</summary>
+    /// <summary>Unsubscribes from configuration reloads. The service provider disposes the client, because it has handed it out.</summary>
     public void Dispose() => _reloads?.Dispose();
 
     private void Log(ConnectionChange change)
@@ -64,7 +66,7 @@ internal sealed partial class ClientRegistration : IDisposable
             {
                 DEngineClientOptions now = _source.Read(NullLogger.Instance);
 
-                // The login of another cluster is not for this one's nodes.
+                // Credentials for another cluster must not be sent to this cluster's nodes.
                 bool isSameCluster = (now.ClusterId, now.UseTls) == (_options.ClusterId, _options.UseTls) && now.Endpoints.Intersect(_options.Endpoints).Any();
                 if (isSameCluster && now.User is { } user && (user, now.Password) != (_options.User, _options.Password))
                 {
@@ -77,7 +79,7 @@ internal sealed partial class ClientRegistration : IDisposable
             }
             catch (Exception error) when (error is not OutOfMemoryException)
             {
-                // A file that is half written must not stop the reload for its other readers.
+                // A partly written file must not stop the reload for the configuration's other readers.
                 LogNotReloaded(_log, error.Message);
             }
         }
@@ -106,6 +108,9 @@ internal sealed partial class ClientRegistration : IDisposable
     [LoggerMessage(606, LogLevel.Error, "The reloaded client configuration is invalid, so the client keeps its previous settings: {Reason}")]
     private static partial void LogNotReloaded(ILogger logger, string reason);
 
-    /// <summary>The options framework cannot fill <see cref="DEngineClientOptions"/> itself, which is immutable.</summary>
+    /// <summary>
+    /// A placeholder options type for validation at startup. The options framework cannot populate <see cref="DEngineClientOptions"/> itself, because it is
+    /// immutable.
+    /// </summary>
     private sealed class StartCheck;
 }

@@ -45,7 +45,7 @@ internal sealed partial class ClientSettingsReader(IConfiguration configuration)
     }
 
     /// <param name="text">The connection string.</param>
-    /// <param name="place">Its name in messages.</param>
+    /// <param name="place">The connection string's name in messages.</param>
     /// <param name="origin">The setting that holds it, or null if it was set in code.</param>
     public void AddConnectionString(string text, string place, IConfigurationSection? origin) =>
         Add(new(Form.ConnectionString, place, text, place, origin is null ? Code : _layers.Of(origin)));
@@ -120,7 +120,7 @@ internal sealed partial class ClientSettingsReader(IConfiguration configuration)
         else if (earliest != latest || (earliest < 0 && used.Count > 1)) LogCombined(log, endpoints, sources);
     }
 
-    /// <summary>Names keys but no values, because a connection string can hold a password.</summary>
+    /// <summary>Describes where settings come from. It names keys but no values, because a connection string can contain a password.</summary>
     private string Describe(List<Setting> settings) => string.Join("; ", settings.GroupBy(static setting => setting.Layer).Select(layer =>
         $"{string.Join(", ", layer.Select(static setting => setting.Path))} in {(layer.Key == Code ? "code" : _layers.NameOf(layer.Key))}"));
 

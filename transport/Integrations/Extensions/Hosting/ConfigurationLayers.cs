@@ -57,7 +57,10 @@ internal sealed class ConfigurationLayers
         }
     }
 
-    /// <summary>No public member leads from a section to its root, and the root need not be the configuration that the container has.</summary>
+    /// <summary>
+    /// Accesses a section's private root field. No public member leads from a section to its root, and the root may differ from the configuration in the
+    /// container.
+    /// </summary>
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_root")]
     private static extern ref IConfigurationRoot RootField(ConfigurationSection section);
 

@@ -8,20 +8,23 @@ using Microsoft.Extensions.Options;
 
 namespace DEngine.DependencyInjection;
 
-/// <summary>Runs each leader service of an application without a node while this instance has won its election. The loss of one needs no thread of the pool.</summary>
+/// <summary>
+/// Runs each leader service of an application that has no node, for as long as this instance has won the service's election. Reacting to a lost election needs
+/// no thread pool thread.
+/// </summary>
 internal sealed partial class Elections(IServiceProvider root)
 {
-    /// <summary>Longer than a node makes an address wait after failed logins.</summary>
+    /// <summary>The pause after an error that is not transient. It is longer than a node makes an address wait after failed logins.</summary>
     private static readonly TimeSpan PauseAfterRefusal = TimeSpan.FromSeconds(6);
 
     private readonly ConcurrentDictionary<string, bool> _hung = new();
 
-    /// <summary>A service that has not ended in time, and still runs; null: there is none.</summary>
+    /// <summary>The name of a service that did not stop in time and is still running, or null if there is none.</summary>
     public string? Hung => _hung.Keys.FirstOrDefault();
 
     public async Task SuperviseAsync(LeaderRuns service, CancellationToken hostStopping)
     {
-        // A signal announces the stop before the web server drains, which may take long.
+        // ApplicationStopping announces the shutdown before the web server drains, which may take a long time.
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(hostStopping, root.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default);
         CancellationToken stoppingToken = stopping.Token;
         IKeyValueClient store = root.GetStore();
@@ -77,7 +80,10 @@ internal sealed partial class Elections(IServiceProvider root)
         + "AddDEngineClient, and register any IKeyValueClient decorators as transient services after AddLeaderHostedService")]
     private static partial void LogUnfenced(ILogger logger, string service);
 
-    /// <summary>A stop resigns only when the service has ended, or has had its time. One that hangs keeps this instance out of the next election.</summary>
+    /// <summary>
+    /// Runs a service for one tenure. At shutdown, the instance resigns only after the service has stopped or its timeout has expired. A hung service keeps
+    /// this instance out of the next election.
+    /// </summary>
     private async Task LeadAsync(LeaderRuns service, KeyLeadership won, TimeSpan stopTimeout, CancellationToken stoppingToken)
     {
         string name = service.Type.Name;

@@ -6,21 +6,21 @@ using Microsoft.Extensions.DependencyInjection;
 namespace DEngine.DependencyInjection;
 
 /// <summary>
-/// The client that an application with elected services injects. For such a service, each change of keys is a transaction that holds only while its election does.
-/// It is not disposable, so no scope ends the client behind it.
+/// The client that is injected in an application with elected leader services. For such a service, each change of keys is a transaction that succeeds only
+/// while the service's election is held. It is not disposable, so disposing a scope does not dispose the underlying client.
 /// </summary>
-/// <param name="client">The application's.</param>
-/// <param name="election">Null: it is not for such a service, and only passes calls on.</param>
+/// <param name="client">The application's client.</param>
+/// <param name="election">The election that fences the writes, or null if this client is not for a leader service and only forwards calls.</param>
 internal sealed class FencedClient(DEngineClient client, KeyLeadership? election) : IKeyValueClient, IStoreClient
 {
-    /// <summary>Without elected services, all get the client itself.</summary>
+    /// <summary>The registration for an application without elected leader services, in which every consumer gets the client itself.</summary>
     public static ServiceDescriptor Shared { get; } = ServiceDescriptor.Singleton<IKeyValueClient>(static provider => provider.GetRequiredService<DEngineClient>());
 
     public StoreCalls Calls => StoreCalls.Of(client);
 
     public IKeyValueClient Unfenced => client;
 
-    /// <summary>Puts this class in the place of <see cref="Shared"/>, once the application has both a client and a leader service, and no node.</summary>
+    /// <summary>Replaces <see cref="Shared"/> with this class, once the application has both a client and a leader service, and no node.</summary>
     public static IServiceCollection Arrange(IServiceCollection services)
     {
         if (!Has<ServiceFences>() || Has<IEmbeddedNode>()) return services;
@@ -63,7 +63,7 @@ internal sealed class FencedClient(DEngineClient client, KeyLeadership? election
 
     private async Call<TxnResult> WriteAsync(Txn transaction, CancellationToken cancellationToken)
     {
-        // A restored cluster may have the key of an election that is over.
+        // This is checked locally too, because a restored cluster may still have the key of an election that is over.
         if (election!.Lost.IsCancellationRequested) throw Deposed();
         TxnResult fenced = await Call.Of(client.CommitAsync(Txn.If(election.IsHeld).Then(transaction), null, cancellationToken));
         return fenced.Succeeded ? fenced.Responses[0].Nested! with { StoreRevision = fenced.StoreRevision, AreValuesUnavailable = fenced.AreValuesUnavailable } : throw Deposed();

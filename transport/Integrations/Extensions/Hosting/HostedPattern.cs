@@ -5,9 +5,10 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.DependencyInjection;
 
 /// <summary>Starts a view or a registration with the host.</summary>
-/// <param name="start">Waits for the cluster.</param>
+/// <param name="start">Starts the view or registration, and waits for the cluster.</param>
 /// <param name="stop">
-/// Of a registration, which lasts only while all other services run, so that it names no closed port. Null: it is a view, which those services need.
+/// Ends a registration, which exists only while all other services run, so that it never advertises a closed port. It is null for a view, which starts earlier
+/// because those services need it.
 /// </param>
 internal sealed partial class HostedPattern(Func<CancellationToken, Task> start, Func<ValueTask>? stop) : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
@@ -22,7 +23,7 @@ internal sealed partial class HostedPattern(Func<CancellationToken, Task> start,
             }
             catch (AggregateException)
             {
-                // A logger has thrown, and the work must go on.
+                // A logger has thrown, but the work must continue.
             }
         };
     }
@@ -40,7 +41,7 @@ internal sealed partial class HostedPattern(Func<CancellationToken, Task> start,
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>For a host whose start has failed, which stops nothing.</summary>
+    /// <summary>Ends the registration. Disposal does this too, because a host that fails to start does not stop its services.</summary>
     public ValueTask DisposeAsync() => stop?.Invoke() ?? default;
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();

@@ -2,7 +2,10 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace DEngine.DependencyInjection;
 
-/// <summary>Is registered by <c>AddDEngine</c>. A node knows its health and its leadership itself, where a client has to ask and to campaign.</summary>
+/// <summary>
+/// The embedded node, as registered by <c>AddDEngine</c>. A node knows its own health and leadership, whereas a client has to query the cluster and campaign in
+/// an election.
+/// </summary>
 internal interface IEmbeddedNode
 {
     IHealthCheck CreateHealthCheck();

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.DependencyInjection;
 
-/// <summary>Hands a service to whatever decides who leads.</summary>
+/// <summary>Passes a leader service to the component that determines the leader: the embedded node, or the elections.</summary>
 internal sealed class LeaderHostedService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService> : BackgroundService
     where TService : BackgroundService
 {
@@ -16,7 +16,7 @@ internal sealed class LeaderHostedService<[DynamicallyAccessedMembers(Dynamicall
 
     public LeaderHostedService(IServiceProvider provider, ILogger<TService> log)
     {
-        // Here a missing client ends the start. Later it would only stop the host.
+        // The client is resolved here so that a missing one makes startup fail. A later failure would only stop the host.
         IEmbeddedNode? node = provider.GetService<IEmbeddedNode>();
         if (node is null) _ = provider.GetStore();
         _supervise = node is not null ? node.SuperviseAsync : provider.GetRequiredService<Elections>().SuperviseAsync;
@@ -26,7 +26,9 @@ internal sealed class LeaderHostedService<[DynamicallyAccessedMembers(Dynamicall
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => _supervise(_runs, stoppingToken);
 }
 
-/// <summary>Runs a service for one tenure. It gets a task of its own, and its cancellation callbacks a thread of their own, so neither can stop its supervisor.</summary>
+/// <summary>
+/// Runs a service for one tenure. The service gets its own task, and its cancellation callbacks their own thread, so neither can block the supervisor.
+/// </summary>
 internal sealed partial class LeaderRuns(Type type, Func<IServiceProvider, BackgroundService> create, IServiceProvider root, ILogger log)
 {
     public static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(1);
@@ -47,7 +49,7 @@ internal sealed partial class LeaderRuns(Type type, Func<IServiceProvider, Backg
         return await Call.After(Task.WhenAll(OwnThread.RunAsync(stopping.Cancel), running));
     }
 
-    /// <summary>A scope whose clients are fenced. The fence stays with the calling async method, and with all that this starts.</summary>
+    /// <summary>Creates a scope whose clients are fenced. The fence flows with the calling async method, and with everything that the method starts.</summary>
     public static AsyncServiceScope CreateScope(IServiceProvider root, Fence fence)
     {
         root.GetRequiredService<ServiceFences>().Enter(fence);

@@ -2,16 +2,16 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace DEngine.DependencyInjection;
 
-/// <summary>What a leader's service may write under.</summary>
-/// <param name="Number">Its fencing number: the term of an embedded node, or that of <paramref name="Election"/>.</param>
-/// <param name="Election">Null: the node is embedded.</param>
+/// <summary>The fence under which a leader service writes.</summary>
+/// <param name="Number">The fencing token, which is the term of an embedded node, or the token of <paramref name="Election"/>.</param>
+/// <param name="Election">The election that was won, or null if the node is embedded.</param>
 internal sealed record Fence(long Number, KeyLeadership? Election = null);
 
 /// <summary>
-/// Decides which injected clients are fenced: those that a leader's service resolves, in its own scope or in one that it creates. A singleton outlives the
-/// term, so it gets no fence, whoever asks for it first.
+/// Decides which injected clients are fenced: those that a leader service resolves, in its own scope or in one that it creates. A singleton outlives the term,
+/// so it is never fenced, whoever resolves it first.
 /// </summary>
-/// <param name="root">The provider that singletons are given.</param>
+/// <param name="root">The root provider, which singletons receive.</param>
 internal sealed class ServiceFences(IServiceProvider root)
 {
     private readonly AsyncLocal<Func<Fence>?> _current = new();
@@ -22,13 +22,16 @@ internal sealed class ServiceFences(IServiceProvider root)
     /// </summary>
     private readonly Leadership? _ofRoot = root.GetService<IServiceProvider>() == root ? null : root.GetService<Leadership>();
 
-    /// <summary>The calling flow is a leader's service. Tasks and timers that it starts keep the fence after it has ended, which is when they need it most.</summary>
+    /// <summary>
+    /// Marks the calling async flow as a leader service. Tasks and timers that the service starts keep the fence after it has ended, which is when they need it
+    /// most.
+    /// </summary>
     public void Enter(Fence fence) => _current.Value = () => fence;
 
-    /// <summary>The fence for a client that <paramref name="provider"/> resolves now; null: none.</summary>
+    /// <summary>Returns the fence for a client that <paramref name="provider"/> resolves now, or null if the client is not fenced.</summary>
     public Fence? For(IServiceProvider provider) => _current.Value is { } current && !IsRoot(provider) ? current() : null;
 
-    /// <summary>Whether the application's client gets a fence, also from behind a decorator.</summary>
+    /// <summary>Returns whether the application's client gets a fence, even if it is wrapped in a decorator.</summary>
     public bool Reaches(Fence fence)
     {
         bool isAskedFor = false;

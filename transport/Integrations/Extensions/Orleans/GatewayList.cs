@@ -4,7 +4,7 @@ using Orleans.Messaging;
 
 namespace DEngine.Extensions.Clustering;
 
-/// <summary>The active silos that have a port for clients.</summary>
+/// <summary>Lists the active silos that have a gateway port for clients.</summary>
 internal sealed class GatewayList(MembershipTable table, IOptions<GatewayOptions> options) : IGatewayListProvider
 {
     public TimeSpan MaxStaleness => options.Value.GatewayListRefreshPeriod;

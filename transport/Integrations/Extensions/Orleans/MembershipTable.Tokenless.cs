@@ -1,6 +1,6 @@
 namespace DEngine.Extensions.Clustering;
 
-/// <content>The older members without a token, which the interface still demands.</content>
+/// <content>The older members without a cancellation token, which the interface still requires.</content>
 internal sealed partial class MembershipTable
 {
     public Task InitializeMembershipTable(bool tryInitTableVersion) => InitializeMembershipTableAsync(tryInitTableVersion, default);

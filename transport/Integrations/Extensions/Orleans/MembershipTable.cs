@@ -9,8 +9,8 @@ using Orleans.Configuration;
 namespace DEngine.Extensions.Clustering;
 
 /// <summary>
-/// A table is the keys <c>version</c>, <c>silos/ADDRESS</c> and <c>alive/ADDRESS</c>, and an entity tag is a key's revision. Heartbeats have their own keys,
-/// because they may not invalidate a tag. An unknown outcome is thrown, for false would promise that nothing has changed.
+/// An Orleans membership table, stored in the keys <c>version</c>, <c>silos/ADDRESS</c> and <c>alive/ADDRESS</c>. An entity tag is a key's revision. Heartbeats
+/// have their own keys, because they must not invalidate a tag. An unknown outcome is thrown, because returning false would promise that nothing has changed.
 /// </summary>
 internal sealed partial class MembershipTable(
     IKeyValueClient store, string folder, IOptions<ClusterOptions> cluster, IOptions<ClusterMembershipOptions> membership, ILogger<MembershipTable> log)
@@ -29,7 +29,10 @@ internal sealed partial class MembershipTable(
 
     private string Heartbeats => _table + "alive/";
 
-    /// <summary>A table without keys has version 0, so nothing is written. The first silo of embedded nodes has to wait for a majority.</summary>
+    /// <summary>
+    /// Waits until the table can be read, because with embedded nodes the first silo has to wait for a quorum. Nothing is written, because a table without keys
+    /// has version 0.
+    /// </summary>
     public async Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken)
     {
         for (long start = Stopwatch.GetTimestamp(); ; await Task.Delay(PassingErrors.Pause, cancellationToken).ConfigureAwait(false))
@@ -87,7 +90,7 @@ internal sealed partial class MembershipTable(
 
     private static string TagOf(KeyValueEntry entry) => entry.Revision.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>A tag that is no number matches nothing.</summary>
+    /// <summary>Returns the condition that a key has the given entity tag. A tag that is not a number matches nothing.</summary>
     private static TxnCondition HasTag(string key, string etag) =>
         Txn.Revision(key).Is(long.TryParse(etag, NumberStyles.None, CultureInfo.InvariantCulture, out long revision) ? revision : long.MaxValue);
 
@@ -109,7 +112,10 @@ internal sealed partial class MembershipTable(
 
     private string HeartbeatOf(SiloAddress silo) => Heartbeats + silo.ToParsableString();
 
-    /// <summary>A restore can bring an older table back, and silos ignore a version below one that they have seen. So that table gets the next version.</summary>
+    /// <summary>
+    /// Reads the table. A restore can bring back an older table, and silos ignore a version below one that they have seen. Such a table's version is therefore
+    /// raised above the highest that this instance has seen.
+    /// </summary>
     private async Task<MembershipTableData> ReadAsync(Func<Task<IEnumerable<KeyValueEntry>>> read, CancellationToken cancellationToken)
     {
         while (true)

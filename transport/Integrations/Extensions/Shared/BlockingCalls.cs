@@ -1,11 +1,14 @@
 namespace DEngine.Extensions;
 
-/// <summary>Lets one async method serve a synchronous caller too. If each of its calls has ended when it is awaited, the method needs no thread of the pool.</summary>
+/// <summary>
+/// Lets one async method also serve a synchronous caller. If each of its calls has already completed when it is awaited, the method needs no thread pool
+/// thread.
+/// </summary>
 internal static class BlockingCalls
 {
     public static ValueTask<T> WaitIf<T>(this ValueTask<T> call, bool blocks) => blocks ? new ValueTask<T>(call.AsTask().GetAwaiter().GetResult()) : call;
 
-    /// <summary>As <see cref="StoreExtensions.ScanAllAsync"/>, by a linearizable read.</summary>
+    /// <summary>Reads all entries of a range like <see cref="StoreExtensions.ScanAllAsync"/>, with a linearizable read.</summary>
     public static async Task<List<KeyValueEntry>> ReadAllAsync(this IKeyValueClient store, KeyRange keys, bool blocks, CancellationToken cancellationToken)
     {
         List<KeyValueEntry> entries = [];

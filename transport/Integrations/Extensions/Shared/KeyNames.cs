@@ -1,6 +1,6 @@
 namespace DEngine.Extensions;
 
-/// <summary>Keeps the keys of one name out of the range of another.</summary>
+/// <summary>Builds key prefixes so that the keys of one name never fall in the range of another.</summary>
 internal static class KeyNames
 {
     /// <summary>Ends a prefix with a slash, so that "shop" does not cover "shop2".</summary>
