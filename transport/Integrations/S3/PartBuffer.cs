@@ -3,7 +3,9 @@ using System.Security.Cryptography;
 
 namespace DEngine.S3;
 
-/// <summary>The bytes of one part, in pooled blocks. So a busy node's runs allocate nothing large, and a large part needs no contiguous memory.</summary>
+/// <summary>
+/// Buffers the bytes of one upload part in pooled blocks, so that a busy node's uploads make no large allocations, and a large part needs no contiguous memory.
+/// </summary>
 internal sealed class PartBuffer
 {
     private const int BlockBytes = 1 << 20;
@@ -24,10 +26,12 @@ internal sealed class PartBuffer
         }
     }
 
-    /// <summary>Each attempt of a call reads with a stream of its own.</summary>
+    /// <summary>Opens a new stream over the bytes. Each attempt of a call uses its own.</summary>
     public Stream OpenRead() => new Reader(this);
 
-    /// <summary>In Base64. A bucket with Object Lock takes nothing without a checksum, and this is the one that every server knows.</summary>
+    /// <summary>
+    /// Returns the MD5 hash in Base64. A bucket with Object Lock rejects uploads without a checksum, and MD5 is the one that every server supports.
+    /// </summary>
     public string ComputeMd5()
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.MD5);

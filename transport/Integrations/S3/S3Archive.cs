@@ -5,21 +5,23 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.S3;
 
-/// <summary>An archive under a prefix in S3. Making it contacts nothing and needs no credentials, so a node starts whatever the state of S3.</summary>
+/// <summary>An archive under a prefix in S3. Creating it makes no requests and needs no credentials, so a node can start whatever the state of S3.</summary>
 internal sealed class S3Archive(S3Address address, S3Limits limits) : IArchive
 {
     private const string DeletePermission = "s3:DeleteObject";
 
     private readonly S3Session _session = new(address, limits);
 
-    /// <summary>Some servers have no call that deletes several files, or demand an older checksum for it than the SDK sends.</summary>
+    /// <summary>
+    /// Whether files are deleted one at a time. Some servers have no call that deletes several files, or require an older checksum for it than the SDK sends.
+    /// </summary>
     private volatile bool _deletesSingly;
 
     public string Location { get; } = address.ToString();
 
     public IEnumerable<ArchiveItem> List(string prefix)
     {
-        // Folder by folder, so that other things in the bucket are not listed, however many they are.
+        // The bucket is listed folder by folder, so that unrelated objects are not listed, however many there are.
         List<string> folders = [.. Pages(address.Folder + prefix.Split('*')[0]).SelectMany(static page => page.CommonPrefixes ?? []).Distinct()];
         return
             from folder in folders
@@ -59,7 +61,7 @@ internal sealed class S3Archive(S3Address address, S3Limits limits) : IArchive
         while (token is not null);
     }
 
-    /// <returns>The keys that may still be there. Deleting one of them by itself succeeds, or tells why not.</returns>
+    /// <returns>The keys that may still exist. Deleting such a key individually either succeeds or reports the reason.</returns>
     private string[] DeleteTogether(string[] keys)
     {
         var request = new DeleteObjectsRequest { BucketName = address.Bucket, Quiet = true, Objects = [.. keys.Select(static key => new KeyVersion { Key = key })] };
@@ -93,7 +95,7 @@ internal sealed class S3Archive(S3Address address, S3Limits limits) : IArchive
         }
         catch (S3Failure failure) when (failure.Kind == S3FailureKind.NoFile)
         {
-            // Amazon's server calls that a success, and others do not.
+            // The file does not exist. Amazon S3 treats that as success, but other servers do not.
         }
     }
 }

@@ -10,14 +10,18 @@ using DEngine.Platform;
 
 namespace DEngine.S3;
 
-/// <summary>The SDK's clients for one address, with what the environment adds to it. Making them may ask an instance's metadata for the region.</summary>
+/// <summary>
+/// The SDK clients for one S3 address, combined with settings from the environment. Creating them may query the instance metadata service for the region.
+/// </summary>
 internal sealed class S3Clients : IDisposable
 {
     private readonly GivenCredentials _credentials = new();
     private readonly Connections _usual;
     private readonly Connections _joining;
 
-    /// <remarks>The SDK makes the client that assumes roles by reflection. The attributes keep it in a trimmed or native program.</remarks>
+    /// <remarks>
+    /// The SDK uses reflection to create the client that assumes roles. The attributes preserve that client in a trimmed or Native AOT application.
+    /// </remarks>
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(AmazonSecurityTokenServiceClient))]
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(AmazonSecurityTokenServiceConfig))]
     public S3Clients(S3Address address, S3Limits limits)
@@ -33,7 +37,7 @@ internal sealed class S3Clients : IDisposable
         (Usual, Joining) = (CreateClient(_usual), CreateClient(_joining));
     }
 
-    /// <summary>Null: Amazon's own.</summary>
+    /// <summary>The server's endpoint, or null for Amazon S3.</summary>
     public Uri? Endpoint { get; }
 
     public string Region { get; }
@@ -42,10 +46,10 @@ internal sealed class S3Clients : IDisposable
 
     public AmazonS3Client Usual { get; }
 
-    /// <summary>For the call that joins the parts of a file. See <see cref="S3Limits.JoiningSilence"/>.</summary>
+    /// <summary>The client for the call that completes a multipart upload. See <see cref="S3Limits.JoiningSilence"/>.</summary>
     public AmazonS3Client Joining { get; }
 
-    /// <summary>Call it before the first request, and again when the credentials may have changed.</summary>
+    /// <summary>Sets the credentials. Call it before the first request, and again when the credentials may have changed.</summary>
     public void SignWith(ImmutableCredentials credentials) => _credentials.Current = credentials;
 
     public void Dispose()
@@ -55,7 +59,7 @@ internal sealed class S3Clients : IDisposable
 
     private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 
-    /// <summary>Amazon's other tools read this variable, and its SDK for .NET does not.</summary>
+    /// <summary>Reads the trusted certificates from AWS_CA_BUNDLE, which Amazon's other tools honor but its SDK for .NET does not.</summary>
     private static X509ChainPolicy? ReadTrust()
     {
         if (Variable("AWS_CA_BUNDLE") is not { } path) return null;
@@ -74,7 +78,8 @@ internal sealed class S3Clients : IDisposable
             RetryMode = RequestRetryMode.Standard,
             BufferSize = 64 << 10,
 
-            // Many compatible servers refuse the newer checksums. The signature covers every byte that is sent, and the archive's files have checksums of their own.
+            // Many compatible servers reject the newer checksums. The signature covers every byte that is sent, and the archive's files have their own
+            // checksums.
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
         };
@@ -83,7 +88,9 @@ internal sealed class S3Clients : IDisposable
         return new AmazonS3Client(_credentials, config);
     }
 
-    /// <summary>A client would otherwise search for credentials itself, within a call and without our limit on the wait.</summary>
+    /// <summary>
+    /// Supplies credentials that were resolved in advance. A client would otherwise look them up itself, during a call and without our timeout.
+    /// </summary>
     private sealed class GivenCredentials : AWSCredentials
     {
         public ImmutableCredentials? Current { get; set; }
@@ -91,7 +98,7 @@ internal sealed class S3Clients : IDisposable
         public override ImmutableCredentials GetCredentials() => Current!;
     }
 
-    /// <summary>Gives the SDK one pool of watched connections in the place of its own.</summary>
+    /// <summary>Gives the SDK one pool of connections with an inactivity timeout, instead of its own pool.</summary>
     private sealed class Connections(TimeSpan connecting, TimeSpan silence, X509ChainPolicy? trust, RemoteOnlyProxy proxy) : HttpClientFactory, IDisposable
     {
         private readonly HttpClient _http = new(new SocketsHttpHandler
@@ -101,7 +108,7 @@ internal sealed class S3Clients : IDisposable
             ConnectTimeout = connecting,
             ConnectCallback = (context, cancellationToken) => WatchedConnection.ConnectAsync(context.DnsEndPoint, silence, cancellationToken),
 
-            // The addresses behind S3's names change.
+            // Connections are recycled, because the addresses that S3's host names resolve to change.
             PooledConnectionLifetime = TimeSpan.FromMinutes(5),
             SslOptions = { CertificateChainPolicy = trust },
         })

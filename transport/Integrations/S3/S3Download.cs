@@ -2,7 +2,9 @@ using Amazon.S3.Model;
 
 namespace DEngine.S3;
 
-/// <summary>Reads a file once from its beginning. If the connection breaks, it asks for the rest. It ends only where the file ends, and throws otherwise.</summary>
+/// <summary>
+/// Reads a file once, from its beginning. If the connection breaks, it requests the rest. The stream ends only at the end of the file, and otherwise throws.
+/// </summary>
 internal sealed class S3Download : Stream
 {
     public const string Permission = "s3:GetObject";
@@ -12,7 +14,7 @@ internal sealed class S3Download : Stream
     private readonly string? _version;
     private readonly long _length;
 
-    /// <summary>Reads are served from here, because a small one would cost as much as a large one.</summary>
+    /// <summary>The read buffer. Without it, a small read would cost as much as a large one.</summary>
     private readonly byte[] _buffer;
     private Memory<byte> _unread;
     private GetObjectResponse? _response;

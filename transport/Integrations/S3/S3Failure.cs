@@ -8,19 +8,19 @@ using DEngine.Archive;
 namespace DEngine.S3;
 
 /// <summary>
-/// Says what has gone wrong with S3, and what to do. It has no inner exception, because the SDK's messages may quote a profile, or an answer that repeats the
+/// Describes an S3 failure, and what to do about it. It has no inner exception, because the SDK's messages may quote a profile, or a response that echoes the
 /// request with its token and signature.
 /// </summary>
 internal sealed partial class S3Failure(string message, S3FailureKind kind = S3FailureKind.Lasting) : IOException(message), IArchiveFailure
 {
     private const int QuoteLengthMax = 400;
 
-    /// <summary>A shorter one is part of ordinary words, and the gaps in them would give it away.</summary>
+    /// <summary>The minimum length of a secret that is redacted. A shorter one occurs in ordinary words, and the gaps in those words would reveal it.</summary>
     private const int SecretLengthMin = 5;
 
     public S3FailureKind Kind => kind;
 
-    /// <summary>Whether an earlier call has succeeded. Until then, silence or a closed port more likely means a wrong endpoint than an outage.</summary>
+    /// <summary>Whether an earlier call has succeeded. Until then, a timeout or a closed port more likely means a wrong endpoint than an outage.</summary>
     public bool IsAfterSuccess { private get; set; }
 
     public bool IsOutage => kind == S3FailureKind.Busy || (IsAfterSuccess && kind is S3FailureKind.Passing or S3FailureKind.Silent);
@@ -61,7 +61,7 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
 
     private static S3Failure OfRefusal(AmazonServiceException refusal, S3CallFacts call)
     {
-        // Without a code of S3, the SDK's message is the whole body of the answer.
+        // If there is no S3 error code, the SDK's message is the whole response body.
         string code = refusal.ErrorCode ?? "";
         bool isOfS3 = code.Length > 0 && code != refusal.StatusCode.ToString() && !refusal.Message.Contains('<', StringComparison.Ordinal);
         string words = isOfS3 ? Hide($"{code}: {refusal.Message.TrimEnd('.')}", call.Credentials.SecretKey, call.Credentials.Token) : $"HTTP {(int)refusal.StatusCode}";
@@ -90,7 +90,9 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
         return new S3Failure($"{call.Server} responded with \"{words}\". {advice}", kind);
     }
 
-    /// <summary>Amazon refuses in the same words when the credentials lack a right to the bucket's KMS key.</summary>
+    /// <summary>
+    /// Returns advice about KMS permissions, because Amazon S3 returns the same error when the credentials lack access to the bucket's KMS key.
+    /// </summary>
     private static string KmsAdvice(string permission) => permission switch
     {
         S3Download.Permission => " If the bucket encrypts with a KMS key, they also need kms:Decrypt on that key.",
@@ -98,7 +100,7 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
         _ => "",
     };
 
-    /// <summary>Takes out the secrets, and whatever looks like a signature or like a secret in another encoding.</summary>
+    /// <summary>Redacts the secrets, and anything that looks like a signature or like a secret in another encoding.</summary>
     private static string Hide(string text, params string?[] secrets)
     {
         foreach (string? secret in secrets)
@@ -116,32 +118,32 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
 
 internal enum S3FailureKind
 {
-    /// <summary>Somebody has to change something.</summary>
+    /// <summary>The failure persists until someone fixes its cause.</summary>
     Lasting,
 
-    /// <summary>The credentials are valid, and the file's rights or its storage class forbid the call.</summary>
+    /// <summary>The credentials are valid, but the file's permissions or its storage class forbid the call.</summary>
     Denied,
 
     /// <summary>The same call may succeed a moment later.</summary>
     Passing,
 
-    /// <summary>The same, and the server says so itself.</summary>
+    /// <summary>The same call may succeed a moment later, and the server itself has reported that.</summary>
     Busy,
 
     /// <summary>The signature's time is too far from the server's. The SDK has noted the difference, and signs the next call with the server's time.</summary>
     Skewed,
 
-    /// <summary>No byte has moved within the limit.</summary>
+    /// <summary>No data was transferred within the inactivity timeout.</summary>
     Silent,
 
-    /// <summary>The bucket exists, and lacks the file.</summary>
+    /// <summary>The bucket exists, but the file does not.</summary>
     NoFile,
 
     /// <summary>The server does not understand the call.</summary>
     Unsupported,
 }
 
-/// <summary>What the explanation of a failed call needs to know. It is no record, so that nothing prints the credentials.</summary>
+/// <summary>The context that is needed to explain a failed call. It is not a record, so that no generated ToString prints the credentials.</summary>
 internal sealed class S3CallFacts(string bucket, S3Clients clients, ImmutableCredentials credentials, string permission, TimeSpan silence)
 {
     public string Bucket => bucket;

@@ -1,28 +1,32 @@
 namespace DEngine.S3;
 
-/// <summary>The times and sizes of the work with S3. Tests lower them.</summary>
+/// <summary>The timeouts and sizes for S3 operations. Tests lower them.</summary>
 internal sealed record S3Limits
 {
-    /// <summary>S3's own limit for one file.</summary>
+    /// <summary>S3's limit on the number of parts of one file.</summary>
     public const int PartsMax = 10_000;
 
     public static readonly S3Limits Default = new();
 
-    /// <summary>A call fails when no byte has moved for so long. There is no limit on its whole time, so a slow link succeeds.</summary>
+    /// <summary>
+    /// The inactivity timeout: a call fails when no data has been transferred for this long. Its total time is unlimited, so a slow link still succeeds.
+    /// </summary>
     public TimeSpan Silence { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The same while the server joins the parts of a large file. Some servers copy them, and send nothing meanwhile.</summary>
+    /// <summary>
+    /// The inactivity timeout while the server assembles the parts of a large file. Some servers copy the parts, and send nothing in the meantime.
+    /// </summary>
     public TimeSpan JoiningSilence { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>The files that one page of a listing names.</summary>
+    /// <summary>The maximum number of files in one page of a listing.</summary>
     public int PageFiles { get; init; } = 1000;
 
-    /// <summary>The files that one call deletes: so few that a slow server answers within <see cref="Silence"/>.</summary>
+    /// <summary>The maximum number of files that one call deletes. It is low enough for a slow server to respond within <see cref="Silence"/>.</summary>
     public int BatchFiles { get; init; } = 100;
 
     /// <summary>
-    /// The size of an upload's part, counted from 1. A part is held in memory, and a file's length is not known in advance, so parts grow: 8 MiB for the first
-    /// 7.8 GiB, 32 MiB at most up to 210 GiB, and 128 MiB up to the end at 460 GiB.
+    /// Returns the size of an upload's part, where parts are numbered from 1. A part is held in memory, and a file's length is not known in advance, so parts
+    /// grow: 8 MiB for the first 7.8 GiB, at most 32 MiB up to 210 GiB, and 128 MiB up to the limit of 460 GiB.
     /// </summary>
     public static int PartBytes(int number) => (number switch { <= 1000 => 8, <= 2000 => 16, <= 8000 => 32, _ => 128 }) << 20;
 }

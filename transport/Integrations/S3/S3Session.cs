@@ -5,10 +5,10 @@ using DEngine.Platform;
 
 namespace DEngine.S3;
 
-/// <summary>Makes the calls of one archive: it gets clients and credentials when they are first needed, repeats a call a little, and explains a failure.</summary>
+/// <summary>Makes the S3 calls of one archive. It obtains clients and credentials on first use, retries a call a few times, and explains a failure.</summary>
 internal sealed class S3Session(S3Address address, S3Limits limits) : IDisposable
 {
-    /// <summary>The pauses before a call's second and third attempt. S3 now and then refuses a call that succeeds a moment later.</summary>
+    /// <summary>The pauses before a call's second and third attempts. S3 occasionally rejects a call that succeeds a moment later.</summary>
     private static readonly TimeSpan[] Pauses = [TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(1)];
 
     private readonly Lock _gate = new();
@@ -19,10 +19,10 @@ internal sealed class S3Session(S3Address address, S3Limits limits) : IDisposabl
 
     public S3Address Address => address;
 
-    /// <summary>Blocks. All that goes wrong is an <see cref="S3Failure"/>.</summary>
-    /// <param name="permission">What the call needs, such as s3:PutObject.</param>
-    /// <param name="call">May run several times.</param>
-    /// <param name="outlastsSilence">Whether to try again after silence too, because a failure would throw away long work.</param>
+    /// <summary>Runs a call with retries, and blocks until it completes. Every failure is thrown as an <see cref="S3Failure"/>.</summary>
+    /// <param name="permission">The permission that the call needs, such as s3:PutObject.</param>
+    /// <param name="call">The call, which may run several times.</param>
+    /// <param name="outlastsSilence">Whether to retry after an inactivity timeout too, because a failure would discard a lot of work.</param>
     public T Call<T>(string permission, Func<S3Clients, Task<T>> call, bool outlastsSilence = false)
     {
         for (int attempt = 0; ; attempt++)
@@ -48,7 +48,7 @@ internal sealed class S3Session(S3Address address, S3Limits limits) : IDisposabl
         }
     }
 
-    /// <summary>Ends the calls that are under way.</summary>
+    /// <summary>Aborts the calls that are in progress.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -60,7 +60,10 @@ internal sealed class S3Session(S3Address address, S3Limits limits) : IDisposabl
 
     private static S3Failure Closed() => new("The archive has been closed.");
 
-    /// <summary>The SDK keeps credentials until they expire. Asking for them here puts a limit on the wait, and tells their absence from other failures.</summary>
+    /// <summary>
+    /// Returns the clients and the current credentials. The SDK caches credentials until they expire. Requesting them here puts a timeout on the wait, and
+    /// distinguishes missing credentials from other failures.
+    /// </summary>
     private (S3Clients Clients, ImmutableCredentials Credentials) Prepare()
     {
         if (OpenSsl.IsMissing) throw new S3Failure($"{OpenSsl.Needed("Signing a request to S3")}.");
@@ -69,7 +72,7 @@ internal sealed class S3Session(S3Address address, S3Limits limits) : IDisposabl
         {
             if (_isDisposed) throw Closed();
 
-            // A search that hangs is waited for again, so that searches do not pile up.
+            // A lookup that is still running is awaited again, so that hung lookups do not pile up.
             preparing = _preparing = _preparing is { IsCompleted: false } ? _preparing : Task.Run(PrepareAsync);
         }
 

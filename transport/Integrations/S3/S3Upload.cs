@@ -3,7 +3,10 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.S3;
 
-/// <summary>Writes a file of unknown length, and holds one part of it in memory. A file of one part takes one call. S3 shows a file only when it is whole.</summary>
+/// <summary>
+/// Uploads a file of unknown length, holding one part of it in memory. A file that fits in one part takes a single call. S3 makes a file visible only when it
+/// is complete.
+/// </summary>
 internal sealed class S3Upload(S3Session session, string key) : IArchiveUpload
 {
     public const string Permission = "s3:PutObject";
@@ -11,7 +14,7 @@ internal sealed class S3Upload(S3Session session, string key) : IArchiveUpload
     private readonly PartBuffer _part = new();
     private readonly List<PartETag> _sent = [];
 
-    /// <summary>Null: no upload in parts is open.</summary>
+    /// <summary>The ID of the multipart upload, or null if none is open.</summary>
     private string? _uploadId;
 
     private string Bucket => session.Address.Bucket;
@@ -20,7 +23,7 @@ internal sealed class S3Upload(S3Session session, string key) : IArchiveUpload
     {
         while (!bytes.IsEmpty)
         {
-            // A full part waits for the next byte, so the last part is never empty.
+            // A full part is sent only when the next byte arrives, so the last part is never empty.
             if (_part.Length == S3Limits.PartBytes(_sent.Count + 1)) SendPart();
             int count = (int)Math.Min(bytes.Length, S3Limits.PartBytes(_sent.Count + 1) - _part.Length);
             _part.Append(bytes.Span[..count]);
@@ -60,7 +63,8 @@ internal sealed class S3Upload(S3Session session, string key) : IArchiveUpload
         }
         catch (S3Failure)
         {
-            // The parts stay until the bucket's lifecycle rule deletes them. The failure that has ended the upload is the one to report.
+            // The parts remain until the bucket's lifecycle rule deletes them. This error is ignored, so that the failure that ended the upload is the one that
+            // is reported.
         }
     }
 

@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace DEngine.S3;
 
 /// <summary>
-/// A TCP connection that closes itself when a read or a write waits and no byte moves in either direction. It lies below TLS and HTTP, so the limit holds for
-/// every step of a call: the handshake, the request, the wait for the answer, and the answer's body.
+/// A TCP connection that closes itself when a read or a write is pending and no data moves in either direction. It sits below TLS and HTTP, so the timeout
+/// applies to every step of a call: the handshake, the request, the wait for the response, and the response body.
 /// </summary>
 internal sealed class WatchedConnection : NetworkStream
 {
@@ -90,7 +90,10 @@ internal sealed class WatchedConnection : NetworkStream
         base.Dispose(disposing);
     }
 
-    /// <summary>Otherwise the system takes megabytes at once, and the time in which a slow link carries them looks like silence.</summary>
+    /// <summary>
+    /// Limits the unsent bytes in the socket. Otherwise the system would buffer megabytes immediately, and the time that a slow link takes to send them would
+    /// look like inactivity.
+    /// </summary>
     private static void LimitUnsentBytes(Socket socket)
     {
         try
@@ -105,7 +108,7 @@ internal sealed class WatchedConnection : NetworkStream
 
     private static IOException Silent() => new("The connection timed out because no data was transferred.", new TimeoutException());
 
-    /// <summary>Each beginning and each end of a read or a write starts the time anew.</summary>
+    /// <summary>Updates the number of pending operations. The timeout restarts whenever a read or a write begins or ends.</summary>
     private void CountWaiting(int change)
     {
         lock (_gate) _ = _timer.Change((_waiting += change) > 0 ? _silence : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
