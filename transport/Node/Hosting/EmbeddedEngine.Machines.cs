@@ -3,7 +3,7 @@ using DEngine.Network.Access;
 
 namespace DEngine;
 
-/// <content>The application's state machines: using them, looking into them, and an operator's orders.</content>
+/// <content>Methods to use, inspect and administer the application's state machines.</content>
 public sealed partial class EmbeddedEngine
 {
     /// <summary>Gets a handle for using one of the state machines in <see cref="EngineServices.StateMachines"/> through this node.</summary>

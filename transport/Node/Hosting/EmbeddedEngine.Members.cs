@@ -2,7 +2,7 @@ using DEngine.Engine;
 
 namespace DEngine;
 
-/// <content>An operator's orders about members, the feature level and a loss.</content>
+/// <content>Admin requests for the membership, the feature level and data loss.</content>
 public sealed partial class EmbeddedEngine
 {
     /// <summary>

@@ -67,7 +67,7 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// <summary>Gets a task that completes when the node has stopped, including after a fatal error.</summary>
     public Task Completion => Parts.Stop.Completion;
 
-    /// <summary>They do the work. This class only hands each call to its part.</summary>
+    /// <summary>The components that do the work. This class only delegates each call to one of them.</summary>
     internal NodeParts Parts { get; }
 
     /// <summary>Gets the current status of this node, and its view of the cluster.</summary>

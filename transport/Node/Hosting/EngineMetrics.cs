@@ -29,10 +29,10 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>The name of the <c>System.Diagnostics.Metrics</c> meter that publishes the node's metrics.</summary>
     public const string MeterName = "DEngine";
 
-    /// <summary>What a double holds exactly.</summary>
+    /// <summary>Selects the low 48 bits of the digest, which a double can represent exactly.</summary>
     private const ulong DigestShownMask = (1UL << 48) - 1;
 
-    /// <summary>Bounds of a histogram of durations.</summary>
+    /// <summary>The bucket boundaries of a histogram of durations, in seconds.</summary>
     internal static readonly double[] SecondsBounds = RequestSeries.SecondsBounds;
 
     private readonly Meter _meter;
@@ -274,14 +274,16 @@ public sealed partial class EngineMetrics : IDisposable
 
     internal RequestMeter Requests { get; } = new();
 
-    /// <summary>By the number of the member. A node that is no member now has no count, so that no alert takes it for one that is down.</summary>
+    /// <summary>
+    /// The number of failed connection attempts, by member ID. Nodes that are no longer members are omitted, so that no alert reports them as down.
+    /// </summary>
     internal IEnumerable<KeyValuePair<uint, long>> DialFailures =>
         _dialFailures.Where(failures => _loop?.Counters.Members.IsMember(new Protocol.Primitives.NodeId(failures.Key)) == true);
 
     /// <inheritdoc cref="TcpPort.ClientOwners"/>
     internal IEnumerable<(Owner Owner, string Origin)> ClientOwners => _port?.ClientOwners ?? [];
 
-    /// <summary>Whether a majority of the voters was found to lack what it has acknowledged, and no loss has been accepted since.</summary>
+    /// <summary>Whether a majority of the voters was found to be missing acknowledged entries, and no data loss has been accepted since.</summary>
     internal bool IsMajorityLost => Volatile.Read(ref _isMajorityLost);
 
     internal Meter Meter => _meter;
@@ -298,7 +300,8 @@ public sealed partial class EngineMetrics : IDisposable
         _port = port;
         ConfiguredConnectionsMax = connectionsMax;
 
-        // The event comes with the loop's first pass, which may be after the start has returned. An older image has none: it waits to be replaced.
+        // Initialize the flag here, because the recovery event arrives with the loop's first pass, which may be after startup has returned. A node on a stale
+        // copy of its data directory gets no such event, because it waits to be replaced.
         Volatile.Write(ref _recovery, loop.Counters.Recovery is RecoveryReason.None or RecoveryReason.Superseded ? 0 : 1);
         Volatile.Write(ref _loop, loop);
     }
@@ -323,7 +326,7 @@ public sealed partial class EngineMetrics : IDisposable
         ServiceInstruments.AddTo(_meter, handlers);
     }
 
-    /// <summary>By consistency; the node's service counts.</summary>
+    /// <summary>The read counters, indexed by consistency level. The node's request service increments them.</summary>
     internal long[] ReadCounts => _reads;
 
     internal void OnDialFailed(uint member) => _dialFailures.AddOrUpdate(member, 1, static (_, count) => count + 1);
@@ -370,7 +373,7 @@ public sealed partial class EngineMetrics : IDisposable
         if (step.Damage.Length > 0) Interlocked.Increment(ref _scrubDamage);
     }
 
-    /// <summary>Runs the application's listeners. What they throw is their own affair.</summary>
+    /// <summary>Records the duration of a disk sync. This runs the application's metric listeners, and ignores any exception that they throw.</summary>
     internal void RecordSync(TimeSpan duration)
     {
         try
@@ -381,7 +384,7 @@ public sealed partial class EngineMetrics : IDisposable
         catch (Exception)
 #pragma warning restore CA1031
         {
-            // As with a logger that throws: there is no place to say it in which it could not happen again.
+            // Ignore the exception, as for a logger that throws. Any way of reporting it could fail in the same way.
         }
     }
 

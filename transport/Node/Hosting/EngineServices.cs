@@ -31,7 +31,7 @@ public sealed record EngineServices
     /// </summary>
     public IDictionary<string, CallHandlers> Calls { get; init; } = new Dictionary<string, CallHandlers>();
 
-    /// <summary>A host sets it to its <see cref="LeaderServiceOptions.StopTimeout"/>.</summary>
+    /// <summary>How long to wait for handlers to stop. A host sets it to its <see cref="LeaderServiceOptions.StopTimeout"/>.</summary>
     internal TimeSpan HandlerStopTimeout { get; init; } = new LeaderServiceOptions().StopTimeout;
 
     /// <summary>
@@ -56,10 +56,10 @@ public sealed record EngineServices
     /// </summary>
     public Func<Socket, bool>? HttpConnections { get; init; }
 
-    /// <summary>The same for HTTP inside TLS.</summary>
+    /// <summary>A callback that takes over HTTP connections inside TLS, as <see cref="HttpConnections"/> does for plain ones.</summary>
     internal Func<TlsConnection, bool>? HttpsConnections { get; init; }
 
-    /// <summary>Whether those connections may speak HTTP/2.</summary>
+    /// <summary>Whether HTTP connections inside TLS may use HTTP/2.</summary>
     internal bool ServesHttp2 { get; init; }
 
     /// <summary>
@@ -69,42 +69,52 @@ public sealed record EngineServices
     /// </summary>
     public Action<Exception>? OnFatal { get; init; }
 
-    /// <summary>Set by the package DEngine.AspNetCore; it takes the place of <see cref="HttpConnections"/>.</summary>
+    /// <summary>Creates the node's HTTP API. It is set by the DEngine.AspNetCore package, and replaces <see cref="HttpConnections"/>.</summary>
     internal HttpApiFactory? HttpApi { get; init; }
 
-    /// <summary>Set with the node's own HTTP API, whose health checks show it; these are then answered on the node's port during the start too.</summary>
+    /// <summary>
+    /// The startup progress, which the health checks report. It is set together with the node's own HTTP API, and the node's port then serves those health
+    /// checks during startup too.
+    /// </summary>
     internal StartProgress? Progress { get; init; }
 
-    /// <summary>Null: these are a tool's services, and no node's.</summary>
+    /// <summary>Tracks the running calls into the application's state machines. It is null if these services belong to a tool instead of a node.</summary>
     internal DEngine.StateMachines.RunningCalls? RunningCalls { get; init; }
 
-    /// <summary>Gets the node before its port takes the connections that have waited for the start.</summary>
+    /// <summary>A callback that receives the node's components before its port accepts the connections that have waited for startup.</summary>
     internal Action<Engine.NodeParts>? OnOpened { get; init; }
 
-    /// <summary>Set by the package DEngine.S3. It throws <see cref="ArgumentException"/> for an address that it cannot use.</summary>
+    /// <summary>
+    /// Opens an archive in S3. It is set by the DEngine.S3 package, and throws <see cref="ArgumentException"/> for an address that it cannot use.
+    /// </summary>
     internal Func<string, IArchive>? OpenS3 { get; init; }
 
-    /// <summary>Sockets that the host has opened for clients, in place of <c>listen_address</c>. The node then has no port for peers, and admits none.</summary>
+    /// <summary>
+    /// The sockets that the host has opened for clients, which replace <c>listen_address</c>. The node then has no port for peers, and accepts none.
+    /// </summary>
     internal Listeners? ClientListeners { get; init; }
 
     /// <summary>The content root of the host that runs the node. Null if there is no host.</summary>
     internal string? ContentRoot { get; init; }
 
-    /// <summary>Set by the server: no application shares the heap.</summary>
+    /// <summary>Whether the node is the only user of the process's heap. The standalone server sets this, because it hosts no application.</summary>
     internal bool OwnsProcess { get; init; }
 
-    /// <summary>Set under the Helm chart, where nobody sees a first start: it is refused if its archive is later or cannot be listed.</summary>
+    /// <summary>
+    /// Whether a first startup is rejected if the archive has a later state or cannot be listed. It is set under the Helm chart, where nobody watches the first
+    /// startup.
+    /// </summary>
     internal bool IsFirstStartStrict { get; init; }
 
-    /// <summary>The newest feature level that the node announces and reads; tests lower it to run the node as an older program.</summary>
+    /// <summary>The highest feature level that the node announces and reads. Tests lower it to make the node behave like an older release.</summary>
     internal FeatureLevel KnownLevel { get; init; } = FeatureLevel.Newest;
 
-    /// <summary>The run of the machine that memory-first persistence relies on; tests let power fail with it.</summary>
+    /// <summary>Identifies the machine's current boot, which memory-first persistence relies on. Tests change it to simulate a power failure.</summary>
     internal long MachineRun { get; init; } = DEngine.Engine.MachineRun.Id;
 
     /// <summary>
-    /// How long a leader that stops waits for the handlers of its last change of leader, and then for its successor; tests on a busy machine have more patience
-    /// than people.
+    /// How long a stopping leader waits for the handlers of its last leader change, and then for its successor. Tests increase it, because they may run on a
+    /// busy machine.
     /// </summary>
     internal TimeSpan HandOverTimeout { get; init; } = TimeSpan.FromSeconds(1);
 

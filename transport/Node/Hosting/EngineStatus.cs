@@ -10,12 +10,12 @@ public sealed record EngineStatus
     /// <summary>The value of <see cref="Standing"/> for a node that the cluster recognizes as a member.</summary>
     public const string MemberStanding = "member";
 
-    /// <summary>One for each of <see cref="NodeNumber.All"/>.</summary>
+    /// <summary>The node's numeric status values, one for each item of <see cref="NodeNumber.All"/>.</summary>
     internal IReadOnlyList<long> Numbers { get; init; } = [];
 
     internal IEnumerable<(string Name, long Number)> NamedNumbers => Named(NodeNumber.All.ToArray());
 
-    /// <summary>Those that say how near the node is to refusing new data.</summary>
+    /// <summary>The values that show how close the node is to rejecting new data.</summary>
     internal IEnumerable<(string Name, long Number)> GrowthNumbers =>
         Named([NodeNumber.MemoryDataBytes, NodeNumber.MemoryDataLimitBytes, NodeNumber.DiskFreeBytes, NodeNumber.RefusesGrowth]);
 

@@ -6,27 +6,29 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>Logins, tokens and the audit log of the node's remote callers. The application's own calls are never checked. Any thread.</summary>
+/// <summary>
+/// Manages authentication, tokens and the audit log for the node's remote callers. The application's own calls are never checked. Thread-safe.
+/// </summary>
 internal sealed partial class NodeLogins(NodeContext context, NodeLoop loop, AccessGate access)
 {
     private Task _auditing = Task.CompletedTask;
 
-    /// <summary>The check that every face of the node uses.</summary>
+    /// <summary>The access check that all of the node's front ends use.</summary>
     public AccessGate Access => access;
 
     public TimeSpan TokenLifetime => TimeSpan.FromSeconds(context.Options.Auth.TokenTtlSecs);
 
-    /// <summary>For the callers of etcd's API.</summary>
+    /// <summary>Tracks the use of tokens by callers of the etcd API.</summary>
     public TokenUses TokenUses => field ??= new TokenUses(loop, TokenLifetime);
 
     /// <inheritdoc cref="AccessGate.IssueTokenAsync"/>
     public Task<string> IssueTokenAsync(string name, string password, string origin, CancellationToken cancellationToken) =>
         access.IssueTokenAsync(name, password, origin, TokenLifetime, cancellationToken);
 
-    /// <summary>Null: logins are off, or the caller has none.</summary>
+    /// <summary>Returns the name of the caller's user, or null if authentication is disabled or the caller has no user.</summary>
     public string? UserOf(Caller caller) => access.IsEnabled ? caller.UserIn(access.State)?.Name : null;
 
-    /// <summary>Before the loop starts.</summary>
+    /// <summary>Starts writing the audit log. Call it before the event loop starts.</summary>
     public void StartAudit(Action<Exception> onFatal)
     {
         loop.Access.OnChange = change =>

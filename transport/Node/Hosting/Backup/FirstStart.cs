@@ -5,22 +5,25 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Directories;
 
-/// <summary>The start of a node that is about to form a new cluster. Any other node has been a member, or has to join its members with an empty directory.</summary>
-/// <param name="DateMs">Of the backup that the node was restored from; 0: it begins empty, or the backup has no date.</param>
-/// <param name="Revision">Of that backup; 0: it begins empty.</param>
+/// <summary>
+/// Describes the startup of a node that is about to form a new cluster. Any other node has either been a member before, or must join the existing members with
+/// an empty directory.
+/// </summary>
+/// <param name="DateMs">The date of the backup that the node was restored from, or 0 if the node starts empty or the backup has no date.</param>
+/// <param name="Revision">The revision of that backup, or 0 if the node starts empty.</param>
 internal readonly record struct FirstStart(long DateMs, long Revision)
 {
     public static FirstStart Empty => default;
 
-    /// <summary>Judges a data directory without opening it.</summary>
-    /// <returns>Null: the node would form a new cluster from an empty directory.</returns>
+    /// <summary>Checks, without opening the data directory, whether the node would form a new cluster from an empty directory.</summary>
+    /// <returns>The reason why it would not, or null if it would.</returns>
     public static string? WhyNot(ClusterOptions cluster, string directory) =>
         !cluster.Bootstrap ? "cluster.bootstrap is false, so the cluster already exists"
         : !IsFounder(cluster) ? $"node {cluster.NodeId} is a learner or a witness, and starts empty"
         : HasData(directory) ? $"{directory} already contains data" : null;
 
-    /// <summary>Judges what a start has read.</summary>
-    /// <returns>Null: this is no first start.</returns>
+    /// <summary>Determines from the recovered state whether this startup forms a new cluster.</summary>
+    /// <returns>The first start, or null if this startup does not form a new cluster.</returns>
     public static FirstStart? Of(ClusterOptions cluster, NodeRecovery found)
     {
         // The first leader needs every voter's vote. So a node that has seen a term may belong to a cluster that has formed meanwhile.
@@ -32,7 +35,7 @@ internal readonly record struct FirstStart(long DateMs, long Revision)
     private static bool IsFounder(ClusterOptions cluster) =>
         cluster.InitialCluster.Any(member => member.Id == cluster.NodeId && member is { Role: not MemberRole.Learner, Witness: false });
 
-    /// <summary>What an interrupted restore has left is no data.</summary>
+    /// <summary>Returns whether the directory contains a node's data. Files that an interrupted restore left behind do not count.</summary>
     private static bool HasData(string directory)
     {
         if (!Directory.Exists(directory)) return false;

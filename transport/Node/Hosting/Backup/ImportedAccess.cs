@@ -5,8 +5,8 @@ using DEngine.Storage.Backups;
 namespace DEngine.Directories;
 
 /// <summary>
-/// Gathers another system's users and roles for an <see cref="ImportedStore"/>. To add one twice changes nothing, and neither does a grant of a role that is
-/// missing. The methods throw <see cref="InvalidDataException"/> for what no store can hold.
+/// Collects another system's users and roles for an <see cref="ImportedStore"/>. Adding one twice has no effect, and neither does granting a role that does not
+/// exist. The methods throw <see cref="InvalidDataException"/> for data that a store cannot hold.
 /// </summary>
 internal sealed class ImportedAccess
 {
@@ -14,7 +14,10 @@ internal sealed class ImportedAccess
 
     private AccessState _state = AccessState.Blank;
 
-    /// <summary>A login is named by the index of the entry that made its user. So each user takes an index of its own, and all other changes share those.</summary>
+    /// <summary>
+    /// The log index that the changes are applied with. An authenticated user is identified by the index of the entry that created it, so each user gets its
+    /// own index. All other changes reuse the current index.
+    /// </summary>
     private long _index = 1;
 
     public bool RequiresLogins => _state.IsEnabled;
@@ -23,7 +26,7 @@ internal sealed class ImportedAccess
 
     public IReadOnlyList<StoreRole> Roles => _state.ViewOf(CallerMark.Trusted).Roles;
 
-    /// <summary>Why no user or role can have this name; null: one can.</summary>
+    /// <summary>Returns why a name is invalid for a user or role, or null if it is valid.</summary>
     public static string? MistakeOfName(string what, string name) => AccessFields.MistakeOfName(what, name);
 
     public void AddRole(StoreRole role)
@@ -38,7 +41,7 @@ internal sealed class ImportedAccess
         foreach (string role in roles) Apply(new AccessCommand(AccessAction.GrantRole, name, role));
     }
 
-    /// <summary>Adds the user root, without a password, if it is missing.</summary>
+    /// <summary>Enables authentication. Adds the root user, without a password, if it does not exist.</summary>
     public void RequireLogins()
     {
         foreach (AccessCommand command in RootAccount.Requiring) Apply(command);

@@ -7,12 +7,12 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Directories;
 
-/// <summary>What a restore tells about the state machines in a backup. It reads their pieces without the application's code.</summary>
+/// <summary>Collects what a restore reports about the state machines in a backup. It reads their snapshot pieces without the application's code.</summary>
 internal sealed class MachineSurvey
 {
     private readonly List<Part> _parts = [];
 
-    /// <summary>Null below feature level 0.2, which has neither versions nor services.</summary>
+    /// <summary>The registry of state machines, or null below feature level 0.2, which has neither versions nor services.</summary>
     private MachineRegistry? _registry;
 
     /// <summary>The state machines that have a state or commands in the backup.</summary>
@@ -21,7 +21,7 @@ internal sealed class MachineSurvey
     /// <summary>One line for each state machine whose code has a version, or has commands to apply.</summary>
     public IEnumerable<string> Needs => _parts.Select(static part => part.Need).OfType<string>();
 
-    /// <summary>Of states that the backup cannot give, and of work for the outside world.</summary>
+    /// <summary>Warnings about adopted states that the backup does not contain, and about pending work with external side effects.</summary>
     public IEnumerable<string> Warnings => _parts.Select(static part => part.Adoption).Append(Work).OfType<string>();
 
     private string? Work => _parts.Select(static part => part.Work).OfType<string>().ToArray() is [_, ..] work
@@ -31,7 +31,7 @@ internal sealed class MachineSurvey
             + ". The pause counts toward GiveUpAfter, so a pending call can time out without being attempted"
         : null;
 
-    /// <param name="piece">The next one of a snapshot's state. Those of the store are passed over.</param>
+    /// <param name="piece">The next piece of a snapshot's state. The store's pieces are ignored.</param>
     /// <exception cref="InvalidDataException">The piece cannot be read.</exception>
     public void Read(ReadOnlySpan<byte> piece)
     {
@@ -44,7 +44,7 @@ internal sealed class MachineSurvey
 
     private sealed class Part(string name, int version)
     {
-        /// <summary>Null: the pieces are those of an application's own state machine.</summary>
+        /// <summary>The service's data, or null if the pieces belong to a custom state machine.</summary>
         private ServiceData? _data = ServiceData.Blank;
         private bool _hasServiceSteps;
         private long _commands;
@@ -75,7 +75,7 @@ internal sealed class MachineSurvey
                 string[] found = [.. kinds.Where(static kind => kind.Count > 0).Select(static kind => Count(kind.Count, kind.What))];
                 if (_commands == 0 || (data.IsBlank && !_hasServiceSteps)) return found.Length == 0 ? null : $"\"{name}\" has {string.Join(", ", found)}";
 
-                // Only the application's code can say what is left after those commands.
+                // Only the application's code can determine what work remains after those commands.
                 string before = found.Length == 0 ? "" : $", or complete the {string.Join(", ", found)} of its last saved state";
                 return $"\"{name}\" has {Count(_commands, "unapplied command")}, which may start such work{before}";
             }

@@ -12,17 +12,17 @@ using DEngine.Storage.Pages;
 
 namespace DEngine.Engine;
 
-/// <summary>Writes backups of a running node. Any thread.</summary>
+/// <summary>Writes backups of a running node. Thread-safe.</summary>
 internal sealed class NodeBackups(NodeContext context, StoreService service, LoopCalls loop, EngineStorage storage, FatalErrors fatal)
 {
-    /// <summary>Each holds on to every value that is overwritten while it lasts (S3).</summary>
+    /// <summary>The maximum number of concurrent backups. Each one retains every value that is overwritten while it runs (S3).</summary>
     private const int BackupsMax = 2;
 
     private const string DamagedBackupAdvice = $"The node's log names the key. If no other node has the data, {Core.Nodes.PageAdvice.ToMendOrRestore}";
 
     private int _backups;
 
-    /// <summary>Null: the node has no <c>backup.to</c>.</summary>
+    /// <summary>The node's archive, or null if <c>backup.to</c> is not set.</summary>
     public NodeArchive? Archive { get; init; }
 
     public async Task<long> WriteSnapshotAsync(Administrator? by, Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
@@ -32,7 +32,9 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
         return await context.Services.RunningCalls!.WaitAsync(writing, "The backup is incomplete.", cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>A backup that its caller has left behind still counts, for it still holds its capture.</summary>
+    /// <summary>
+    /// Writes a backup unless too many are running. A backup whose caller has stopped waiting still counts, because it still holds its capture.
+    /// </summary>
     private async Task<long> WriteIfRoomAsync(Administrator? by, Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
     {
         try
@@ -40,7 +42,7 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
             int backups = Interlocked.Increment(ref _backups);
             if (backups > BackupsMax) throw new OverloadedException($"This node is already writing {BackupsMax} backups. Retry later, or use another node.");
 
-            // Under overwrites each backup comes to hold a state of its own.
+            // If keys are being overwritten, each backup ends up retaining its own copy of the state.
             bool isAnotherRunning = backups > 1 || Archive is { Archiver.HoldsCapture: true };
             if (isAnotherRunning && 2 * service.Loop.Counters[NodeNumber.MemoryDataBytes] > service.Loop.Counters[NodeNumber.MemoryDataLimitBytes])
                 throw new OverloadedException(
@@ -66,7 +68,7 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
     {
         _ = await service.ConfirmAsync(consistency, cancellationToken).ConfigureAwait(false);
 
-        // Once bytes have left, a failure has no status of its own over HTTP.
+        // Check for problems first, because an HTTP response cannot report an error status after its first bytes have been sent.
         if (service.Loop.Counters[NodeNumber.PagesDamaged] != 0)
             throw new NotReadyException(
                 "This node cannot create a backup, because a stored value on its disk is corrupted. See the node's log for details, and use another node.");
@@ -76,7 +78,8 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
             cancellationToken).ConfigureAwait(false);
         if (problem is not null) throw new CaptureFailedException(problem);
 
-        // Not cancelled: a capture that no caller takes would keep old values for good. The caller's thread does not write it out, for that may block.
+        // This call is not cancellable, because a capture that nobody receives would retain old values forever. It also yields, so that the caller's thread
+        // does not write the backup, which may block.
         using SnapshotCapture capture =
             await loop.AskAsync(by, static (node, _) => node.IsStoreReleased ? null : node.Capture(), CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.ForceYielding)
@@ -99,7 +102,7 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
         }
         catch (CaptureFailedException)
         {
-            // The node's own snapshot fails likewise, and halts that state machine. The next backup then does without its code.
+            // Trigger a snapshot, which fails in the same way and halts that state machine. The next backup then does not need the state machine's code.
             _ = await loop.AskAsync(static (node, _) => node.SaveSnapshot(), CancellationToken.None).ConfigureAwait(false);
             throw;
         }
@@ -116,7 +119,7 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
         }
         catch (StateDivergedException wrong)
         {
-            // A state that is not what its own digest says is nothing to go on with.
+            // The node must not continue with a state that does not match its own digest.
             fatal.Report(wrong);
             throw new NotReadyException("This node must stop, because its data does not match the digest (hash) that it recorded for that data.");
         }

@@ -15,22 +15,28 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DEngine.Directories;
 
-/// <summary>Saves, inspects, restores and recovers without a running node. Commands and applications all come here, so a backup meets the same checks on every way.</summary>
+/// <summary>
+/// Saves, inspects, restores and recovers data without a running node. Both CLI commands and applications use this class, so a backup always goes through the
+/// same checks.
+/// </summary>
 internal static partial class OfflineBackups
 {
     public const string EtcdAdvice = "Start etcd from that snapshot, and run 'dengine import --from-etcd'";
 
-    /// <summary>A start writes a whole snapshot's data a second time, into pages, and then needs the reserve of a full disk.</summary>
+    /// <summary>
+    /// The free space that startup needs in addition to a full snapshot's size. Startup writes the snapshot's data a second time, into pages, and then needs
+    /// the reserve for a full disk.
+    /// </summary>
     private const long StartReserveBytes = 16 << 20;
 
-    /// <summary>A start from pages needs only the last reserve, which lets a full store be emptied.</summary>
+    /// <summary>The free space that a startup from pages needs. It needs only the last reserve, which allows a full store to be emptied.</summary>
     private const long PagedStartReserveBytes = 2 << 20;
 
-    /// <summary>A restore reads no value back.</summary>
+    /// <summary>The page options for a restore. The cache is small, because a restore never reads a value back.</summary>
     private static readonly PageOptions Pages = new() { CacheBytes = 1 << 20 };
 
-    /// <summary>Writes all that the directory of a stopped node holds as a backup. The other parameters are those of <see cref="StoppedDirectory.Read"/>.</summary>
-    /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
+    /// <summary>Writes everything in a stopped node's directory as a backup. For the parameters, see <see cref="StoppedDirectory.Read"/>.</summary>
+    /// <returns>The reason why acknowledged entries may be missing, or an empty string if none are.</returns>
     public static string Save(string directory, Action<ReadOnlyMemory<byte>> receive, string? beside = null, EngineServices? services = null, Salvage? salvage = null)
     {
         return salvage is null ? Read() : salvage.Run(Read);
@@ -41,11 +47,13 @@ internal static partial class OfflineBackups
     /// <inheritdoc cref="SnapshotContent.Read"/>
     public static SnapshotContent Inspect(string path) => SnapshotContent.Read(path);
 
-    /// <summary>Makes a data directory from a backup's file, for a command.</summary>
-    /// <param name="target">Has no data.</param>
-    /// <param name="fetch">Gives the file's path. The directory is marked before, so no node starts on it if the process is killed meanwhile.</param>
+    /// <summary>Creates a data directory from a backup file, for a CLI command.</summary>
+    /// <param name="target">The directory to restore into. It must contain no data.</param>
+    /// <param name="fetch">
+    /// Returns the path of the backup file. The directory is marked before the call, so that no node starts on it if the process is killed in the meantime.
+    /// </param>
     /// <param name="bump">See <see cref="RevisionBump"/>.</param>
-    /// <param name="onProgress">Told the share that is done; it may throw to end the work.</param>
+    /// <param name="onProgress">Receives the fraction of the work that is done. It may throw to abort the restore.</param>
     /// <exception cref="RestoreRefusedException">No node could start from the file, or the bump is out of range.</exception>
     public static (SnapshotContent Content, string? Warning) Restore(OfflineDirectory target, Func<string> fetch, long bump, Action<double>? onProgress = null)
     {
@@ -56,7 +64,10 @@ internal static partial class OfflineBackups
         return (content, WarningOfRoom(target) ?? WarningOfPages(target));
     }
 
-    /// <summary>The same from a stream, for an application. It gets the exceptions of <see cref="EmbeddedEngine"/>'s restore, and warnings in its log.</summary>
+    /// <summary>
+    /// Creates a data directory from a backup in a stream, for an application. It throws the exceptions that <see cref="EmbeddedEngine"/> documents for a
+    /// restore, and writes warnings to the application's log.
+    /// </summary>
     /// <returns>The backup's index plus the bump.</returns>
     public static async Task<long> RestoreAsync(Stream backup, string directory, EngineServices? services, long bumpRevision, CancellationToken cancellationToken)
     {
@@ -67,7 +78,7 @@ internal static partial class OfflineBackups
         SnapshotContent content;
         try
         {
-            // Released programs can restore a whole backup that no node starts from, so that is only warned of.
+            // Earlier releases can restore an intact backup that no node can start from, so that case only gets a warning.
             content = await Task.Run(() => Install(copy.Name, target.Disk, bumpRevision, services, refusesUnusable: false, mayMove: true), cancellationToken).ConfigureAwait(false);
         }
         catch (RestoreRefusedException refused)
@@ -92,12 +103,16 @@ internal static partial class OfflineBackups
         return content.Verifier.Last.Index + bumpRevision;
     }
 
-    /// <summary>Replaces the node's files by a backup of them, which begins a new cluster. Finishes an interrupted recover instead, if there is one.</summary>
-    /// <param name="target">Has the node's files.</param>
-    /// <param name="rootPassword">Root's new password; null: it stays.</param>
+    /// <summary>
+    /// Replaces the node's files with a backup of them, which starts a new cluster. If an earlier recovery was interrupted, finishes that one instead.
+    /// </summary>
+    /// <param name="target">The directory that contains the node's files.</param>
+    /// <param name="rootPassword">The new password for root, or null to keep the current one.</param>
     /// <param name="services">The application's state machines, which a durable one needs to be saved, or null if they are not available.</param>
     /// <param name="salvage">Leaves out what is corrupted. If null, corruption fails the recovery.</param>
-    /// <returns>The index of the backup's last entry, and why acknowledged entries may be missing; empty: none is.</returns>
+    /// <returns>
+    /// The index of the backup's last entry, the reason why acknowledged entries may be missing (empty if none are), and a warning about free space, if any.
+    /// </returns>
     public static (long LastIndex, string Missing, string? Warning) Recover(
         OfflineDirectory target, string? rootPassword, EngineServices? services = null, Salvage? salvage = null)
     {
@@ -108,7 +123,7 @@ internal static partial class OfflineBackups
                 + $"The old files are in {target.KeptPath}: move them back, and run the recovery again.");
     }
 
-    /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
+    /// <returns>The reason why acknowledged entries may be missing, or an empty string if none are.</returns>
     private static string StageRecover(OfflineDirectory target, IDisk staged, string? rootPassword, EngineServices? services, Salvage? salvage)
     {
         LostValueException? damage = null;
@@ -133,7 +148,7 @@ internal static partial class OfflineBackups
         }
         catch (IOException full) when (damage is not null && (full is DiskFullException || RealDisk.IsFull(full)))
         {
-            // More room may not help, and the advice for a full volume would have the operator empty what may be the last copy.
+            // More free space may not help, and the usual advice for a full volume would lead the operator to empty what may be the last copy of the data.
             throw new InvalidDataException(
                 $"{damage.Message}. The volume does not have enough free space to search the data directory's older files for an intact copy of "
                 + "the corrupted value. Nothing was changed: keep the data directory. "
@@ -143,7 +158,7 @@ internal static partial class OfflineBackups
     }
 
     /// <summary>Checks a backup, and writes it to a disk that has no files of a node. It reads the file twice.</summary>
-    /// <remarks>With <c>mayMove</c> the file is a temporary one on the same volume, which is used up in place of a copy if room is short.</remarks>
+    /// <remarks>If <c>mayMove</c> is true, the file is a temporary file on the same volume. If space is short, it is then moved instead of copied.</remarks>
     private static SnapshotContent Install(
         string file, IDisk disk, long bump, EngineServices? services, bool refusesUnusable, bool mayMove = false, Action<double>? onProgress = null)
     {
@@ -185,10 +200,13 @@ internal static partial class OfflineBackups
                 + "delete. Expand the volume before you start the node";
     }
 
-    /// <summary>A restore or a recover leaves pages only on a volume that is short of room.</summary>
+    /// <summary>Returns whether the directory has pages. A restore or a recovery leaves pages only on a volume that is short of space.</summary>
     private static bool HasPages(OfflineDirectory target) => target.Disk.List().Any(static name => PageName.TryParse(name, out _));
 
-    /// <summary>A restore does not know the node's configuration.</summary>
+    /// <summary>
+    /// Returns a warning if the restore wrote pages. A restore does not know the node's configuration, so it cannot tell whether the node's store supports
+    /// them.
+    /// </summary>
     private static string? WarningOfPages(OfflineDirectory target) => !HasPages(target) ? null
         : "the volume is too small for two copies of the data, and only the default store can start with one. "
             + "If the node uses a different state_machine, expand the volume before you start the node";

@@ -9,19 +9,19 @@ using DEngine.Storage.Snapshots;
 namespace DEngine.Directories;
 
 /// <summary>
-/// The locked data directory of a stopped node, for the commands that change it. All work happens inside it: it may be a mount point or a link, and its parent
-/// may be closed to this process. So it keeps its owner and mode too.
+/// The locked data directory of a stopped node, for the commands that modify it. All work happens inside the directory, because it may be a mount point or a
+/// link, and its parent may be inaccessible to this process. As a result, the directory also keeps its owner and mode.
 /// </summary>
 internal sealed class OfflineDirectory : IDisposable
 {
-    /// <summary>The folder in which a recover keeps the old files.</summary>
+    /// <summary>The folder in which a recovery keeps the old files.</summary>
     public const string KeptName = "before-recover";
 
     private readonly bool _isNew;
     private ScratchFolder? _scratch;
 
-    /// <param name="directory">Made if it is missing.</param>
-    /// <exception cref="IOException">A node runs on it, or it cannot be made.</exception>
+    /// <param name="directory">The path of the directory. It is created if it does not exist.</param>
+    /// <exception cref="IOException">A node is running on the directory, or the directory cannot be created.</exception>
     public OfflineDirectory(string directory)
     {
         FullPath = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
@@ -38,14 +38,14 @@ internal sealed class OfflineDirectory : IDisposable
 
     public string KeptPath => Path.Combine(FullPath, KeptName);
 
-    /// <summary>Frees the room that an interrupted command has taken for its temporary files.</summary>
+    /// <summary>Deletes the temporary files that an interrupted command left behind.</summary>
     public static void DeleteLeftovers(RealDisk disk)
     {
         Cleanup.Try(() => ScratchFolder.Delete(ScratchStem(disk.DirectoryPath)));
         Cleanup.Try(() => DirectoryChange.DeleteStaged(disk));
     }
 
-    /// <summary>Makes a directory and its missing parents. Under root, each belongs to the owner of the directory in which it is made.</summary>
+    /// <summary>Creates a directory and its missing parents. When running as root, each one is assigned to the owner of its parent.</summary>
     public static void MakeForOwnerOfParent(string path)
     {
         if (Path.GetDirectoryName(path) is not { } parent) return;
@@ -56,7 +56,10 @@ internal sealed class OfflineDirectory : IDisposable
         FileOwner.ToKeep(parent)?.Take(path);
     }
 
-    /// <summary>Where a <see cref="ScratchFolder"/> for a copy of the directory goes: inside it, unless its parent can be written and it cannot, or has far less room.</summary>
+    /// <summary>
+    /// Returns the location of a <see cref="ScratchFolder"/> for a copy of the directory. It is inside the directory, unless the parent is writable and the
+    /// directory either is not writable or has far less free space.
+    /// </summary>
     public static string PlaceForCopyOf(string directory)
     {
         string full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
@@ -66,11 +69,13 @@ internal sealed class OfflineDirectory : IDisposable
         return fitsInside ? ScratchStem(full) : full;
     }
 
-    /// <summary>A temporary file to write and read back. It has no buffer, so closing it cannot fail on a full volume.</summary>
+    /// <summary>Creates a temporary file to write and read back. It is unbuffered, so closing it cannot fail on a full volume.</summary>
     public FileStream CreateScratchFile(string name) =>
         new(Path.Combine(MakeScratchFolder(), name), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
 
-    /// <summary>The folder for temporary files. It is removed at the end, or after a kill by the next command.</summary>
+    /// <summary>
+    /// Creates the folder for temporary files if necessary, and returns its path. It is removed on disposal or, if the process is killed, by the next command.
+    /// </summary>
     public string MakeScratchFolder()
     {
         _scratch ??= new ScratchFolder(ScratchStem(FullPath));
@@ -84,16 +89,19 @@ internal sealed class OfflineDirectory : IDisposable
             $"{FullPath} is not empty, and nothing was restored: it contains {found}. Specify the node's own data directory, such as db/1, or a new one.")
         : DirectoryChange.BeginRestore(Disk, FullPath);
 
-    /// <summary>Frees the room of the temporary files before the end.</summary>
+    /// <summary>Deletes the temporary files early, to free their space.</summary>
     public void DeleteScratchFolder()
     {
         _scratch?.Dispose();
         _scratch = null;
     }
 
-    /// <summary>Puts one snapshot in the place of the node's files, and keeps those in <see cref="KeptPath"/>. Finishes an interrupted exchange instead, if there is one.</summary>
+    /// <summary>
+    /// Replaces the node's files with one snapshot, and moves the old files to <see cref="KeptPath"/>. If an earlier replacement was interrupted, finishes that
+    /// one instead.
+    /// </summary>
     /// <param name="write">See <see cref="DirectoryChange.BeginRecover"/>.</param>
-    /// <returns>The note of the writer, also of one that ran before the interruption.</returns>
+    /// <returns>The note that <paramref name="write"/> returned, even if it ran before an interruption.</returns>
     public string Replace(Func<IDisk, string> write)
     {
         if (DirectoryChange.FindUnfinished(Disk) != ChangeKind.Recover)
@@ -109,7 +117,7 @@ internal sealed class OfflineDirectory : IDisposable
             {
                 string note = write(staged);
 
-                // Before the old files are touched, for these steps need room.
+                // Do this before the old files are touched, because these steps need free space.
                 DeleteScratchFolder();
                 MakeKeptFolder();
                 return note;
@@ -119,7 +127,7 @@ internal sealed class OfflineDirectory : IDisposable
         return DirectoryChange.FinishRecover(Disk, Keep);
     }
 
-    /// <summary>The one snapshot that a restore or a recover has left; null: there is none.</summary>
+    /// <summary>Returns the only snapshot that a restore or a recovery has left, or null if there is none.</summary>
     public (LogPosition Last, long Bytes)? FindSnapshot()
     {
         foreach (string name in Disk.List())
@@ -131,12 +139,12 @@ internal sealed class OfflineDirectory : IDisposable
     }
 
     /// <summary>Deletes all that the node has stored.</summary>
-    /// <returns>The names of what is left, because it is not the node's.</returns>
+    /// <returns>The names of the remaining files and folders, which do not belong to the node.</returns>
     public string[] Reset()
     {
         DirectoryChange.Reset(Disk);
 
-        // These hold nothing that a start would read.
+        // These files contain nothing that a startup would read.
         StartReserve.Release(Disk);
         string state = Path.Combine(FullPath, EngineStorage.StateDirectory);
         if (Directory.Exists(state)) Directory.Delete(state, recursive: true);
@@ -151,7 +159,9 @@ internal sealed class OfflineDirectory : IDisposable
         if (_isNew) Cleanup.Try(DeleteIfUnused);
     }
 
-    /// <summary>A command that was refused leaves no directory that it has made.</summary>
+    /// <summary>
+    /// Deletes the directory if it contains only the lock file, so that a rejected command does not leave behind a directory that it created.
+    /// </summary>
     private void DeleteIfUnused()
     {
         if (Directory.EnumerateFileSystemEntries(FullPath).Any(static path => Path.GetFileName(path) != RealDisk.LockName)) return;
@@ -159,7 +169,10 @@ internal sealed class OfflineDirectory : IDisposable
         Directory.Delete(FullPath);
     }
 
-    /// <summary>Root would follow a link that the directory's user has made, and overwrite or move files that this user cannot reach.</summary>
+    /// <summary>
+    /// Throws if root is working on another user's directory that contains a symbolic link. Root would follow the link, and could overwrite or move files that
+    /// the user has no access to.
+    /// </summary>
     private static void RefuseLinksOfOtherUser(string directory)
     {
         if (FileOwner.ToKeep(directory) is null || new DirectoryInfo(directory).EnumerateFileSystemInfos().FirstOrDefault(static entry => entry.LinkTarget is not null) is null) return;
@@ -170,7 +183,10 @@ internal sealed class OfflineDirectory : IDisposable
 
     private static string ScratchStem(string directory) => Path.Combine(directory, "temporary");
 
-    /// <summary>A command that was killed between making a directory and handing it over has left it so.</summary>
+    /// <summary>
+    /// Returns whether the directory is empty, owned by root and accessible only to root. A command that was killed between creating a directory and changing
+    /// its owner leaves it in that state.
+    /// </summary>
     private static bool IsJustMadeByRoot(string path) =>
         OperatingSystem.IsLinux() && FileOwner.Of(path) is { User: 0 } && !Directory.EnumerateFileSystemEntries(path).Any()
         && File.GetUnixFileMode(path) == (UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);

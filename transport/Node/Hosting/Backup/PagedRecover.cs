@@ -9,15 +9,15 @@ using DEngine.Storage.Pages;
 namespace DEngine.Directories;
 
 /// <summary>
-/// A recover on a volume that has no room for copies of the data. It applies the log, and writes a checkpoint without members that names the node's own pages.
-/// Pages never change, so the old files and the new ones share them by hard links.
+/// Recovers a node on a volume that has no space for copies of the data. It applies the log, and writes a checkpoint that has no members and refers to the
+/// node's existing pages. Pages are immutable, so the old and the new files share them through hard links.
 /// </summary>
 internal static class PagedRecover
 {
-    /// <summary>The ordinary recover makes up to three copies of the directory, and the start after it a fourth.</summary>
+    /// <summary>The ordinary recovery makes up to three copies of the directory, and the following startup makes a fourth.</summary>
     private const int CopiesMax = 4;
 
-    /// <summary>Whether the directory has pages, and its volume may be too small for the ordinary recover.</summary>
+    /// <summary>Returns whether the directory has pages, and its volume may be too small for the ordinary recovery.</summary>
     public static bool IsNeeded(OfflineDirectory target)
     {
         string[] names = [.. target.Disk.List().Where(NodeFiles.Includes)];
@@ -26,7 +26,10 @@ internal static class PagedRecover
     }
 
     /// <summary>Writes the new files under their staged names, for <see cref="DirectoryChange.BeginRecover"/>. The node's files stay as they are.</summary>
-    /// <returns>Why acknowledged entries may be missing; empty: none is. Null: only the ordinary recover can do it, and nothing is staged.</returns>
+    /// <returns>
+    /// The reason why acknowledged entries may be missing, or an empty string if none are. Null if only the ordinary recovery can do the job, in which case
+    /// nothing is staged.
+    /// </returns>
     public static string? TryStage(OfflineDirectory target, string? rootPassword, out LostValueException? damage)
     {
         damage = null;

@@ -1,22 +1,25 @@
 namespace DEngine.Directories;
 
-/// <summary>Why a backup is refused before anything is written.</summary>
+/// <summary>The reason why a backup is rejected before anything is written.</summary>
 internal enum RestoreRefusal
 {
-    /// <summary>The file is not what was written, or is no backup.</summary>
+    /// <summary>The file is corrupted, or is not a backup.</summary>
     Damaged,
 
     /// <summary>The file is a snapshot of etcd.</summary>
     OfEtcd,
 
-    /// <summary>This program cannot use what the file holds, such as a newer feature level.</summary>
+    /// <summary>This release cannot use the file's contents, for example because they have a newer feature level.</summary>
     Unusable,
 
-    /// <summary>The backup's revision cannot be bumped by so much.</summary>
+    /// <summary>The backup's revision cannot be bumped by the requested amount.</summary>
     Bump,
 }
 
-/// <summary>Nothing was restored. Commands turn the cause into an exit code, and applications get the exception that was released for it.</summary>
+/// <summary>
+/// The exception that is thrown when a backup is rejected, and nothing was restored. CLI commands turn the cause into an exit code, and applications get the
+/// exception that the public API specifies for that cause.
+/// </summary>
 internal sealed class RestoreRefusedException(RestoreRefusal cause, string file, string reason) : IOException(reason)
 {
     public RestoreRefusal Cause => cause;

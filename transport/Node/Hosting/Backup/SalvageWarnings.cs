@@ -7,7 +7,7 @@ namespace DEngine.Directories;
 internal static class SalvageWarnings
 {
     /// <param name="missing">Why acknowledged entries may be missing, or an empty string.</param>
-    /// <param name="keys">What the backup lacks of the key-value store.</param>
+    /// <param name="keys">The parts of the key-value store that the backup lacks.</param>
     public static List<string> Of(string missing, LostKeys keys)
     {
         List<string> lines = missing.Length > 0 ? [missing] : [];

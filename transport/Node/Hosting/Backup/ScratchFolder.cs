@@ -2,12 +2,15 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Directories;
 
-/// <summary>A command's temporary files. The name is always the same, so the next run removes what a killed one has left; the caller holds a lock against a second run.</summary>
+/// <summary>
+/// A folder for a command's temporary files. Its name is always the same, so the next run removes what a killed run left behind. The caller must hold a lock
+/// that prevents concurrent runs.
+/// </summary>
 internal sealed class ScratchFolder : IDisposable
 {
     private const string Suffix = ".dengine-scratch";
 
-    /// <param name="beside">The folder gets this path, with a suffix.</param>
+    /// <param name="beside">The path to which a suffix is appended to form the folder's path.</param>
     public ScratchFolder(string beside)
     {
         Delete(beside);

@@ -9,7 +9,7 @@ using DEngine.Storage.Snapshots;
 
 namespace DEngine.Directories;
 
-/// <summary>What is in a snapshot's file: checked chunk by chunk, then built as a node would build it.</summary>
+/// <summary>The contents of a snapshot file, which is verified chunk by chunk and then loaded as a node would load it.</summary>
 internal sealed class SnapshotContent
 {
     private SnapshotContent(SnapshotVerifier verifier, IReadOnlyList<SnapshotChunkFound> chunks)
@@ -23,33 +23,39 @@ internal sealed class SnapshotContent
 
     public IReadOnlyList<SnapshotChunkFound> Chunks { get; }
 
-    /// <summary>Empty if it is whole and its store can be loaded. Only an application's code can check the states of its state machines.</summary>
+    /// <summary>
+    /// The problems that were found. It is empty if the file is intact and its store can be loaded. Only the application's code can check the states of its
+    /// state machines.
+    /// </summary>
     public IReadOnlyList<string> Damage { get; private set; }
 
     public MachineSurvey Machines { get; private init; } = new();
 
     public bool IsOfEtcd { get; private init; }
 
-    /// <summary>The damage of a file whose pieces can all be read, and which still gives no state. The application's code would not change this verdict.</summary>
+    /// <summary>
+    /// The reason why no state can be built from a file whose pieces are all readable, or null if that is not the case. The application's code would not change
+    /// this result.
+    /// </summary>
     public string? WhyNoStart { get; private set; }
 
-    /// <summary>Null when it is damaged.</summary>
+    /// <summary>The number of keys, or null if the file is corrupted.</summary>
     public long? Keys { get; private set; }
 
-    /// <summary>Null when it is damaged, or below feature level 0.2.</summary>
+    /// <summary>A summary of the store, or null if the file is corrupted or is below feature level 0.2.</summary>
     public StoreSummary? Store { get; private set; }
 
-    /// <summary>Null when it is damaged.</summary>
+    /// <summary>The number of sessions, or null if the file is corrupted.</summary>
     public int? Sessions { get; private set; }
 
-    /// <summary>Of everything applied up to its end; null when it is damaged.</summary>
+    /// <summary>The digest of everything that was applied up to the end of the snapshot, or null if the file is corrupted.</summary>
     public ulong? Digest { get; private set; }
 
-    /// <summary>Reads a file; takes the memory of its keys.</summary>
-    /// <param name="path">Of the file.</param>
+    /// <summary>Reads and verifies a snapshot file. This loads its keys into memory.</summary>
+    /// <param name="path">The path of the file.</param>
     /// <param name="onRead">See <see cref="WatchedFile"/>.</param>
-    /// <exception cref="IOException">It cannot be read.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be read.</exception>
+    /// <exception cref="IOException">The file cannot be read.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access to the file is denied.</exception>
     public static SnapshotContent Read(string path, Action<long>? onRead = null)
     {
         KeyValueStore store = StoppedDirectory.StoreForJudging();

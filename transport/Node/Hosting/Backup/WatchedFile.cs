@@ -1,11 +1,11 @@
 namespace DEngine.Directories;
 
-/// <summary>A file to read, which tells how far the reader is.</summary>
-/// <param name="path">Of the file.</param>
-/// <param name="onRead">Told the position after each read. It may throw to end the work.</param>
+/// <summary>A read-only file stream that reports its position after each read.</summary>
+/// <param name="path">The path of the file.</param>
+/// <param name="onRead">Receives the position after each read. It may throw to abort the work.</param>
 internal sealed class WatchedFile(string path, Action<long> onRead) : FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0)
 {
-    /// <remarks>In a class that derives from <see cref="FileStream"/>, a read into a span comes here too.</remarks>
+    /// <remarks>In a class that derives from <see cref="FileStream"/>, a read into a span also calls this overload.</remarks>
     public override int Read(byte[] buffer, int offset, int count)
     {
         int read = base.Read(buffer, offset, count);
@@ -13,7 +13,7 @@ internal sealed class WatchedFile(string path, Action<long> onRead) : FileStream
         return read;
     }
 
-    /// <summary>Without a watcher, a plain file.</summary>
+    /// <summary>Opens a file for reading. Returns a plain <see cref="FileStream"/> if <paramref name="onRead"/> is null.</summary>
     public static FileStream Open(string path, Action<long>? onRead) =>
         onRead is null ? new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0) : new WatchedFile(path, onRead);
 }

@@ -72,13 +72,13 @@ public sealed class DEngineOptions
     /// <summary>Gets or sets the options for authentication tokens and the audit log (<c>[auth]</c>).</summary>
     public AuthOptions Auth { get; set; } = new();
 
-    /// <summary>Null unless a section of the application's configuration has been read into these options.</summary>
+    /// <summary>The result of reading a section of the application's configuration into these options, or null if none was read.</summary>
     internal SectionReport? Section { get; set; }
 
     /// <summary>The path of the file from which these options were loaded, as it was given. Null if there is no such file.</summary>
     internal string? ConfigurationPath { get; set; }
 
-    /// <summary>A copy with another data directory. It shares everything else.</summary>
+    /// <summary>Returns a copy with a different data directory. The copy shares all other sections with this instance.</summary>
     internal DEngineOptions WithDbRootDir(string directory)
     {
         var copy = (DEngineOptions)MemberwiseClone();
@@ -86,7 +86,7 @@ public sealed class DEngineOptions
         return copy;
     }
 
-    /// <summary>Takes over what another one says, section by section.</summary>
+    /// <summary>Takes over all sections of another instance.</summary>
     internal void Take(DEngineOptions other)
     {
         (Cluster, Election, Replication, Batching) = (other.Cluster, other.Election, other.Replication, other.Batching);

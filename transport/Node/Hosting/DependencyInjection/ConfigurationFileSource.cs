@@ -5,13 +5,13 @@ using Microsoft.Extensions.Options;
 
 namespace DEngine.DependencyInjection;
 
-/// <summary>A configuration file as one more source of the options.</summary>
+/// <summary>Configures the options from a TOML configuration file.</summary>
 internal sealed class ConfigurationFileSource(string path) : IConfigureOptions<DEngineOptions>
 {
-    /// <summary>What the operator should know of the file; empty before it has been read.</summary>
+    /// <summary>The notices about the file that the operator should see. The list is empty until the file has been read.</summary>
     public IReadOnlyList<string> Notices { get; private set; } = [];
 
-    /// <exception cref="ConfigurationException">Anything is wrong with it; all of it is listed, with its lines.</exception>
+    /// <exception cref="ConfigurationException">The file has errors. The exception lists all of them, with their line numbers.</exception>
     public void Configure(DEngineOptions options)
     {
         ConfigurationResult file = NodeOpener.Load(path);

@@ -188,7 +188,8 @@ public static class DEngineServiceCollectionExtensions
         return services;
     }
 
-    // Programs compiled for 0.1.0 and 0.2.0 call these. The extension methods are in DEngine.Extensions.Hosting, and two of one signature would be ambiguous.
+    // Applications compiled for 0.1.0 and 0.2.0 call these methods. They are not extension methods here, because those are in DEngine.Extensions.Hosting, and
+    // two with the same signature would be ambiguous.
 
     /// <inheritdoc cref="DEngineClientServiceExtensions.AddDEngineClient(IServiceCollection, string)"/>
     [EditorBrowsable(EditorBrowsableState.Never)]

@@ -3,9 +3,9 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace DEngine.DependencyInjection;
 
 /// <summary>
-/// Healthy while this node is ready, see <see cref="EmbeddedEngine.GetReadinessAsync(CancellationToken)"/>, and no leader service hangs. Degraded while it is
-/// ready but the condition of a critical alert holds (see <see cref="Engine.CriticalAlerts"/>), a handler is stuck or held, a timer has failed, or the
-/// archive is late.
+/// Reports the node as healthy while it is ready (see <see cref="EmbeddedEngine.GetReadinessAsync(CancellationToken)"/>) and no leader service is hung. Reports
+/// it as degraded while it is ready but the condition of a critical alert holds (see <see cref="Engine.CriticalAlerts"/>), a handler is stuck or paused, a
+/// timer has failed, or the archive is late.
 /// </summary>
 internal sealed class EngineHealthCheck(EngineHost host) : IHealthCheck
 {
@@ -32,7 +32,7 @@ internal sealed class EngineHealthCheck(EngineHost host) : IHealthCheck
         ];
         if (readiness.IsReady && problems.Length > 0)
         {
-            // Not unhealthy: the store goes on, and an orchestrator would restart every node in vain.
+            // The node is not reported as unhealthy, because the store keeps working, and an orchestrator would restart every node without effect.
             IReadOnlyList<StateMachineStatus> machines = await engine.GetStateMachinesAsync(cancellationToken).ConfigureAwait(false);
             return HealthCheckResult.Degraded(string.Join(' ', machines.Select(machine => machine.Problem).OfType<string>().Concat(problems)), data: data);
         }

@@ -22,7 +22,7 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
     private CancellationTokenRegistration _onStopping;
     private bool _hasLifecycle;
 
-    /// <exception cref="NotReadyException">The application has not started it yet.</exception>
+    /// <exception cref="NotReadyException">The application has not started the engine yet.</exception>
     public EmbeddedEngine Engine => IsStarted
         ? _started.Task.Result
         : throw new NotReadyException("The engine has not been started: it starts with the application's hosted services.");
@@ -31,8 +31,11 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
 
     private TimeSpan StopTimeout => provider.GetRequiredService<IOptions<LeaderServiceOptions>>().Value.StopTimeout;
 
-    /// <summary>The host makes all hosted services before it starts one, and a constructor may ask for the engine. Blocks.</summary>
-    /// <exception cref="InvalidOperationException">Something that the engine needs in order to start has asked for the engine.</exception>
+    /// <summary>
+    /// Starts the engine if necessary, and blocks until it has started. The host creates all hosted services before it starts any of them, and their
+    /// constructors may inject the engine.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">A dependency that the engine needs in order to start has injected the engine itself.</exception>
     public EmbeddedEngine StartNow()
     {
         if (_beginning == Thread.CurrentThread)
@@ -86,7 +89,10 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
         return StartOnceAsync(cancellationToken);
     }
 
-    /// <summary>A signal announces the stop before the host calls any service, and the host calls those that were added later first.</summary>
+    /// <summary>
+    /// Starts the engine if necessary, and arranges for leadership to be transferred as soon as the application begins to stop. That notification comes before
+    /// the host calls any service, whereas the host first calls the services that were added after this one.
+    /// </summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await StartOnceAsync(cancellationToken).ConfigureAwait(false);
@@ -95,7 +101,7 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>First of all: other services may use up the host's shutdown timeout.</summary>
+    /// <summary>Transfers leadership before the hosted services are stopped, because they may use up the host's shutdown timeout.</summary>
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
         if (IsStarted) await HandOverOnceAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -103,7 +109,9 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
 
     public Task StopAsync(CancellationToken cancellationToken) => _hasLifecycle ? Task.CompletedTask : StoppedAsync(cancellationToken);
 
-    /// <summary>If no time is left, the stop goes on, and <see cref="Dispose"/> waits for it.</summary>
+    /// <summary>
+    /// Stops the engine. If the shutdown timeout expires, the engine continues to stop in the background, and <see cref="Dispose"/> waits for it.
+    /// </summary>
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
         if (IsStarted) await Engine.StopAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -120,7 +128,7 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
         lock (_gate) return _handingOver ??= HandOverAsync();
     }
 
-    /// <summary>If no node takes over in time, the engine's stop tries again.</summary>
+    /// <summary>Stops the leader services and steps down. If no node takes over in time, the engine tries again when it stops.</summary>
     private async Task HandOverAsync()
     {
         await Engine.Parts.Tenures.Services.CloseAsync().ConfigureAwait(false);
@@ -138,7 +146,10 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
         await _started.Task.ConfigureAwait(false);
     }
 
-    /// <summary>Resolves its services before it first awaits. Errors go into the task, where no container wraps them in an exception of its own.</summary>
+    /// <summary>
+    /// Starts the engine. All services are resolved before the first await. Errors are stored in the task, where the container cannot wrap them in its own
+    /// exception type.
+    /// </summary>
     private async Task<EmbeddedEngine> StartEngineAsync(FactoryThread factories)
     {
         ConfigurationResult configuration = ConfigurationLoader.Check(provider.GetRequiredService<IOptions<DEngineOptions>>().Value);
@@ -179,10 +190,10 @@ internal sealed record MachineRegistration(
     [property: DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)]
     Type Type);
 
-/// <summary>A handler that the application has added to the calls of a service.</summary>
+/// <summary>A handler that the application has added for a service's external calls.</summary>
 internal sealed record CallHandlerRegistration(string Machine, Func<IServiceProvider, DEngine.Calls.CallBinding> Bind);
 
 /// <summary>A handler or an option that the application has added to the events of a state machine.</summary>
-/// <param name="Machine">Its name.</param>
-/// <param name="Configure">Gets the application's root provider too.</param>
+/// <param name="Machine">The name of the state machine.</param>
+/// <param name="Configure">Configures the event options. It also receives the application's root service provider.</param>
 internal sealed record EventRegistration(string Machine, Action<StoredEventOptions, IServiceProvider> Configure);

@@ -8,10 +8,13 @@ internal sealed class FactoryThread
 {
     private readonly int _owner = Environment.CurrentManagedThreadId;
 
-    /// <summary>Also the monitor. A channel would need a free pool thread to wake the owner, and the node may be waiting on the only one.</summary>
+    /// <summary>
+    /// The factory calls that wait for the owner thread. The queue is also used as the monitor. A channel would need a free thread pool thread to wake the
+    /// owner, and the node may be waiting on the only one.
+    /// </summary>
     private readonly Queue<Task> _calls = [];
 
-    /// <summary>How many more calls go to the owner.</summary>
+    /// <summary>The number of further calls that will be passed to the owner thread.</summary>
     private int _expected;
 
     /// <summary>Returns a copy of the services whose factories run on this thread during <see cref="Serve"/>, and on their caller's thread after it.</summary>

@@ -5,16 +5,18 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace DEngine.DependencyInjection;
 
-/// <summary>The client that is injected: may be resolved before the engine has started, and is of use from then on.</summary>
-/// <param name="host">Has the engine.</param>
-/// <param name="fence">See <see cref="ServiceFences.For"/>; 0: none.</param>
+/// <summary>The client that is injected into the application. It can be resolved before the engine has started, and used once the engine has started.</summary>
+/// <param name="host">Provides the engine.</param>
+/// <param name="fence">The fence from <see cref="ServiceFences.For"/>, or 0 if the client is not fenced.</param>
 internal sealed class HostedClient(EngineHost host, long fence = 0) : IKeyValueClient, IStoreClient
 {
     public StoreCalls Calls => Started.Calls;
 
     private EngineClient Started => field ??= host.Engine.Parts.Store.ClientFencedBy(fence);
 
-    /// <summary>The client for whatever <paramref name="provider"/> is constructing. Register it as transient, for the fence depends on the scope.</summary>
+    /// <summary>
+    /// Creates the client for the service that <paramref name="provider"/> is constructing. Register it as transient, because the fence depends on the scope.
+    /// </summary>
     public static IKeyValueClient For(IServiceProvider provider) =>
         new HostedClient(provider.GetRequiredService<EngineHost>(), provider.GetService<ServiceFences>()?.For(provider)?.Number ?? 0);
 

@@ -5,7 +5,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace DEngine.DependencyInjection;
 
-/// <summary>The handle that is injected: may be resolved before the engine has started, and is of use from then on.</summary>
+/// <summary>
+/// The state machine handle that is injected into the application. It can be resolved before the engine has started, and used once the engine has started.
+/// </summary>
 internal sealed class HostedReplicated<TMachine>(EngineHost host, string? name, long fence = 0) : IReplicated<TMachine>, IBlockingReads<TMachine>
     where TMachine : class, IStateMachine
 {
@@ -13,7 +15,7 @@ internal sealed class HostedReplicated<TMachine>(EngineHost host, string? name, 
 
     private IReplicated<TMachine> Started => field ??= host.Engine.Parts.Machines.Of<TMachine>(name, fence);
 
-    /// <summary>As <see cref="HostedClient.For"/>.</summary>
+    /// <summary>Creates the handle for the service that <paramref name="provider"/> is constructing. See <see cref="HostedClient.For"/>.</summary>
     public static IReplicated<TMachine> For(IServiceProvider provider, string? name)
     {
         EngineHost host = provider.GetRequiredService<EngineHost>();

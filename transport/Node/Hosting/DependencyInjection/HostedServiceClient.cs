@@ -4,14 +4,17 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace DEngine.DependencyInjection;
 
-/// <summary>The client of a service that is injected in a node's host. It may be resolved before the engine has started, and is of use from then on.</summary>
+/// <summary>
+/// The client of a replicated service that is injected in a node's host. It can be resolved before the engine has started, and used once the engine has
+/// started.
+/// </summary>
 internal sealed class HostedServiceClient(EngineHost host, string name, long fence) : IServiceClient
 {
     public string Name => name;
 
     private IServiceClient Started => field ??= EmbeddedServiceChannel.ClientOf(host.Engine.Parts.Gateway, name, json: null, fence);
 
-    /// <summary>As <see cref="HostedClient.For"/>.</summary>
+    /// <summary>Creates the client for the service that <paramref name="provider"/> is constructing. See <see cref="HostedClient.For"/>.</summary>
     public static IServiceClient For(IServiceProvider provider, string name) =>
         new HostedServiceClient(provider.GetRequiredService<EngineHost>(), name, provider.GetService<ServiceFences>()?.For(provider)?.Number ?? 0);
 

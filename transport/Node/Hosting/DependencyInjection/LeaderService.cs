@@ -4,16 +4,19 @@ using DEngine.Threads;
 namespace DEngine.DependencyInjection;
 
 /// <summary>
-/// Runs a service while this node has a tenure (E5). A timer cancels it at the tenure's end, so a loop that hangs cannot keep it running. Neither that nor the
-/// renewals need the pool.
+/// Runs a leader service while this node has a tenure (E5). A timer cancels the service when the tenure ends, so a hung event loop cannot keep it running.
+/// Neither the cancellation nor the renewals depend on the thread pool.
 /// </summary>
-/// <param name="tenures">Of the node.</param>
-/// <param name="name">Of the service, for the log and the health check.</param>
+/// <param name="tenures">The node's leader tenures.</param>
+/// <param name="name">The service's name, for the log and the health check.</param>
 /// <param name="run">Runs the service in a term, until its token is cancelled.</param>
 /// <param name="stopTimeout">See <see cref="LeaderServiceOptions.StopTimeout"/>.</param>
 internal sealed class LeaderService(LeaderTenures tenures, string name, Func<long, CancellationToken, Task> run, TimeSpan stopTimeout)
 {
-    /// <summary>If the service hangs on every node, leadership goes round no faster than this in the end.</summary>
+    /// <summary>
+    /// The maximum pause between leadership transfers. If the service hangs on every node, each node eventually transfers leadership at most once per this
+    /// interval.
+    /// </summary>
     private static readonly TimeSpan GiveAwayPauseMax = TimeSpan.FromMinutes(1);
 
     private readonly MonotonicClock _clock = new();
@@ -30,7 +33,7 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
-            // The host stops.
+            // The host is stopping.
         }
     }
 
@@ -47,7 +50,7 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
     private bool IsOver(CancellationToken stoppingToken) => stoppingToken.IsCancellationRequested || tenures.View.HasStopped;
 
     /// <summary>Runs the service for one tenure, if there is one.</summary>
-    /// <returns>The run, if it has not ended in time.</returns>
+    /// <returns>The service's task if it did not stop in time, or null otherwise.</returns>
     private async Task<Task?> LeadAsync(CancellationToken stoppingToken)
     {
         var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -72,7 +75,7 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
         }
     }
 
-    /// <summary>Renews a tenure until it is over.</summary>
+    /// <summary>Renews a tenure until it ends.</summary>
     private async Call<bool> KeepAsync(CancellationTokenSource tenure, long term, TimeSpan left)
     {
         while (await Call.After(Task.Delay(PauseWithin(left), TimerThread.Shared, tenure.Token)))
@@ -84,10 +87,13 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
         return true;
     }
 
-    /// <summary>Another member's election timeout may make the tenure shorter than this node's own pause.</summary>
+    /// <summary>
+    /// Returns the delay until the next renewal. It is limited to a quarter of the remaining tenure (but at least 1 ms), because another member's election
+    /// timeout may make the tenure shorter than this node's usual pause.
+    /// </summary>
     private TimeSpan PauseWithin(TimeSpan left) => TimeSpan.FromMilliseconds(Math.Clamp(left.TotalMilliseconds / 4, 1, Pause.TotalMilliseconds));
 
-    /// <returns>Null: there is no tenure, or it is of another term than the one that is named.</returns>
+    /// <returns>The tenure's term and remaining time, or null if there is no tenure, or if a term was given and the tenure belongs to another.</returns>
     private async Call<(long Term, TimeSpan Left)?> RenewAsync(CancellationTokenSource tenure, long? term)
     {
         if (await tenures.RenewServiceAsync(this, tenure.Token) is not { } held || held.Term != (term ?? held.Term)) return null;
@@ -95,7 +101,10 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
         return held;
     }
 
-    /// <summary>No second instance starts beside one that hangs. So this node gives leadership away whenever the service is due here, until that one ends.</summary>
+    /// <summary>
+    /// Waits for a hung run of the service to end. A second instance must not start while it is still running, so until then this node transfers leadership,
+    /// with backoff, whenever the service should be running here.
+    /// </summary>
     private async Task OutlastAsync(Task hung, CancellationToken stoppingToken)
     {
         TimeSpan pause = LeaderRuns.PauseAfterFailure;
@@ -113,7 +122,7 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
             await Task.Delay(Pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        // A host that stops waits for it as for any hosted service, within its shutdown timeout.
+        // A stopping host waits for the hung run as it does for any hosted service, up to its shutdown timeout.
         await hung.ConfigureAwait(false);
         tenures.Services.RemoveHung(name);
         LeaderServiceLog.EndedLate(tenures.Context.Log, tenures.Context.NodeId, name);

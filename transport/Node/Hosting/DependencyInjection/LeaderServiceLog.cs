@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.DependencyInjection;
 
-/// <summary>The log lines about a leader's service.</summary>
+/// <summary>The log messages about leader services.</summary>
 internal static partial class LeaderServiceLog
 {
     [LoggerMessage(263, LogLevel.Error,

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Options;
 
 namespace DEngine.DependencyInjection;
 
-/// <summary>Judges the options when the application starts, wherever they come from.</summary>
+/// <summary>Validates the options when the application starts, wherever they come from.</summary>
 internal sealed class OptionsValidator : IValidateOptions<DEngineOptions>
 {
     public ValidateOptionsResult Validate(string? name, DEngineOptions options)

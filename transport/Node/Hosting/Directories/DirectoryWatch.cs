@@ -5,12 +5,12 @@ using DEngine.Threads;
 
 namespace DEngine.Engine;
 
-/// <summary>Watches the data directory of a running node, and keeps its file of identity current.</summary>
-/// <param name="context">Of the node.</param>
-/// <param name="storage">Looks at the files.</param>
+/// <summary>Watches the data directory of a running node, and keeps its identity file up to date.</summary>
+/// <param name="context">The node's context.</param>
+/// <param name="storage">Checks the files.</param>
 /// <param name="loop">Saves the state when a file is lost.</param>
-/// <param name="fatal">Is told of a loss.</param>
-/// <param name="due">Set by a timer, and when the node has learnt something that belongs into its identity.</param>
+/// <param name="fatal">Receives the error when the directory or a file is lost.</param>
+/// <param name="due">Triggers a check. It is set by a timer, and when the node has learned something that belongs in its identity file.</param>
 [SuppressMessage("Design", "CA1001", Justification = "StopAsync disposes of the source of the token.")]
 internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage, NodeLoop loop, FatalErrors fatal, AsyncSignal<RealThreads> due)
 {
@@ -32,8 +32,8 @@ internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage,
     }
 
     /// <summary>
-    /// A file stays writable when its directory has been removed or another one mounted over it, so no write would ever say so: what is acknowledged from
-    /// then on is gone with the process (Z9).
+    /// Checks the data directory periodically. An open file stays writable after its directory has been removed, or another has been mounted over it, so no
+    /// write would fail. Everything acknowledged from then on would be lost when the process exits (Z9).
     /// </summary>
     private async Task WatchDirectoryAsync()
     {
@@ -60,12 +60,15 @@ internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage,
         }
         catch (OperationCanceledException)
         {
-            // The node stops, and must not take a loss of the last second for a clean end.
+            // The node is stopping. Check once more, so that a loss within the last second is not mistaken for a clean shutdown.
             if (storage.FindFault() is null && !await EndsForLostFileAsync().ConfigureAwait(false)) UpdateIdentity();
         }
     }
 
-    /// <summary>The same program may have done it on every node, so that memory has the last copy: it goes into a snapshot before the node ends.</summary>
+    /// <summary>
+    /// If another program has removed or replaced a file, reports a fatal error and returns true. That program may have done the same on every node, which
+    /// leaves the last copy of the state in memory, so the node first tries to write a snapshot.
+    /// </summary>
     private async Task<bool> EndsForLostFileAsync()
     {
         if (storage.FindLostFile() is not { } file) return false;
@@ -83,7 +86,7 @@ internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage,
         }
         catch (ObjectDisposedException)
         {
-            // The loop has ended already.
+            // The event loop has already stopped.
         }
 
         fatal.Report(new IOException(
@@ -108,7 +111,7 @@ internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage,
         }
         catch (IOException)
         {
-            // The disk may be full. The next check tries again, and a longer promise does no harm meanwhile.
+            // The disk may be full. The next check tries again, and until then it is harmless that the file records a longer promise than necessary.
         }
     }
 }

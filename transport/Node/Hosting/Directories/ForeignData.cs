@@ -4,17 +4,20 @@ using DEngine.Storage.Identity;
 
 namespace DEngine.Directories;
 
-/// <summary>Recognizes data that an operator may expect a node to serve, and that the node would not read. Each answer is a phrase; null: there is none.</summary>
+/// <summary>
+/// Recognizes data that an operator may expect a node to serve, but that the node would not read. The Find methods return text for a message, or null if they
+/// find nothing.
+/// </summary>
 internal static class ForeignData
 {
-    /// <summary>etcd's data, or data directories one or two levels down, as in db/1/1 and db/1/db/1.</summary>
+    /// <summary>Looks for etcd's data, or for data directories one or two levels down, as in db/1/1 and db/1/db/1.</summary>
     public static string? FindStoreIn(string directory) => FindEtcdIn(directory) ?? (
         FoldersIn(directory).SelectMany(folder => FoldersIn(folder).Prepend(folder))
             .FirstOrDefault(folder => Path.GetFileName(folder).All(char.IsAsciiDigit) && IsDataDirectory(folder)) is { } nested
             ? $"the data directory {nested}"
             : null);
 
-    /// <summary>The path of a data directory of another node within a db_root_dir.</summary>
+    /// <summary>Returns the path of another node's data directory within a db_root_dir, or null if there is none.</summary>
     public static string? FindOtherNodeIn(string root, uint node) =>
         FoldersIn(root).FirstOrDefault(folder => uint.TryParse(Path.GetFileName(folder), out uint id) && id != node && IsDataDirectory(folder));
 
@@ -23,12 +26,12 @@ internal static class ForeignData
             ? "etcd's data (member/), which only 'dengine import --from-etcd' can import"
             : null;
 
-    /// <summary>A backup under any name, or a database file of etcd.</summary>
+    /// <summary>Looks for a backup under any file name, or for an etcd database file.</summary>
     public static string? FindBackupIn(string directory)
     {
         foreach (FileInfo file in Entries(() => new DirectoryInfo(directory).GetFiles()))
         {
-            // The length also keeps this from opening a pipe, which would block.
+            // The length check also avoids opening a pipe, which would block.
             if (file.Length < 20 || file.Name.StartsWith('.') || NodeFiles.Includes(file.Name)) continue;
             byte[] head = HeadOf(file.FullName);
             if (head.AsSpan().StartsWith("ENGSNAP1"u8)) return $"the backup {file.Name}, which must first be restored with 'dengine snapshot restore'";
@@ -38,15 +41,19 @@ internal static class ForeignData
         return null;
     }
 
-    /// <summary>etcd's snapshot is a bbolt database, whose magic number follows the header of its first page.</summary>
+    /// <summary>
+    /// Returns whether these are the first bytes of an etcd snapshot. Such a snapshot is a bbolt database, whose magic number follows the header of its first
+    /// page.
+    /// </summary>
     public static bool IsEtcdHead(ReadOnlySpan<byte> head) => head.Length >= 20 && head[16..20] is [0xED, 0xDA, 0x0C, 0xED];
 
-    /// <summary>A node has run there, or a backup was restored there.</summary>
+    /// <summary>Returns whether a node has run in the directory, or a backup was restored into it.</summary>
     public static bool IsDataDirectory(string directory) => Entries(() => Directory.GetFiles(directory))
         .Select(path => Path.GetFileName(path)).Any(name => name == DirectoryIdentity.FileName || NodeFiles.IsWholeSnapshot(name));
 
     /// <summary>
-    /// Release 0.3.0 recovered beside the directory, and then exchanged the two by two renames. Between them the node had no directory. The answer is a whole message.
+    /// Detects an interrupted recovery by release 0.3.0, and returns a complete error message, or null if there is none. That release recovered into a sibling
+    /// directory, and then swapped the two with two renames, between which the node had no directory.
     /// </summary>
     public static string? FindHalfRecoverBeside(string directory)
     {
@@ -61,7 +68,7 @@ internal static class ForeignData
                 + $"Move it back to {target}, delete {work}, and run the recovery again.";
     }
 
-    /// <summary>Zeros where the file is shorter or cannot be read.</summary>
+    /// <summary>Reads the first bytes of a file. Bytes that are missing or cannot be read are returned as zeros.</summary>
     private static byte[] HeadOf(string file)
     {
         byte[] head = new byte[20];
@@ -73,7 +80,7 @@ internal static class ForeignData
         return head;
     }
 
-    /// <summary>Without the volume's own, such as .snapshots.</summary>
+    /// <summary>Lists the subdirectories, except for lost+found and hidden ones, such as a volume's .snapshots.</summary>
     private static IEnumerable<string> FoldersIn(string directory) =>
         Entries(() => Directory.GetDirectories(directory)).Where(folder => Path.GetFileName(folder) is not ("lost+found" or ['.', ..]));
 

@@ -3,8 +3,8 @@ using DEngine.Storage.Disk;
 namespace DEngine.Engine;
 
 /// <summary>
-/// An empty file that says that another program has taken the open log away. What is in its place may be a copy that lacks votes and acknowledged entries, and
-/// looks whole: no node starts on that directory again.
+/// An empty marker file which records that another program has removed or replaced the open log. The file in its place may be a copy that looks intact but
+/// lacks votes and acknowledged entries, so no node may start on that directory again.
 /// </summary>
 internal static class LostLogNote
 {
@@ -14,7 +14,7 @@ internal static class LostLogNote
         "Prevent that program from modifying the data directory. "
         + "If the other nodes are healthy, run 'dengine reset' for this node, start it, and run 'dengine replace'. Otherwise, see 'dengine recover'.";
 
-    /// <returns>False: the disk does not take it.</returns>
+    /// <returns>False if the marker could not be written.</returns>
     public static bool TryWrite(IDisk disk)
     {
         try
@@ -29,7 +29,7 @@ internal static class LostLogNote
         }
     }
 
-    /// <exception cref="IOException">The note is there.</exception>
+    /// <exception cref="IOException">The marker file exists.</exception>
     public static void ThrowIfIn(string directory)
     {
         if (File.Exists(Path.Combine(directory, Name)))

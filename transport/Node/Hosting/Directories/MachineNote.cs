@@ -4,14 +4,14 @@ using DEngine.Storage.Wal;
 namespace DEngine.Engine;
 
 /// <summary>
-/// A file in the memory of the machine, which is there until the machine goes down. Linux has such a place; elsewhere every process is taken for a run of its
-/// own (<see cref="MachineRun"/>), and no note is needed.
+/// A marker file in a memory-backed file system, which exists until the machine shuts down or restarts. Linux has such a file system. On other systems, every
+/// process is treated as a new boot of the machine (<see cref="MachineRun"/>), so no marker is needed.
 /// </summary>
-/// <param name="memory">The directory.</param>
-/// <param name="owner">The data directory that it is about.</param>
+/// <param name="memory">The memory-backed directory.</param>
+/// <param name="owner">The identity of the data directory to which the marker refers.</param>
 internal sealed class MachineNote(string memory, NodeIdentity owner) : IMachineNote
 {
-    /// <summary>On Linux.</summary>
+    /// <summary>The memory-backed directory on Linux.</summary>
     public const string Memory = "/dev/shm";
 
     private readonly string _path = Path.Combine(memory, $"dengine-unsynced-lost-{owner.Value:x16}");
@@ -30,7 +30,7 @@ internal sealed class MachineNote(string memory, NodeIdentity owner) : IMachineN
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
-            // There is no such place, or it is there already.
+            // The directory is not available, or the marker already exists.
         }
     }
 }

@@ -3,10 +3,10 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Directories;
 
-/// <summary>Copies a file of a stopped node, and names it if it cannot be read.</summary>
+/// <summary>Copies a file of a stopped node. If the file cannot be read, the error names it.</summary>
 internal static class NodeFileCopy
 {
-    /// <exception cref="StorageDamagedException">The system refuses to read the file.</exception>
+    /// <exception cref="StorageDamagedException">The operating system cannot read the file.</exception>
     public static void Make(string path, string newPath)
     {
         try
@@ -15,7 +15,7 @@ internal static class NodeFileCopy
         }
         catch (IOException failure) when (!RealDisk.IsFull(failure))
         {
-            // The system says neither which file has failed, nor whether it was read or written.
+            // The error says neither which file failed, nor whether reading or writing failed.
             ReadThrough(path);
             throw;
         }

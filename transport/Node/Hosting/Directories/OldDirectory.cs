@@ -11,8 +11,10 @@ namespace DEngine.Engine;
 /// <summary>Migrates a data directory of release 0.1.0-preview, with whichever log it has.</summary>
 internal static partial class OldDirectory
 {
-    /// <summary>Does nothing to a directory in today's formats.</summary>
-    /// <exception cref="IOException">The old files are damaged or another node's, the disk is full, or the device failed. Nothing is lost.</exception>
+    /// <summary>Migrates the directory. Does nothing if it already uses the current formats.</summary>
+    /// <exception cref="IOException">
+    /// The old files are corrupted or belong to another node, the disk is full, or the device failed. No data is lost.
+    /// </exception>
     public static void Migrate(RealDisk disk, DirectoryOwner owner, WriteAheadLogOptions options, ILogger logger)
     {
         IOldLog? log = FasterLogStorage.IsIn(disk) ? new OldFasterLog(disk, new FasterLogOptions())

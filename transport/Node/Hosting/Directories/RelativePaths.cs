@@ -56,7 +56,10 @@ internal sealed partial class RelativePaths(string working, string? program, str
 
     private static bool AreSame(string one, string other) => Path.GetRelativePath(one, other) == ".";
 
-    /// <summary>Two paths lead to one store through a symbolic link, or through a difference in case, if its identity file is the same.</summary>
+    /// <summary>
+    /// Returns whether the candidate is a data directory other than the one in use. Two paths with the same identity file lead to the same store, through a
+    /// symbolic link or a difference in case.
+    /// </summary>
     private static bool IsOtherStore(string candidate, string used)
     {
         try

@@ -9,13 +9,13 @@ using DEngine.Storage.Snapshots;
 namespace DEngine.Directories;
 
 /// <summary>
-/// Keeps a node from starting as an empty store where its operator expects data. Such a node would be ready, take writes, and tell its clients that their keys
-/// do not exist. Files that are known to be no data, and unknown ones, never stop a start.
+/// Prevents a node from starting as an empty store where its operator expects data. Such a node would become ready, accept writes, and tell its clients that
+/// their keys do not exist. Unknown files, and files that are known not to be data, never prevent startup.
 /// </summary>
 internal static class StartChecks
 {
-    /// <summary>Before the directory is made.</summary>
-    /// <exception cref="UnusableDirectoryException">The data is beside it.</exception>
+    /// <summary>Checks the parent and sibling directories. Call it before the data directory is created.</summary>
+    /// <exception cref="UnusableDirectoryException">The data is next to the data directory instead of in it.</exception>
     public static void CheckSurroundings(string directory)
     {
         if (ForeignData.FindHalfRecoverBeside(directory) is { } half) throw new UnusableDirectoryException(half);
@@ -31,8 +31,8 @@ internal static class StartChecks
         }
     }
 
-    /// <summary>Under the lock, before anything in the directory is changed.</summary>
-    /// <exception cref="UnusableDirectoryException">It holds something else, or half of something.</exception>
+    /// <summary>Checks the contents of the data directory. Call it while holding the directory's lock, before anything in it is changed.</summary>
+    /// <exception cref="UnusableDirectoryException">The directory contains foreign or incomplete data, or a change to it was interrupted.</exception>
     public static void CheckContent(RealDisk disk, bool hasLog)
     {
         string directory = disk.DirectoryPath;
@@ -55,8 +55,11 @@ internal static class StartChecks
         }
     }
 
-    /// <summary>Names the owner of a file that the node may not open, as after a copy or a command of an earlier release under root.</summary>
-    /// <returns>Null: owners do not explain the refusal.</returns>
+    /// <summary>
+    /// Explains an access error by naming the owner of the file that the node may not open. This happens, for example, after a copy or a command of an earlier
+    /// release was run as root.
+    /// </summary>
+    /// <returns>An exception with the explanation, or null if file ownership does not explain the error.</returns>
     public static UnusableDirectoryException? ExplainRefusal(string directory, UnauthorizedAccessException refusal)
     {
         if (FileOwner.OfProcess is not { } process) return null;

@@ -3,8 +3,9 @@ using DEngine.Storage.Disk;
 namespace DEngine.Directories;
 
 /// <summary>
-/// A file that holds room for the next start on a copy-on-write volume. A start overwrites the identity and the end of the log in place, which needs no room
-/// elsewhere, but new blocks there. The file is given up when a start finds the volume full, and made again by a start that finds room.
+/// A file that reserves disk space for the next startup on a copy-on-write volume. Startup overwrites the identity file and the end of the log in place, which
+/// needs no free space on other volumes, but needs new blocks on these. The file is deleted when a startup finds the volume full, and recreated by a startup
+/// that finds enough free space.
 /// </summary>
 internal static class StartReserve
 {

@@ -18,22 +18,31 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace DEngine.Engine;
 
 /// <summary>
-/// What the data directory of a stopped node holds, as one snapshot: for a cluster of which too few directories are left to elect a leader. Works on a copy,
-/// so the directory stays as it is.
+/// Reads the data directory of a stopped node as a single snapshot, for a cluster that has too few data directories left to elect a leader. It works on a copy,
+/// so the directory is not changed.
 /// </summary>
 internal static class StoppedDirectory
 {
-    /// <summary>Reads the newest snapshot and the whole log behind it. The last entries may not have been committed: no other node is left to say so.</summary>
-    /// <param name="directory">The node's: db_root_dir and its id.</param>
-    /// <param name="beside">A path beside which the copy is made, in a <see cref="ScratchFolder"/>; needs up to three times the room that the directory takes, and once more if it has to be migrated.</param>
-    /// <param name="receive">Told the bytes of the snapshot, in order; valid during the call.</param>
-    /// <param name="services">With the application's state machines; null: there are none.</param>
-    /// <param name="rootPassword">Root's password in the snapshot; null: it stays as it is.</param>
-    /// <param name="isLocked">The caller has locked the directory, so that no node runs on it meanwhile. Otherwise this does.</param>
-    /// <param name="salvage">Its present attempt decides what is left out; null: the snapshot has every key, or this fails.</param>
-    /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
+    /// <summary>
+    /// Reads the newest snapshot and the whole log after it. The last entries may not have been committed, because no other node is left to confirm that.
+    /// </summary>
+    /// <param name="directory">The node's data directory: db_root_dir followed by the node ID.</param>
+    /// <param name="beside">
+    /// A path next to which the copy is made, in a <see cref="ScratchFolder"/>. The copy needs up to three times the size of the directory, or four times if it
+    /// has to be migrated.
+    /// </param>
+    /// <param name="receive">Receives the bytes of the snapshot, in order. The memory is valid only during the call.</param>
+    /// <param name="services">The services with the application's state machines, or null if there are none.</param>
+    /// <param name="rootPassword">The password that the root user gets in the snapshot, or null to keep the current one.</param>
+    /// <param name="isLocked">
+    /// Whether the caller has already locked the directory, so that no node can run on it meanwhile. If not, this method locks it.
+    /// </param>
+    /// <param name="salvage">
+    /// The salvage whose current attempt decides what is left out. If it is null, the snapshot has every key, or this method fails.
+    /// </param>
+    /// <returns>The reason why acknowledged entries may be missing, or an empty string if none is missing.</returns>
     /// <exception cref="IOException">
-    /// There is nothing in the directory, a node runs on it, it cannot be read, or there is no room for the copy.
+    /// The directory has no data, a node is running on it, it cannot be read, or there is not enough space for the copy.
     /// </exception>
     public static string Read(
         string directory, string beside, Action<ReadOnlyMemory<byte>> receive, EngineServices? services = null, string? rootPassword = null, bool isLocked = false,
@@ -84,20 +93,25 @@ internal static class StoppedDirectory
     }
 
     /// <inheritdoc cref="DirectoryBackup.WriteCheckpoint"/>
-    /// <param name="copy">Of the directory.</param>
-    /// <param name="fasterFiles">Has the copy's log, if that is on FASTER.</param>
-    /// <param name="pages">On the copy.</param>
-    /// <param name="rootPassword">Null: it stays as it is.</param>
+    /// <param name="copy">The copy of the data directory.</param>
+    /// <param name="fasterFiles">The disk that has the copy's log, if that log is stored in FASTER.</param>
+    /// <param name="pages">The pages of the copy.</param>
+    /// <param name="rootPassword">The root user's new password, or null to keep the current one.</param>
     public static (string Missing, string[] Files)? WriteCheckpoint(IDisk copy, RealDisk fasterFiles, DirectoryPages pages, PasswordHash? rootPassword)
     {
         using StateMachineSet machines = new HostedMachines(null).Beside(pages.Store);
         return BackupOf(copy, fasterFiles, pages, rootPassword).WriteCheckpoint(machines) is var (missing, files) ? (MissingIn(copy, missing), files) : null;
     }
 
-    /// <summary>It can be restored and counted in the memory of its keys, and neither read nor saved.</summary>
+    /// <summary>
+    /// Creates a store for validating a backup. It can be restored and counted, and needs memory only for its keys, but it cannot be read or saved.
+    /// </summary>
     public static KeyValueStore StoreForJudging() => new(KeyValueStore.PieceBytes, NodeFill.Default, CheckedValues.Instance);
 
-    /// <summary>Judges a backup. The application's state machines that are not given pass as bytes.</summary>
+    /// <summary>
+    /// Creates the state machines for validating a backup. The data of any application state machine that is not in <paramref name="services"/> is passed
+    /// through as bytes.
+    /// </summary>
     public static StateMachineSet MachinesForJudging(EngineServices? services = null) => new HostedMachines(services).Beside(StoreForJudging());
 
     private static DirectoryBackup BackupOf(
@@ -115,7 +129,7 @@ internal static class StoppedDirectory
 
     private static string MissingIn(IDisk copy, string missing) => copy.Exists(LostLogNote.Name) ? LostLogNote.What : missing;
 
-    /// <exception cref="IOException">The directory holds no files of a node, or a command has left it half changed.</exception>
+    /// <exception cref="IOException">The directory contains no node files, or a command has left it partially changed.</exception>
     private static string[] FilesIn(string directory)
     {
         string[] names = [];

@@ -1,4 +1,4 @@
 namespace DEngine.Directories;
 
-/// <summary>A node does not start on this directory until an operator has acted, so a restart does not help.</summary>
+/// <summary>The exception that is thrown when a node cannot start on its data directory until an operator intervenes. A restart does not help.</summary>
 internal sealed class UnusableDirectoryException(string message, Exception? cause = null) : IOException(message, cause);

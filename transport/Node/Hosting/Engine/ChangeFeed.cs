@@ -2,7 +2,9 @@ using System.Threading.Channels;
 
 namespace DEngine.Engine;
 
-/// <summary>The present value, then its changes, for any number of watchers. One that does not keep up misses older changes, never the newest.</summary>
+/// <summary>
+/// Streams the current value, and then its changes, to any number of watchers. A watcher that falls behind misses older changes, but never the newest.
+/// </summary>
 internal sealed class ChangeFeed<T>(T? first) : IAsyncEnumerable<T>
     where T : class
 {
@@ -13,12 +15,12 @@ internal sealed class ChangeFeed<T>(T? first) : IAsyncEnumerable<T>
     private volatile T? _current = first;
     private bool _isClosed;
 
-    /// <summary>Null: there is no value yet.</summary>
+    /// <summary>The current value, or null if there is none.</summary>
     public T? Current => _current;
 
-    /// <param name="value">The value from now on, unless the feed is closed.</param>
-    /// <param name="isSame">Whether watchers need not hear of a change from the first value to the second.</param>
-    /// <param name="isLast">Closes the feed.</param>
+    /// <param name="value">The new value. It is ignored if the feed is closed.</param>
+    /// <param name="isSame">Returns true if a change from its first argument to its second need not be reported to watchers.</param>
+    /// <param name="isLast">Whether to close the feed after this value.</param>
     public void Set(T? value, Func<T, T, bool> isSame, bool isLast = false)
     {
         lock (_gate)

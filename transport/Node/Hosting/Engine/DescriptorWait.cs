@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>Lets the threads of the storage wait for a descriptor. Says so when the first one begins, and when the last one goes on.</summary>
+/// <summary>Makes storage threads wait for a free file descriptor. Logs when the first thread begins to wait, and when the last one continues.</summary>
 internal sealed partial class DescriptorWait(ILogger log, uint node)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);

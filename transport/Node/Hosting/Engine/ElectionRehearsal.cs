@@ -6,8 +6,8 @@ using DEngine.Storage.Disk;
 namespace DEngine.Engine;
 
 /// <summary>
-/// A follower has never run a leader's code, and would compile it while the cluster waits. So when a peer is first lost, the process uses the election timeout
-/// to have two nodes in memory elect a leader and write. They share nothing with a real node.
+/// Warms up the election and leader code. A follower has never run a leader's code, and would JIT-compile it while the cluster waits. So when a peer is first
+/// lost, the process uses the election timeout to have two in-memory nodes elect a leader and write. They share nothing with a real node.
 /// </summary>
 internal static class ElectionRehearsal
 {
@@ -16,13 +16,15 @@ internal static class ElectionRehearsal
     private static readonly TimeSpan StepTime = TimeSpan.FromMilliseconds(50);
     private static int _hasBegun;
 
-    /// <summary>Any thread. Does not wait. A native program has nothing to compile.</summary>
+    /// <summary>
+    /// Starts the warm-up in the background, at most once per process. Does nothing in a Native AOT application, which has nothing to compile. Thread-safe.
+    /// </summary>
     public static void BeginOnce()
     {
         if (RuntimeFeature.IsDynamicCodeCompiled && Interlocked.Exchange(ref _hasBegun, 1) == 0) _ = Task.Run(Run);
     }
 
-    /// <returns>Both nodes have written and read.</returns>
+    /// <returns>True if both nodes have completed a write and a read.</returns>
     public static bool Run()
     {
         using RawNode first = Start(1), second = Start(2);

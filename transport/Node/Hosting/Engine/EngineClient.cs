@@ -12,7 +12,10 @@ using DEngine.Threads;
 
 namespace DEngine.Engine;
 
-/// <summary>The store from inside the process, for the application and on behalf of HTTP and gRPC callers. It only translates for the <see cref="StoreService"/>.</summary>
+/// <summary>
+/// The in-process client of the store, used by the application and on behalf of HTTP and gRPC callers. It only translates calls into requests for the
+/// <see cref="StoreService"/>.
+/// </summary>
 internal sealed class EngineClient(StoreService service, RequestContext context) : IKeyValueClient, IStoreClient, IStoreChannel
 {
     private static readonly ReplyForm<long> Revision = new(static reply => Simple(reply).Revision);
@@ -68,21 +71,23 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
 
     public ValueTask<KeyValueEntry?> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
     {
-        // Without a try block the entry is built in its place, and not copied three times.
+        // Without a try block, the entry is built in place instead of being copied three times.
         if (service.Store is null || !service.Limits.Rules.IsKeyLength(key.Length) || !service.TryGet(_context, key, consistency, out KeyValueRecord? found))
             return QueryKeyAsync(key, consistency, cancellationToken);
         if (found is null) return default;
         return new(found.ToEntry());
     }
 
-    /// <summary>A get whose caller sends from the store what its scope does not hold.</summary>
+    /// <summary>Reads a key for a caller that streams the response. Whatever <paramref name="scope"/> does not hold is sent directly from the store.</summary>
     public ValueTask<ReadResult> GetAsync(ReadOnlyMemory<byte> key, AnswerScope scope, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
         Requests.CheckKey(key.Span);
         return service.QueryInAsync(_context, StoreRequest.Get(key), scope, consistency, static read => read, cancellationToken);
     }
 
-    /// <summary>The same for a scan.</summary>
+    /// <summary>
+    /// Scans a prefix for a caller that streams the response. Whatever <paramref name="scope"/> does not hold is sent directly from the store.
+    /// </summary>
     public ValueTask<RangeResult> ScanAsync(
         ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> after, int limit, AnswerScope scope, ReadConsistency? consistency, CancellationToken cancellationToken)
     {

@@ -18,7 +18,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>Turns what happens in the node and on its connections into log lines and changes of leader.</summary>
+/// <summary>Turns the events of the node and its connections into log messages and leader change notifications.</summary>
 internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterBoard board, EngineMetrics metrics, MembersLog members, string dataDirectory)
     : INodeObserver, ITransportObserver
 {
@@ -37,10 +37,10 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
     private (NodeId Leader, long Term) _followed;
     private bool _isSnapshotRefused;
 
-    /// <summary>Null: no state machine keeps this node from being ready. Any thread.</summary>
+    /// <summary>The state machine halt that keeps this node from being ready, or null if there is none. Thread-safe.</summary>
     public LoneHalt? LoneHalt => _loneHalt;
 
-    /// <summary>Loop thread.</summary>
+    /// <summary>Handles an event of the node. Called on the event loop.</summary>
     public void OnEvent(NodeEvent happened)
     {
         metrics.OnEvent(happened);
@@ -120,7 +120,10 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
         : _valueWait == ValueWait.None ? PageAdvice.ForRunningLoneNode
         : "The node cannot discard the value while a committed write is waiting for it.";
 
-    /// <summary>Asking beforehand (pre-vote) changes nothing in the cluster, so it is shown as what it is for others: a follower.</summary>
+    /// <summary>
+    /// Logs a role change and publishes the leader. A pre-vote changes nothing in the cluster, so a pre-candidate is shown as a follower, which is what it is
+    /// to the other nodes.
+    /// </summary>
     private void OnRoleChange(RoleChange change)
     {
         Role role = change.To == Role.PreCandidate ? Role.Follower : change.To;
@@ -257,13 +260,13 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
         }
     }
 
-    /// <summary>The silent members without which no leader can be elected; null: there are none, or it is too early to tell. Any thread.</summary>
+    /// <summary>The unresponsive members without which no leader can be elected, or null if there are none or it is too early to tell. Thread-safe.</summary>
     public string? MissingMembers => _missing;
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Whether the next committed entry needs a value that the node has failed to read. Thread-safe.</summary>
     public ValueWait ValueWait => _valueWait;
 
-    /// <summary>Why a peer refuses this node's connections; null: it does not, as far as is known. Any thread.</summary>
+    /// <summary>Returns the reason why a peer rejects this node's connections, or null if no rejection is known. Thread-safe.</summary>
     public string? RefusalOf(uint peer) => _refusals.GetValueOrDefault(peer);
 
     public void OnPeerConnected(NodeId peer, string address)

@@ -20,24 +20,30 @@ using DEngine.Storage.Wal;
 
 namespace DEngine.Engine;
 
-/// <summary>What the configuration means to the parts of an engine.</summary>
+/// <summary>Translates the configuration into the options of the engine's components.</summary>
 internal static class EngineSettings
 {
-    /// <summary>The cluster's name where none is configured.</summary>
+    /// <summary>The cluster's name if none is configured.</summary>
     public const string DefaultClusterId = "dengine";
 
     private const int SnapshotChunksUnderWay = 4;
 
-    /// <summary>A checkpoint costs little beyond its new pages, so the log need not take more memory than this, nor a start more time.</summary>
+    /// <summary>
+    /// The log size from which a store with pages may write a checkpoint. A checkpoint costs little beyond its new pages, so there is no need for a larger log,
+    /// which takes more memory and makes startup slower.
+    /// </summary>
     private const long CheckpointLogBytes = 32 << 20;
     private const long BytesPerMegabit = 1_000_000 / 8;
     private const long BytesPerMegabyte = 1_000_000;
     private const int ScrubPieceBytes = 256 << 10;
 
-    /// <summary>An entry takes some 50 bytes there.</summary>
+    /// <summary>The log options of a witness, where an entry takes about 50 bytes.</summary>
     private static readonly WriteAheadLogOptions WitnessLog = new() { SegmentBytes = 16 << 10, ZeroAheadBytes = 4 << 10, RecycledSegmentsMax = 0 };
 
-    /// <summary>Zeros hold up the sync that they come with, so they are written in small pieces, and never where a segment of a full log can be used again.</summary>
+    /// <summary>
+    /// The log options of a node that stores data. Writing zeros ahead delays the accompanying fsync, so they are written in small pieces, and never when a
+    /// segment of a full log can be reused instead.
+    /// </summary>
     private static readonly WriteAheadLogOptions DataLog = new() { ZeroAheadBytes = 256 << 10, RecycledSegmentsMax = 4 };
 
     public static NodeOptions ToNode(DEngineOptions options) => new()
@@ -99,7 +105,7 @@ internal static class EngineSettings
         Requests = new(new TxnRules(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, options.Limits.MaxTxnOps)),
     };
 
-    /// <summary>The same within a memory budget.</summary>
+    /// <summary>Returns the node's options, limited to a memory budget.</summary>
     public static NodeOptions ToNode(DEngineOptions options, MemoryBudget budget)
     {
         NodeOptions node = ToNode(options);
@@ -108,7 +114,7 @@ internal static class EngineSettings
         {
             Memory = budget,
 
-            // The log keeps what is not archived yet, so several runs have to fit into it.
+            // The log retains the entries that are not archived yet, so several archive runs must fit into it.
             Archive = node.Archive with { RunBytesMax = (int)Math.Clamp(logBytes / 4, 1, node.Archive.RunBytesMax) },
             Snapshots = node.Snapshots with
             {
@@ -139,7 +145,7 @@ internal static class EngineSettings
 
     public static TransportOptions ToTransport(DEngineOptions options)
     {
-        // The largest command is a compare-and-swap: a key and two values. Peers' frames carry many entries, or one of any allowed size.
+        // The largest command is a compare-and-swap, with a key and two values. Frames between peers carry many entries, or a single entry of any allowed size.
         int largest = options.Limits.MaxKeyBytes + (2 * options.Limits.MaxValueBytes) + (2 * FrameFormat.MessageOverheadBytesMax);
         int? files = DescriptorLimit.Read();
         return new TransportOptions
@@ -161,14 +167,14 @@ internal static class EngineSettings
         PeerFrameBytesMax = transport.PeerFrameBytesMax,
     };
 
-    /// <summary>What a new directory is told; what the log says goes before it.</summary>
+    /// <summary>Returns the membership for a new data directory. A membership in the log takes precedence over it.</summary>
     public static Membership ToInitialMembers(DEngineOptions options) => new(
         options.Cluster.InitialCluster.Select(member => new Member(
             new NodeId(member.Id), member.Role == MemberRole.Voter ? MembershipRole.Voter : MembershipRole.Learner,
             Attributes: ToAttributes(member) | (member.Witness ? MemberAttributes.Witness : default), Address: ToAddress(member.Address))),
         isInitial: true);
 
-    /// <summary>The one spelling in which addresses are compared; null: this is none.</summary>
+    /// <summary>Returns the canonical form in which addresses are compared, or null if the text is not an address.</summary>
     public static string? ToAddress(string text) => NodeAddress.TryParse(text, out NodeAddress address) ? address.ToString() : null;
 
     /// <summary>A short sleep on Windows can last 15 ms, so no write is held there.</summary>
@@ -189,7 +195,10 @@ internal static class EngineSettings
         ? null
         : new ScrubLimits(storage.ScrubMbPerSecond * BytesPerMegabyte, TimeSpan.FromSeconds(storage.ScrubIntervalSecs), ScrubPieceBytes);
 
-    /// <summary>A sync "at once" still follows the acknowledgement: that is what MemFirst is for.</summary>
+    /// <summary>
+    /// Returns the flush limits for MemFirst, or null for DiskFirst. Even with the Immediate policy, the fsync comes after the acknowledgment, which is the
+    /// purpose of MemFirst.
+    /// </summary>
     private static FlushLimits? ToFlush(PersistenceOptions persistence)
     {
         if (persistence.Strategy == PersistenceStrategy.DiskFirst) return null;

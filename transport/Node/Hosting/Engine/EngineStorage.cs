@@ -29,7 +29,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DEngine.Engine;
 
-/// <summary>The configured log and state, opened and read back.</summary>
+/// <summary>Opens the configured log and state storage, and holds what was read from them at startup.</summary>
 internal sealed class EngineStorage : IDisposable
 {
     public const string StateDirectory = "state";
@@ -67,47 +67,55 @@ internal sealed class EngineStorage : IDisposable
 
     public ISnapshotStorage Snapshots { get; }
 
-    /// <summary>What it is, for people.</summary>
+    /// <summary>A human-readable description of the storage.</summary>
     public string Description { get; }
 
-    /// <summary>What commands are applied to.</summary>
+    /// <summary>The state machine to which commands are applied.</summary>
     public IStateMachine StateMachine { get; }
 
-    /// <summary>The key-value store among them, for readers; an empty one if it is left out.</summary>
+    /// <summary>The key-value store, for readers. If the store is disabled, this is an empty one.</summary>
     public IKeyValueReader Reader { get; }
 
     public HostedMachines Machines { get; }
 
-    /// <summary>Which directory it is, in which of its lives.</summary>
+    /// <summary>The data directory's identity and current incarnation.</summary>
     public DirectoryLife Life { get; }
 
-    /// <summary>What has become of the data directory under the running node; null: nothing. Any thread; blocks.</summary>
+    /// <summary>Returns what has happened to the data directory while the node was running, or null if it is intact. Thread-safe, but blocks.</summary>
     public string? FindFault() => (_disk as RealDisk)?.FindFault();
 
-    /// <summary>A file of the log that another program has taken away; null: none. The scrub replaces a lost snapshot. Any thread; blocks.</summary>
+    /// <summary>
+    /// Returns a log file that another program has removed or replaced, or null if there is none. Snapshots are ignored, because the scrub replaces a lost one.
+    /// Thread-safe, but blocks.
+    /// </summary>
     public string? FindLostFile() => (_disk as RealDisk)?.FindLostFile(static name => !name.StartsWith("snapshot-", StringComparison.Ordinal));
 
     /// <inheritdoc cref="LostLogNote.TryWrite"/>
     public bool TryNoteLostFile() => _disk is RealDisk disk && LostLogNote.TryWrite(disk);
 
-    /// <summary>A start without descriptors fails; a node that runs waits for them.</summary>
+    /// <summary>
+    /// Makes the storage wait for a free file descriptor from now on. A lack of descriptors fails startup, whereas a running node waits for them.
+    /// </summary>
     public void WaitForDescriptors(DescriptorWait wait)
     {
         (_disk as RealDisk)?.WaitForDescriptors(wait.Until);
         (Reader as FasterKeyValueStore)?.WaitForDescriptors(wait.Until);
     }
 
-    /// <summary>What had been written before.</summary>
+    /// <summary>The persisted state that was read at startup.</summary>
     public NodeRecovery Recovery { get; private set; } = null!;
 
-    /// <summary>It holds the state that the node began with, which would else stay in memory when a snapshot from the leader has replaced it.</summary>
+    /// <summary>
+    /// Releases <see cref="Recovery"/>. It references the state that the node started with, which would otherwise stay in memory after a snapshot from the
+    /// leader has replaced it.
+    /// </summary>
     public void ReleaseRecovery() => Recovery = null!;
 
-    /// <param name="options">Which storage, and where.</param>
-    /// <param name="services">The application's state machines, and the present run of the computer.</param>
-    /// <exception cref="WrongDirectoryException">The directory is another node's or another cluster's. Nothing has been changed.</exception>
-    /// <exception cref="IOException">The directory is in use, damaged, holds a log of another kind, or cannot be read.</exception>
-    /// <exception cref="InvalidDataException">The snapshot is of another version, or of a cluster with other session options.</exception>
+    /// <param name="options">The options that select the storage and its location.</param>
+    /// <param name="services">Provides the application's state machines, and the ID of the machine's current boot.</param>
+    /// <exception cref="WrongDirectoryException">The directory belongs to another node or another cluster. Nothing has been changed.</exception>
+    /// <exception cref="IOException">The directory is in use, is corrupted, holds a log of another kind, or cannot be read.</exception>
+    /// <exception cref="InvalidDataException">The snapshot has a different version, or is from a cluster with different session options.</exception>
     public static EngineStorage Open(DEngineOptions options, EngineServices services)
     {
         if (services.LogStorage is not null) ThrowUnlessFitForOwnLog(options);
@@ -139,10 +147,10 @@ internal sealed class EngineStorage : IDisposable
     }
 
     /// <summary>
-    /// Remembers how long this node protects a leader from now on (R3). If that was longer before, the longer time is remembered until it has passed: the node
-    /// may be started again before it has kept what it promised. Once, before anything is said to another node.
+    /// Persists how long this node protects a leader from now on (R3). If the previous incarnation used a longer period, that period stays on disk until it has
+    /// elapsed, because the node may be restarted again before the old promise has expired. Call it once, before sending anything to another node.
     /// </summary>
-    /// <param name="protection">For so long after it has heard from a leader the node votes for no other one.</param>
+    /// <param name="protection">How long after hearing from a leader the node votes for no other node.</param>
     /// <exception cref="IOException">The device failed.</exception>
     public void BeginPromises(TimeSpan protection)
     {
@@ -150,7 +158,10 @@ internal sealed class EngineStorage : IDisposable
         RememberPromises();
     }
 
-    /// <summary>Forgets a longer promise of the life before when that is over. To be called every now and then.</summary>
+    /// <summary>
+    /// Persists the leader protection period that is in force, which replaces a longer one from the previous incarnation once that has elapsed. Call it
+    /// periodically.
+    /// </summary>
     /// <exception cref="IOException">The device failed.</exception>
     public void RememberPromises()
     {
@@ -161,7 +172,10 @@ internal sealed class EngineStorage : IDisposable
         _remembered = binding;
     }
 
-    /// <summary>What the node now knows of logins. Loop thread; true: it is news, and <see cref="RememberLogins"/> should follow.</summary>
+    /// <summary>
+    /// Records the authentication rule that the node now knows. Returns true if it has changed, in which case <see cref="RememberLogins"/> should be called.
+    /// Call it only on the event loop.
+    /// </summary>
     public bool OnLogins(LoginRule logins)
     {
         bool isNews = logins != (_logins?.Value ?? Life.Logins);
@@ -177,14 +191,20 @@ internal sealed class EngineStorage : IDisposable
         _rememberedLogins = logins;
     }
 
-    /// <summary>Building a large index leaves more garbage than the index takes. Only now, before the node has peers or callers, does a pause cost nothing but its time.</summary>
+    /// <summary>
+    /// Runs a full garbage collection, because building a large index leaves more garbage than the size of the index. This is the only time when a pause
+    /// affects no one, since the node has no peers or callers yet.
+    /// </summary>
     private static void ReturnGarbage()
     {
         const long HeapBytesMin = 32 << 20;
         if (GC.GetTotalMemory(forceFullCollection: false) > HeapBytesMin) GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
     }
 
-    /// <summary>Before anything in the directory is used (Z8). A directory of release 0.1.0-preview is migrated first.</summary>
+    /// <summary>
+    /// Checks the directory's identity and begins a new incarnation, before anything in the directory is used (Z8). A directory of release 0.1.0-preview is
+    /// migrated first.
+    /// </summary>
     private static DirectoryLife BeginLife(IDisk disk, DEngineOptions options, string directory, EngineServices services)
     {
         var owner = new DirectoryOwner(options.Cluster.ClusterId ?? EngineSettings.DefaultClusterId, new NodeId(options.Cluster.NodeId));
@@ -216,19 +236,22 @@ internal sealed class EngineStorage : IDisposable
         }
     }
 
-    /// <summary>By the configuration: the members that the directory knows may be in the part that is missing.</summary>
+    /// <summary>
+    /// Returns whether this node is the only voter according to the configuration. The stored membership is not used, because it may be in the part of the data
+    /// that is missing.
+    /// </summary>
     private static bool IsOnlyVoter(ClusterOptions cluster) =>
         cluster.InitialCluster.All(member => (member.Id == cluster.NodeId) == (member.Role == MemberRole.Voter));
 
     private static bool HasLog(IDisk disk) => WriteAheadLog.IsIn(disk) || FasterLogStorage.IsIn(disk) || OwnLog.IsIn(disk);
 
-    /// <summary>Where log, term and vote, and snapshots are.</summary>
+    /// <summary>Returns the path of the data directory, which holds the log, the term and vote, and the snapshots.</summary>
     public static string DirectoryOf(DEngineOptions options) =>
         Path.Combine(Path.GetFullPath(options.Cluster.DbRootDir), options.Cluster.NodeId.ToString(CultureInfo.InvariantCulture));
 
     public void Dispose()
     {
-        // From the inside out, and each though the one before has thrown: the disk has the directory's lock.
+        // Dispose from the inside out, and continue even if one of them throws, because the disk holds the directory's lock.
         using (_disk)
         using (StateMachine as IDisposable)
         using (Snapshots)
@@ -245,11 +268,11 @@ internal sealed class EngineStorage : IDisposable
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // The next start deletes them.
+            // The next startup deletes the scratch files.
         }
     }
 
-    /// <summary>Nothing of it outlives the process; snapshots keep the log from growing all the same.</summary>
+    /// <summary>Creates in-memory storage. None of it outlives the process, but snapshots still keep the log from growing.</summary>
     private static EngineStorage InMemory(DEngineOptions options, string directory, EngineServices services, HostedMachines machines)
     {
         var disk = new MemoryDisk();
@@ -315,7 +338,10 @@ internal sealed class EngineStorage : IDisposable
         return new EngineStorage(disk, life, new OwnLog(own, disk), Describe(options, description), options, services, machines);
     }
 
-    /// <summary>MemFirst needs a log that can tell after a crash whether it has lost what it had not synced.</summary>
+    /// <summary>
+    /// Throws if the options do not suit a custom log storage. MemFirst is not allowed, because it needs a log that can tell after a crash whether it has lost
+    /// unsynced entries.
+    /// </summary>
     private static void ThrowUnlessFitForOwnLog(DEngineOptions options)
     {
         const string reason = "with EngineServices.LogStorage";
@@ -369,7 +395,7 @@ internal sealed class EngineStorage : IDisposable
         IndexBytes = memory.FasterIndexBytes,
         GarbageBytes = options.FasterGarbageBytes,
 
-        // Space comes back by whole files.
+        // Space is reclaimed only in whole files.
         SegmentBytes = (int)Math.Min(PowerOfTwoIn(options.FasterGarbageBytes), 1 << 30),
     };
 
@@ -378,7 +404,10 @@ internal sealed class EngineStorage : IDisposable
     private static string Describe(DEngineOptions options, string log) =>
         options.Storage.StateMachine == StateMachineKind.Faster ? $"{log}, state on FASTER" : log;
 
-    /// <summary>A node that began anew beside its log would have forgotten its votes.</summary>
+    /// <summary>
+    /// Creates the error for a directory whose log is of another kind than the configured one. A node that started a new log next to the existing one would
+    /// forget its votes.
+    /// </summary>
     private static IOException OtherKind(RealDisk disk, string found, string foundName, string askedName) => new(
         $"{disk.DirectoryPath} contains {found}, but {FieldPaths.StorageLog} is \"{askedName}\". Nothing has been changed. To keep using the existing log, set "
         + $"{FieldPaths.StorageLog} = \"{foundName}\". To switch, stop this node, give it an empty {FieldPaths.DbRootDir}, and let it rejoin as a new member.");

@@ -1,9 +1,11 @@
 namespace DEngine.Engine;
 
-/// <summary>Takes every error after which the node cannot go on, and every unexpected exception, from any thread or task.</summary>
+/// <summary>Handles every error after which the node cannot continue, and every unexpected exception, from any thread or task.</summary>
 internal sealed class FatalErrors(NodeContext context, EngineStorage storage, ClusterBoard board, StopState stop)
 {
-    /// <summary>The first error stops the node: requests that wait are answered, and the host is told. Later ones are only logged.</summary>
+    /// <summary>
+    /// Reports a fatal error. The first one stops the node: pending requests get a response, and the host is notified. Later ones are only logged.
+    /// </summary>
     public void Report(Exception error)
     {
         error = NameLostDirectory(error);
@@ -27,7 +29,10 @@ internal sealed class FatalErrors(NodeContext context, EngineStorage storage, Cl
         $"The data directory {context.DataDirectory} {fault}, so anything that this node writes would be lost after a restart. Put the directory back, and "
         + $"restart the node. If it is lost, start the node with an empty directory, and run 'dengine replace {context.NodeId}' against the cluster.", cause);
 
-    /// <summary>The thread of the log or of the snapshots may miss the directory before the watch does.</summary>
+    /// <summary>
+    /// Replaces a "not found" error with a clearer one if the data directory is gone. The log thread or the snapshot thread may notice that before the
+    /// directory watch does.
+    /// </summary>
     private Exception NameLostDirectory(Exception error) =>
         error is DriveNotFoundException or DirectoryNotFoundException or FileNotFoundException && storage.FindFault() is { } fault ? DirectoryFault(fault, error) : error;
 }

@@ -8,7 +8,7 @@ namespace DEngine.Engine;
 /// <summary>A node's HTTP server. The package DEngine.AspNetCore implements it, so that this assembly needs no ASP.NET Core.</summary>
 internal interface IHttpApi : IAsyncDisposable
 {
-    /// <summary>What it tells health checks until it has the node.</summary>
+    /// <summary>The startup progress, which the server reports to health checks until the node is attached.</summary>
     StartProgress Progress { get; }
 
     /// <inheritdoc cref="EngineServices.ServesHttp2"/>
@@ -20,10 +20,10 @@ internal interface IHttpApi : IAsyncDisposable
     /// <inheritdoc cref="EngineServices.HttpsConnections"/>
     bool Offer(TlsConnection connection);
 
-    /// <summary>Gives it the node. Until then it answers that the node is starting.</summary>
+    /// <summary>Attaches the node. Until then, the server responds that the node is starting.</summary>
     void Attach(NodeParts parts);
 
-    /// <summary>Takes no more requests, and gives those under way a little time.</summary>
+    /// <summary>Stops accepting requests, and gives those in progress a short time to finish.</summary>
     Task DrainAsync();
 }
 

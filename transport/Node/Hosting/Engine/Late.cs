@@ -2,7 +2,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Engine;
 
-/// <summary>A part that is made after one that calls it, because the two call each other. No call comes before both exist.</summary>
+/// <summary>A reference to a component that is created after one that calls it, because the two call each other. No call is made before both exist.</summary>
 internal sealed class Late<T>
     where T : class
 {

@@ -1,6 +1,6 @@
 namespace DEngine.Engine;
 
-/// <summary>The services of <c>AddLeaderHostedService</c> on one node: which run, and which hang. Any thread.</summary>
+/// <summary>Tracks which of a node's leader services (<c>AddLeaderHostedService</c>) are running, and which are hung. Thread-safe.</summary>
 internal sealed class LeaderServices
 {
     private readonly Lock _gate = new();
@@ -9,17 +9,17 @@ internal sealed class LeaderServices
     private volatile bool _isClosed;
     private long _stopTimeoutTicks;
 
-    /// <summary>How long a hand-over may have to wait for them; zero: the application has none.</summary>
+    /// <summary>How long a leadership transfer may have to wait for the services to stop, or zero if the application has none.</summary>
     public TimeSpan StopTimeout
     {
         get => new(Volatile.Read(ref _stopTimeoutTicks));
         set => Volatile.Write(ref _stopTimeoutTicks, value.Ticks);
     }
 
-    /// <summary>The host or the node is stopping: services end, and none starts.</summary>
+    /// <summary>Whether the host or the node is stopping. If so, running services stop, and no new ones start.</summary>
     public bool IsClosed => _isClosed;
 
-    /// <summary>The names of those that have not ended in time and still run; null: there are none.</summary>
+    /// <summary>The names of the services that did not stop in time and are still running, or null if there are none.</summary>
     public string? Hung
     {
         get
@@ -28,7 +28,7 @@ internal sealed class LeaderServices
         }
     }
 
-    /// <summary>Notes a run, unless <see cref="IsClosed"/>.</summary>
+    /// <summary>Registers a run of a service. Returns false, without registering it, if <see cref="IsClosed"/> is true.</summary>
     /// <param name="over">Completes when the run has ended, or counts as hung.</param>
     public bool TryAdd(Task over)
     {
@@ -40,7 +40,7 @@ internal sealed class LeaderServices
         }
     }
 
-    /// <summary>Has all services end for good, and waits until each has, or counts as hung.</summary>
+    /// <summary>Makes all services stop permanently, and waits until each has stopped or counts as hung.</summary>
     public Task CloseAsync()
     {
         lock (_gate)

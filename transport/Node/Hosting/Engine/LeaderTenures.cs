@@ -4,19 +4,21 @@ using DEngine.Threads;
 
 namespace DEngine.Engine;
 
-/// <summary>Tells the node's leader services when they may run, and hands leadership over for them. Any thread.</summary>
+/// <summary>Tells the node's leader services when they may run, and transfers leadership on their behalf. Thread-safe.</summary>
 internal sealed class LeaderTenures(NodeContext context, NodeLoop loop, ClusterView view, MemberOrders orders, LeaderServices services)
 {
     public NodeContext Context => context;
 
     public ClusterView View => view;
 
-    /// <summary>Those that run or hang.</summary>
+    /// <summary>The services that are running or hung.</summary>
     public LeaderServices Services => services;
 
-    /// <summary>The term in which a service may run, and for how much longer at least; null: it may not.</summary>
-    /// <param name="service">May hold up a hand-over from now on, whatever the answer, until <see cref="OnServiceEnded"/>.</param>
-    /// <param name="cancellationToken">Gives null.</param>
+    /// <summary>Returns the term in which a service may run and the minimum time that it has left, or null if it may not run.</summary>
+    /// <param name="service">
+    /// The service. Whatever the result, it may delay a leadership transfer from now until <see cref="OnServiceEnded"/> is called.
+    /// </param>
+    /// <param name="cancellationToken">Cancellation makes the method return null.</param>
     public async Call<(long Term, TimeSpan Left)?> RenewServiceAsync(object service, CancellationToken cancellationToken)
     {
         if (!view.IsLeader || services.IsClosed) return null;
@@ -33,7 +35,9 @@ internal sealed class LeaderTenures(NodeContext context, NodeLoop loop, ClusterV
 
     public void OnServiceEnded(object service) => loop.PostServiceEnded(service);
 
-    /// <summary>Hands leadership over if this node has it, and goes on serving. Waits a second at most, and never throws.</summary>
+    /// <summary>
+    /// Transfers leadership if this node is the leader. The node continues to serve requests. Waits at most for the handover timeout, and never throws.
+    /// </summary>
     public async Task StepDownAsync(CancellationToken cancellationToken)
     {
         if (!view.IsLeader) return;

@@ -52,7 +52,7 @@ internal sealed partial class ListenReport(ClusterOptions cluster, NameResolver 
         && !(await ResolveAsync(address.Host).ConfigureAwait(false)).Any(
             static resolved => IPAddress.IsLoopback(resolved) || resolved.Equals(IPAddress.Any) || resolved.Equals(IPAddress.IPv6Any));
 
-    /// <returns>No addresses if the lookup fails or takes too long.</returns>
+    /// <returns>The addresses, or an empty array if the lookup fails or takes too long.</returns>
     private async Task<IPAddress[]> ResolveAsync(string host)
     {
         Task<IPAddress[]> lookup = names.ResolveAsync(host);

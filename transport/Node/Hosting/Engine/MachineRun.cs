@@ -3,14 +3,16 @@ using DEngine.Platform;
 
 namespace DEngine.Engine;
 
-/// <summary>Names the present run of the machine: what has been handed to the operating system outlives the process, and not this.</summary>
+/// <summary>
+/// Identifies the current boot of the machine. Data that has been handed to the operating system survives the end of the process, but not the end of the boot.
+/// </summary>
 internal static class MachineRun
 {
     private const string LinuxBootIdPath = "/proc/sys/kernel/random/boot_id";
 
     /// <summary>
-    /// Linux says it. Elsewhere every process is taken for a run of its own: then an end that was not in order counts as a power loss, which costs a recovery
-    /// and never an entry.
+    /// The boot ID that Linux provides. On other systems, every process gets its own random ID. An unclean shutdown then counts as a power loss, which costs a
+    /// recovery but never loses an entry.
     /// </summary>
     public static long Id { get; } = Read();
 
@@ -20,7 +22,7 @@ internal static class MachineRun
         if (!File.Exists(LinuxBootIdPath) || !Guid.TryParse(File.ReadAllText(LinuxBootIdPath), out Guid boot) || !boot.TryWriteBytes(bytes))
             BinaryPrimitives.WriteUInt64LittleEndian(bytes, SystemRandom.Next());
 
-        // 0 is taken: it stands for no run at all.
+        // 0 is reserved for "no boot ID".
         return Math.Max(1, BinaryPrimitives.ReadInt64LittleEndian(bytes) & long.MaxValue);
     }
 }

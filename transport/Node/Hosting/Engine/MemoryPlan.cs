@@ -7,12 +7,12 @@ namespace DEngine.Engine;
 /// Derives a node's <see cref="MemoryBudget"/>, and the limits of its parts, from the configuration and the heap limit. Every limit that grows with the heap
 /// belongs here, and in the sums of <see cref="PlanHeap"/>.
 /// </summary>
-/// <param name="options">The node's.</param>
-/// <param name="ownsProcess">False: an application lives on the same heap.</param>
+/// <param name="options">The node's options.</param>
+/// <param name="ownsProcess">False if the node shares the heap with an application.</param>
 /// <param name="heapBytes">The heap limit.</param>
 internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long heapBytes)
 {
-    /// <summary>What an open call of HTTP/2 with short headers takes.</summary>
+    /// <summary>The memory that an open HTTP/2 call with short headers uses.</summary>
     public const int CallBytes = 16 << 10;
 
     /// <summary>HTTP/2 calls beyond the limit, so that a full node still serves health checks and administrators.</summary>
@@ -21,7 +21,10 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
     /// <inheritdoc cref="HeapShares.HalfOpenCalls"/>
     public const int HalfOpenCallsMax = HeapPlan.HalfOpenCallsLimit;
 
-    /// <summary>Of the budget for each connection. One takes a quarter of that; with TLS three eighths, most of it in OpenSSL and so outside the heap.</summary>
+    /// <summary>
+    /// The amount of budget that allows one connection. A connection uses a quarter of that amount. With TLS it uses three eighths, mostly in OpenSSL and
+    /// therefore outside the heap.
+    /// </summary>
     private const int BudgetPerConnection = 128 << 10, BudgetPerTlsConnection = 256 << 10;
 
     /// <summary>The share of the budget for calls beyond one on each connection.</summary>
@@ -30,12 +33,12 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
     private const int PendingWritesShare = 64;
 
     /// <summary>
-    /// The queues of <see cref="PendingWriteBytesOf"/> each: long and short requests that wait for the loop, the node's own session, the parsed requests
-    /// of that session's writes, and the events that watches have read.
+    /// The number of queues that are each limited to <see cref="PendingWriteBytesOf"/>: long requests and short requests that wait for the event loop, the
+    /// node's own session, the parsed requests of that session's writes, and the events that watches have read.
     /// </summary>
     private const int Queues = 5;
 
-    /// <summary>Long and short frames from peers.</summary>
+    /// <summary>The number of queues for frames from peers: one for long frames, and one for short ones.</summary>
     private const int PeerQueues = 2;
 
     private const long PeerWindowBytesMax = 16 << 20;
@@ -50,7 +53,7 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
 
     private const int CacheShare = 8, IndexShare = 16, DataShareMin = 8;
 
-    /// <summary>What the store of an embedded node may take of the heap while the application takes next to nothing.</summary>
+    /// <summary>The fraction of the heap that an embedded node's store may use while the application uses almost none.</summary>
     private const double EmbeddedDataShare = 0.7;
 
     /// <summary>An embedded node that installs a snapshot expects the cluster's data to be at most this part of the heap.</summary>
@@ -64,10 +67,10 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
     {
     }
 
-    /// <summary>Of the container or the runtime's settings; without one, the machine's memory.</summary>
+    /// <summary>The heap limit from the container or the runtime's settings, or the machine's memory if there is no limit.</summary>
     public static long HeapBytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
-    /// <summary>Whether the room for data is what the application leaves of the heap.</summary>
+    /// <summary>Whether the memory available for data is whatever the application leaves free on the heap.</summary>
     public bool SharesHeap => !ownsProcess && options.Memory.MaxBytes == 0;
 
     /// <summary>Values go to pages when a snapshot is written, so a node without a disk or without snapshots keeps them in memory.</summary>
@@ -90,7 +93,7 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
         }
     }
 
-    /// <summary>W, from which the limits of all queues follow.</summary>
+    /// <summary>The limit on the size of pending writes (W), from which the limits of all queues are derived.</summary>
     public long PendingWriteBytes => Math.Min(options.Backpressure.MaxPendingWriteBytes, ServerBytesOf(options, heapBytes) / PendingWritesShare);
 
     private long Bytes => SharesHeap ? heapBytes / 2 : ServerBytesOf(options, heapBytes);
@@ -100,18 +103,24 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
 
     public static ClientBuffers BuffersOf(DEngineOptions options) => new(PendingWriteBytesOf(options));
 
-    /// <summary>The entries that may be on their way to one peer, which the leader holds a second time as frames. That is the default W of this heap.</summary>
+    /// <summary>
+    /// Returns the maximum size of the entries in flight to one peer, which the leader holds a second time as frames. It equals the default
+    /// <see cref="PendingWriteBytes"/> for this heap, up to <see cref="PeerWindowBytesMax"/>.
+    /// </summary>
     public static long PeerWindowBytesOf(long heapBytes) => Math.Min(PeerWindowBytesMax, DefaultBytesOf(heapBytes) / PendingWritesShare);
 
-    /// <summary>How many clients may be connected, if the limit on open files allows it. An operator's own value is kept.</summary>
+    /// <summary>Returns how many clients may be connected, if the limit on open files allows it. An explicitly configured value is kept.</summary>
     public static int ConnectionsOf(DEngineOptions options) => options.Limits.HasMaxConnections ? options.Limits.MaxConnections
         : (int)Math.Min(options.Limits.MaxConnections, ServerBytesOf(options) / (options.Tls.EnableTls ? BudgetPerTlsConnection : BudgetPerConnection));
 
-    /// <summary>How many calls of HTTP/2 may be open: one on each connection, and one for each watch as far as the budget goes. An operator's own values are kept.</summary>
+    /// <summary>
+    /// Returns how many HTTP/2 calls may be open: one for each connection, plus one for each watch as far as the budget allows. Explicitly configured values
+    /// are kept.
+    /// </summary>
     public static long CallsOf(DEngineOptions options) => ConnectionsOf(options)
         + (options.Watch.HasMaxWatcherCount ? options.Watch.MaxWatcherCount : Math.Min(options.Watch.MaxWatcherCount, ServerBytesOf(options) / CallsShare / CallBytes));
 
-    /// <summary>What the connections of HTTP/2 that have wide windows may send ahead, all together.</summary>
+    /// <summary>Returns the total number of bytes that all HTTP/2 connections with large flow-control windows may send ahead.</summary>
     public static long WindowBytesOf(DEngineOptions options) => ServerBytesOf(options) / WindowsShare;
 
     private static long ServerBytesOf(DEngineOptions options) => ServerBytesOf(options, HeapBytes);
@@ -121,7 +130,10 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
 
     private static long DefaultBytesOf(long heapBytes) => heapBytes / 4 * 3;
 
-    /// <summary>FASTER takes powers of two. An operator's own value is kept.</summary>
+    /// <summary>
+    /// Limits a default setting to its share of the budget, but not a value that the operator has changed. The result is rounded down to a power of two, as
+    /// FASTER requires.
+    /// </summary>
     private static long WithinShare(long setting, long byDefault, long share) => 1L << (int)long.Log2(setting == byDefault ? Math.Min(setting, share) : setting);
 
     private HeapPlan PlanHeap(MemoryBudget budget)

@@ -27,7 +27,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DEngine.Engine;
 
-/// <summary>Makes the parts of a node over its opened storage, and connects them. It starts nothing, and is used once.</summary>
+/// <summary>Creates the components of a node on top of its opened storage, and connects them. It starts nothing, and is used only once.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The loggers are the application's, and outlive the builder.")]
 internal sealed class NodeBuilder
 {
@@ -78,7 +78,7 @@ internal sealed class NodeBuilder
         }
         catch
         {
-            // Its meter would go on reporting a node that never ran.
+            // Otherwise the meter would keep reporting a node that never ran.
             Metrics.Dispose();
             throw;
         }
@@ -86,7 +86,7 @@ internal sealed class NodeBuilder
 
     private NodeParts BuildParts(Listeners listener, IHttpApi? http)
     {
-        // These three may refuse what the application has given, so they come before anything that has a thread or a socket.
+        // These three may reject the application's configuration, so they are created before anything that owns a thread or a socket.
         NodeArchive? archive = NodeArchive.Open(Options, Services, FirstStart.Of(Options.Cluster, _storage.Recovery), _context.Log, _fatal.Report);
         var handlers = new NodeHandlers(_context, _board, _storage.Machines, _leaderServices);
         NodeTls? tls = Options.Tls.EnableTls ? new NodeTls(Options, _loggers.CreateLogger(EngineLog.TlsCategory), _addresses.HostsOf) : null;
@@ -199,13 +199,13 @@ internal sealed class NodeBuilder
             ValueWaitNow = () => observer.ValueWait,
         };
 
-        // A peer that refuses this node may be the reason that it knows no leader.
+        // A peer that rejects this node may be the reason why this node knows no leader.
         string? RefusalByPeer() => Options.Cluster.InitialCluster
             .Select(member => observer.RefusalOf(member.Id) is { } refusal ? $"Node {member.Id} rejects this node: {refusal}." : null)
             .FirstOrDefault(static text => text is not null) ?? membersLog.WhyNotJoined;
     }
 
-    /// <summary>Null: the node has no store.</summary>
+    /// <summary>Creates the watch hub, or returns null if the node has no store.</summary>
     private WatchHub? BuildWatches(NodeCondition condition)
     {
         if (IStoreHolder.StoreIn(_storage.StateMachine) is not { } store) return null;
@@ -262,7 +262,7 @@ internal sealed class NodeBuilder
         Metrics.Attach(_loop.Value, () => _network.Value.DroppedFrames, _port.Value, transport.ConnectionsMax);
     }
 
-    /// <summary>At the start, and then on the loop thread.</summary>
+    /// <summary>Passes the directory stamp to the network, the port and the storage. Called once at startup, and after that on the event loop.</summary>
     private void SetDirectory(DirectoryStamp stamp)
     {
         _network.Value.SetDirectory(stamp);

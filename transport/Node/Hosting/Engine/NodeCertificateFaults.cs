@@ -4,19 +4,19 @@ using DEngine.Tls;
 namespace DEngine.Engine;
 
 /// <summary>
-/// Why other nodes refuse a node's certificate, kind by kind. Each is null, or a sentence without a subject. A node can run with them: alone it needs no
-/// member's certificate, and new files mend them without a restart.
+/// The reasons why other nodes would reject a node's certificate, by kind. Each is null, or a sentence without a subject. A node can run despite them: a single
+/// node needs no member certificate, and new files fix them without a restart.
 /// </summary>
-/// <param name="Trust">The node's own authorities do not admit it.</param>
-/// <param name="Time">It, or an authority above it, is out of date.</param>
-/// <param name="Usage">It is not a member's.</param>
-/// <param name="Host">It does not name the node.</param>
+/// <param name="Trust">The node's own trusted authorities do not accept the certificate.</param>
+/// <param name="Time">The certificate, or an authority in its chain, is outside its validity period.</param>
+/// <param name="Usage">The certificate is not valid for a cluster member.</param>
+/// <param name="Host">The certificate does not name the node's host.</param>
 internal sealed record NodeCertificateFaults(string? Trust, string? Time, string? Usage, string? Host)
 {
     public IEnumerable<string> All => new[] { Trust, Time, Usage, Host }.OfType<string>();
 
-    /// <param name="set">With a certificate and authorities.</param>
-    /// <param name="hosts">Where the node is known to be.</param>
+    /// <param name="set">A set that has both a certificate and authorities.</param>
+    /// <param name="hosts">The hosts under which the node is known.</param>
     public static NodeCertificateFaults Of(CertificateSet set, IReadOnlyCollection<string> hosts)
     {
         X509Certificate2 own = set.Own!.TargetCertificate;
@@ -25,7 +25,7 @@ internal sealed record NodeCertificateFaults(string? Trust, string? Time, string
         return new(trust, path.TimeProblem, CertificateChecks.CheckMark(own) ?? path.UsageProblem, CertificateChecks.CheckHosts(own, hosts));
     }
 
-    /// <summary>The hosts of those texts that are addresses.</summary>
+    /// <summary>Returns the distinct hosts of the given addresses, skipping strings that are not valid addresses.</summary>
     public static string[] HostsIn(IEnumerable<string?> addresses) =>
         [.. addresses.Select(text => NodeAddress.TryParse(text, out NodeAddress address) ? address.Host : null).OfType<string>().Distinct()];
 
@@ -33,8 +33,9 @@ internal sealed record NodeCertificateFaults(string? Trust, string? Time, string
         TrustAnchors.FindPath(set.Own!.TargetCertificate, set.Intermediates, set.Authorities!, CertificateChecks.ServerUsage, CertificateChecks.ClientUsage);
 
     /// <summary>
-    /// The first fault of a kind that the certificate in use lacks; null: this one may replace it. So a node that runs with a fault can still renew. One that
-    /// is out of date serves no one, and gives way to any that is not.
+    /// Returns the first fault of a kind that the certificate in use does not have, or null if this certificate may replace it. A node that runs with a fault
+    /// can therefore still renew its certificate. A certificate outside its validity period is useless, so any certificate that is within its own may replace
+    /// it.
     /// </summary>
     public string? FindAddedTo(NodeCertificateFaults present) => present.Time is not null && Time is null
         ? null

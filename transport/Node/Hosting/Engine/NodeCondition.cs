@@ -11,8 +11,8 @@ using DEngine.Runtime.EventLoop;
 namespace DEngine.Engine;
 
 /// <summary>
-/// Why a node does not serve, in the words that callers, health checks and operators are given. <see cref="NodeHealth"/> decides the advice from what
-/// the loop has published, so any thread may ask, and the answer is as of some recent pass.
+/// Explains why a node is not serving requests, in messages for callers, health checks and operators. <see cref="NodeHealth"/> derives the advice from what the
+/// event loop has published, so any thread may use this class, and the result reflects a recent pass.
 /// </summary>
 internal sealed class NodeCondition(
     uint node, LoopCounters counters, EngineMetrics metrics, Func<LeaderInfo?> leader, Func<string?> refusal, Func<string?> missing,
@@ -27,25 +27,30 @@ internal sealed class NodeCondition(
 
     private const string Replacing = "This node is being replaced. It becomes a voter again when it has caught up with the leader.";
 
-    /// <summary>Why this node leads and commits nothing; it gives null while that is not so.</summary>
+    /// <summary>Returns why this node is the leader but commits nothing, or null if that is not the case.</summary>
     public Func<string?> WhyStalled { get; init; } = static () => null;
 
     public Func<ValueWait> ValueWaitNow { get; init; } = static () => ValueWait.None;
 
-    /// <summary>Adds to a text what the application has to know beside it.</summary>
+    /// <summary>Extends a message with any additional advice that the application needs.</summary>
     public Func<string, string> Advise { get; init; } = static text => text;
 
-    /// <summary>The node's own <c>replace_empty_after_secs</c>. The leader's decides, and is the same as a rule.</summary>
+    /// <summary>This node's <c>replace_empty_after_secs</c>. The leader's value is the one that applies, but it is usually the same.</summary>
     public int ReplaceEmptyAfterSeconds { get; init; }
 
     private string ToReplace =>
         $"stop the node, run `dengine reset` with its configuration, start it, and run `dengine replace {node}`. If no leader can be elected, do not reset "
         + "anything, and see docs/operating/recovery.md";
 
-    /// <summary>Why all but eventual reads is refused at once: waiting here does not help, and another node may serve. Null: requests are taken.</summary>
+    /// <summary>
+    /// The reason why all requests except eventual reads are rejected immediately, or null if requests are accepted. Waiting on this node would not help, and
+    /// another node may be able to serve them.
+    /// </summary>
     public string? WhyRefused => Advised(WhatIsWrong(Health) ?? OfWitness);
 
-    /// <summary>Why requests would be refused or kept waiting, as far as this node can know alone. Null: its leader has to be asked.</summary>
+    /// <summary>
+    /// The reason why requests would be rejected or kept waiting, as far as this node can tell by itself. If it is null, the leader has to be asked.
+    /// </summary>
     public string? WhyNotReady => Advised(Health switch
     {
         { Advice: Advice.AwaitLeader } => Recovering,
@@ -53,13 +58,16 @@ internal sealed class NodeCondition(
         var health => WhatIsWrong(health) ?? (leader() is { } known ? OfWayTo(known) ?? WhyStalled() ?? OfRepair : NoLeader),
     });
 
-    /// <summary>Why a request has waited in vain. A node that catches up may still answer in time, so its stage explains a failure and causes none.</summary>
+    /// <summary>
+    /// The reason why a request has timed out while waiting. A node that is catching up may still respond in time, so its catch-up stage explains a failure,
+    /// but never causes one.
+    /// </summary>
     public string? WhyWaiting => WhyNotReady ?? Advised(OfLag is { } lag && counters.Members.Replacing.Value == node ? $"{Replacing} {lag}" : OfLag);
 
     /// <summary>Whether this node has connections to a majority of the voters. They stay open while a peer's event loop is blocked.</summary>
     public bool ReachesMajority => counters.Members.IsQuorum(Reaches);
 
-    /// <summary>Why a voter would not vote yet, although it may serve; null: it would, or it is meant to be a learner.</summary>
+    /// <summary>The reason why a voter would not vote yet, although it may serve requests. Null if it would vote, or if it is meant to be a learner.</summary>
     public string? WhyNoVote => counters.Members switch
     {
         var members when members.Replacing.Value == node => Replacing,
@@ -68,19 +76,21 @@ internal sealed class NodeCondition(
         _ => null,
     };
 
-    /// <summary>Why a follower that is behind will not catch up by itself; null: it knows no reason.</summary>
+    /// <summary>The reason why a lagging follower will not catch up by itself, or null if none is known.</summary>
     public string? WhyBehind => Pressure != DiskPressure.NoRoomForState && !metrics.IsStorageFull ? null
         : "This node's disk has no space for the data that the leader sends. Free up space on the volume of its data directory; no restart is needed. "
             + "If the leader's log says that it lacks disk space to prepare a snapshot, free up space there first, because a reset does not help until then. "
             + $"Otherwise, if this node's volume can hold one copy of the data, you can also {ToReplace}.";
 
-    /// <summary>Why a loss cannot be accepted here.</summary>
+    /// <summary>The message that explains why there is no data loss to accept on this node.</summary>
     public string WhyNoLossToAccept => Advise(OfStanding(counters.Standing) is { } standing
         ? $"There is no data loss to accept on this node, because the cluster does not recognize it as a member. {standing}"
         : "There is no data loss to accept on this node, because it has every entry that it acknowledged. Accept the loss on the nodes that are recovering. "
             + "This node becomes their leader as soon as a majority can vote.");
 
-    /// <summary>Why a loss is not accepted as it was ordered.</summary>
+    /// <summary>
+    /// Returns the message that explains why a request to accept a data loss was rejected: node <paramref name="holder"/> has, or may have, a longer log.
+    /// </summary>
     public static string WhyNotGivenUp(uint holder, long last) => last == 0
         ? $"The data loss was not accepted: node {holder} has not responded since this node started, and may have a longer log. If it is down, start it. If it "
             + $"is running, retry in a moment. Add `--give-up {holder}` only if its log is permanently lost, for example if it runs on an empty data directory."
@@ -88,7 +98,10 @@ internal sealed class NodeCondition(
             + "voter with data, start it; a witness has no data to contribute. If it is a learner, save its data first (docs/operating/recovery.md). Add "
             + $"`--give-up {holder}` only if that log is permanently lost or not wanted.";
 
-    /// <summary>Names the voters that are connected and yet of no help, each sentence with a space in front. Empty: there are none.</summary>
+    /// <summary>
+    /// Describes the voters that are connected but unresponsive, or whose data directory is not recognized. Each sentence starts with a space. Returns an empty
+    /// string if there are none.
+    /// </summary>
     public string DescribeVoters(EngineStatus status, TimeSpan patience)
     {
         EngineMember[] voters = [.. status.Members.Where(member => member.IsVoter && isConnected(new NodeId(member.Id)))];
@@ -113,7 +126,7 @@ internal sealed class NodeCondition(
         IsCatchingUp = counters.Lag.Stage != LagStage.None,
     };
 
-    /// <summary>The troubles that keep a node from serving until an operator acts.</summary>
+    /// <summary>Describes the problem that keeps the node from serving until an operator acts, or returns null if there is none.</summary>
     private string? WhatIsWrong(NodeHealth health) => health.Advice switch
     {
         Advice.StartAllNodes => Doubt(counters[NodeNumber.DoubtIndex]),
@@ -124,7 +137,7 @@ internal sealed class NodeCondition(
         _ => throw new InvariantViolationException($"unknown advice {health.Advice}"),
     };
 
-    /// <summary>How far this node has come with what its leader sends, and whether an operator has to act; null: nothing is under way.</summary>
+    /// <summary>Describes how far this node has caught up with its leader, and whether an operator has to act. Null if no catch-up is in progress.</summary>
     private string? OfLag => counters.Lag.Stage switch
     {
         LagStage.None or LagStage.FillsGap => null,
@@ -214,7 +227,7 @@ internal sealed class NodeCondition(
     {
         DirectoryStanding.Member => null,
 
-        // The node learns that it is a member only from the state or the entry that is on its way.
+        // The node learns that it is a member only from the snapshot or the entry that it is about to receive.
         DirectoryStanding.Replaced or DirectoryStanding.Removed when OfLag is { } lag =>
             $"The leader is adding node {node} as a member with its current data directory. Use another node in the meantime. {lag}",
         DirectoryStanding.Replaced when ReplaceEmptyAfterSeconds > 0 && counters.Members.History.IsNone =>

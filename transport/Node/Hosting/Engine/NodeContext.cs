@@ -5,10 +5,10 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>What every part of a running node knows, and none of them changes.</summary>
-/// <param name="Options">Checked.</param>
-/// <param name="Services">What the application has given beside.</param>
-/// <param name="Log">Of the category <see cref="EngineLog.EngineCategory"/>.</param>
+/// <summary>The context that all components of a running node share. None of them changes it.</summary>
+/// <param name="Options">The validated options.</param>
+/// <param name="Services">The services that the application has provided in addition to the options.</param>
+/// <param name="Log">The logger for the category <see cref="EngineLog.EngineCategory"/>.</param>
 internal sealed record NodeContext(DEngineOptions Options, EngineServices Services, ILogger Log)
 {
     public uint NodeId => Options.Cluster.NodeId;
@@ -19,6 +19,6 @@ internal sealed record NodeContext(DEngineOptions Options, EngineServices Servic
 
     public string DataDirectory => EngineStorage.DirectoryOf(Options);
 
-    /// <summary>A message that names a <c>dengine</c> command also names the method, if the command line cannot reach this node.</summary>
+    /// <summary>If the CLI cannot reach this node, extends a message that names a <c>dengine</c> command with the equivalent method.</summary>
     public string Advise(string message) => Services.HttpConnections is null ? CommandAdvice.AddTo(message) : message;
 }

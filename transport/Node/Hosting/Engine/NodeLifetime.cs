@@ -13,13 +13,16 @@ using DEngine.Threads;
 
 namespace DEngine.Engine;
 
-/// <summary>Starts the threads and tasks of a node, and stops them in the order that loses nothing.</summary>
+/// <summary>Starts a node's threads and tasks, and stops them in an order that loses no data.</summary>
 internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErrors fatal, ClusterBoard board, EngineStorage storage)
 {
-    /// <summary>For each part of the node that has nothing to wait for but itself.</summary>
+    /// <summary>The stop timeout for each component that waits for nothing but itself.</summary>
     private static readonly TimeSpan PartPatience = TimeSpan.FromSeconds(5);
 
-    /// <summary>For the loop, beside the time in which it hands leadership over. Its own limits are below that: only a loop that hangs exceeds it.</summary>
+    /// <summary>
+    /// The stop timeout for the event loop, in addition to the time for transferring leadership. The loop's own timeouts are shorter, so only a hung loop
+    /// exceeds it.
+    /// </summary>
     private static readonly TimeSpan LoopPatience = TimeSpan.FromSeconds(15);
 
     private Task _dispatching = Task.CompletedTask;
@@ -53,8 +56,8 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
 
     private NodeLoop Loop => Service.Loop;
 
-    /// <param name="notices">Of the configuration, for the log.</param>
-    /// <param name="onLeaderChanged">The application's code.</param>
+    /// <param name="notices">The notices about the configuration, which are logged.</param>
+    /// <param name="onLeaderChanged">The application's callback for leader changes.</param>
     public void Start(IReadOnlyList<string> notices, Action<LeaderChange> onLeaderChanged)
     {
         LogStart(notices);
@@ -78,7 +81,10 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         return StopWhenAskedAsync();
     }
 
-    /// <summary>Comes before HTTP is drained: a client that is refused a connection knows that it has sent nothing, and one that is hung up on does not.</summary>
+    /// <summary>
+    /// Stops accepting connections. This is done before HTTP is drained, because a client whose connection is refused knows that it has sent nothing, whereas a
+    /// client whose connection is closed does not.
+    /// </summary>
     public Task StopAcceptingAsync() => EndAsync(Port.StopAcceptingAsync, PartPatience);
 
     private void LogStart(IReadOnlyList<string> notices)
@@ -118,7 +124,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
 
     private async Task StopWhenAskedAsync()
     {
-        // The stop runs on the pool also if it was asked for during the start.
+        // Run the stop on the thread pool even if it was requested during startup.
         await stop.Requested.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         await EndAsync(StopOnceAsync, Timeout.InfiniteTimeSpan).ConfigureAwait(false);
         stop.OnStopped();
@@ -130,7 +136,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         Task servicesEnded = Tenures.Services.CloseAsync();
         if (!stop.HasFailed) await EndAsync(() => servicesEnded, Tenures.Services.StopTimeout + PartPatience).ConfigureAwait(false);
 
-        // Before HTTP is drained, which would wait for its streams.
+        // End the watches first, because draining HTTP would wait for their streams.
         Watches?.Dispose();
         if (Http is not null) await StopAcceptingAsync().ConfigureAwait(false);
         await EndAsync(DrainHttpAsync, PartPatience).ConfigureAwait(false);
@@ -180,12 +186,15 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         else EngineLog.DiskHangs(context.Log, context.NodeId, context.DataDirectory);
     }
 
-    /// <summary>First step of a stop: requests under way are answered while the node still runs.</summary>
+    /// <summary>Drains HTTP early in the shutdown, so that requests in progress get their responses while the node is still running.</summary>
     private Task DrainHttpAsync() => Http is null || stop.HasFailed ? Task.CompletedTask : Http.DrainAsync();
 
     private Task CloseHttpAsync() => Http?.DisposeAsync().AsTask() ?? Task.CompletedTask;
 
-    /// <summary>Goes on when the stop has given up waiting: a disk that answers again unlocks the directory.</summary>
+    /// <summary>
+    /// Closes the storage once the event loop has released it. This continues even after the shutdown has stopped waiting for it, so the directory is unlocked
+    /// when a hung disk responds again.
+    /// </summary>
     private async Task CloseStorageAsync()
     {
         await Loop.StorageReleased.ConfigureAwait(false);
@@ -193,7 +202,10 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         await Task.Run(storage.Dispose).ConfigureAwait(false);
     }
 
-    /// <summary>A part that does not end as it should must not keep the others open, and with them the directory's lock.</summary>
+    /// <summary>
+    /// Runs one step of the shutdown with a timeout, and only logs a failure. A component that fails to stop must not keep the others open, and the directory
+    /// locked.
+    /// </summary>
     private async Task EndAsync(Func<Task> end, TimeSpan patience)
     {
         try

@@ -15,7 +15,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DEngine.Engine;
 
-/// <summary>The steps of a start that take time or may be refused: the checks, the HTTP server, the port, and reading the data directory.</summary>
+/// <summary>
+/// Performs the steps of startup that take time or may fail: running the checks, starting the HTTP server, opening the port, and reading the data directory.
+/// </summary>
 internal static class NodeOpener
 {
     /// <returns>The parts of a node that has not started yet.</returns>
@@ -45,7 +47,7 @@ internal static class NodeOpener
 
     public static ConfigurationResult Load(string configPath) => ConfigurationLoader.Load(configPath, EnvironmentVariables(), [], ReadingPurpose.Embedded);
 
-    /// <summary>A start that was left behind may still succeed. Its node is closed without having run.</summary>
+    /// <summary>Closes the node, without running it, if a startup that was abandoned succeeds after all.</summary>
     private static async Task DiscardAsync(Task<NodeParts> opening)
     {
         await ((Task)opening).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -99,7 +101,7 @@ internal static class NodeOpener
             bool isEmpty = check is not null && FirstStart.WhyNot(options.Cluster, EngineStorage.DirectoryOf(options)) is null;
             if (isEmpty) check!.ThrowIfLater(FirstStart.Empty);
 
-            // Recovery reads and applies the whole log: not on the caller's thread, which may be one that draws windows.
+            // Recovery reads and applies the whole log, so it must not run on the caller's thread, which may be a UI thread.
             storage = await Task.Run(() => EngineStorage.Open(options, services), cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             if (storage.Life.Logins.IsRequired && OpenSsl.IsMissing)
             {

@@ -5,7 +5,9 @@ using DEngine.Store;
 
 namespace DEngine.Engine;
 
-/// <summary>The parts of a running node, each with one job. <see cref="EmbeddedEngine"/> and the faces take the part that a request needs from here.</summary>
+/// <summary>
+/// The components of a running node, each with one job. <see cref="EmbeddedEngine"/> and the front ends take the component that a request needs from here.
+/// </summary>
 internal sealed class NodeParts
 {
     public required ClusterView View { get; init; }

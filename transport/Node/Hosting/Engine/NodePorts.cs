@@ -12,10 +12,10 @@ namespace DEngine.Engine;
 internal static class NodePorts
 {
     /// <summary>Listens on every address of this machine that <c>listen_address</c> names.</summary>
-    /// <param name="options">Checked.</param>
-    /// <param name="monitoringPort">Null: the node's own port.</param>
-    /// <param name="cancellationToken">Ends the wait for the look-up of a name.</param>
-    /// <exception cref="ConfigurationException">See also <see cref="IsAddressMissing"/>.</exception>
+    /// <param name="options">The validated options.</param>
+    /// <param name="monitoringPort">The monitoring port to listen on, or null for the node's own port.</param>
+    /// <param name="cancellationToken">Cancels the wait for the DNS lookup.</param>
+    /// <exception cref="ConfigurationException">The name cannot be resolved, or the port cannot be opened. See also <see cref="IsAddressMissing"/>.</exception>
     public static async Task<Listeners> ListenAsync(DEngineOptions options, int? monitoringPort, CancellationToken cancellationToken)
     {
         string text = options.Cluster.ListenAddress;
@@ -43,7 +43,10 @@ internal static class NodePorts
         }
     }
 
-    /// <summary>Whether a start failed for an address or a name that may still come, as that of a VPN does at boot: a later start may succeed.</summary>
+    /// <summary>
+    /// Returns whether startup failed because of an address or a name that may become available later, as a VPN's does during boot. If so, a later startup may
+    /// succeed.
+    /// </summary>
     public static bool IsAddressMissing(ConfigurationException error) => error.InnerException is SocketException cause && IsMissing(cause);
 
     private static bool IsMissing(SocketException error) => error.SocketErrorCode == SocketError.AddressNotAvailable || TcpSockets.IsUnresolved(error);

@@ -2,30 +2,30 @@ using DEngine.Network.Service;
 
 namespace DEngine.Engine;
 
-/// <summary>Judges whether the node serves, and says why not. Any thread.</summary>
+/// <summary>Determines whether the node is ready to serve requests, and explains why if it is not. Thread-safe.</summary>
 internal sealed class NodeReadiness(
     NodeContext context, ClusterView view, StoreService service, NodeCondition condition, EngineObserver observer, SlowDiskLog slowDisk, StopState stop)
 {
-    /// <summary>Probes give up after a second, as a rule.</summary>
+    /// <summary>The time limit for a readiness check. Probes usually time out after one second.</summary>
     private static readonly TimeSpan ProbePatience = TimeSpan.FromMilliseconds(600);
 
     private static readonly TimeSpan StatusPatience = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan CatchUpPatience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReadinessPause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Probes share it while it is unanswered, so that they do not pile up before a loop that hangs.</summary>
+    /// <summary>The latest status request. Probes share it while it is pending, so that requests do not pile up in front of a hung event loop.</summary>
     private volatile Task<EngineStatus>? _probedStatus;
 
     /// <summary>Why this node is not ready, as far as it knows without asking another.</summary>
     public string? KnownProblem => condition.WhyWaiting ?? condition.WhyNoVote ?? WhyHalted;
 
-    /// <summary>Why a state machine keeps this node from being ready, although its store may serve; null: none does.</summary>
+    /// <summary>The reason why a state machine keeps this node from being ready, although its store may serve requests, or null if none does.</summary>
     private string? WhyHalted => observer.LoneHalt is { } halt ? context.Advise($"{halt.Describe()} {service.Loop.Counters.LoneRepair}".TrimEnd()) : null;
 
     /// <inheritdoc cref="EmbeddedEngine.GetReadinessAsync"/>
     public async Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken)
     {
-        // The halts come last: only a node that has caught up has applied what may halt it.
+        // Check for halts last, because only a node that has caught up has applied the commands that may halt a state machine.
         Readiness ofStore = await GetStoreReadinessAsync(cancellationToken).ConfigureAwait(false);
         return ofStore.IsReady && WhyHalted is { } reason ? new Readiness(null, reason) : ofStore;
     }
@@ -81,7 +81,7 @@ internal sealed class NodeReadiness(
         {
             if (!context.Metrics.IsWitness) _ = await service.CatchUpAsync(limit.Token).ConfigureAwait(false);
 
-            // After catching up, because the entry that takes the vote may have come with that.
+            // Check this after catching up, which may have brought the entry that removes this node's vote.
             if (condition.WhyNoVote is { } voteless) return new Readiness(null, voteless);
             return view.Leader is { } leader ? new Readiness(leader, null) : new Readiness(null, condition.WhyWaiting ?? Behind());
         }

@@ -10,7 +10,10 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>TLS of one node. Watches its certificates: takes over changed files that are no worse, and warns of what the other nodes will refuse, now or soon.</summary>
+/// <summary>
+/// Manages a node's TLS certificates. It reloads changed files unless they introduce a new kind of fault, and warns about certificates that other nodes will
+/// reject, now or soon.
+/// </summary>
 internal sealed partial class NodeTls
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
@@ -27,7 +30,7 @@ internal sealed partial class NodeTls
     private string? _reportedTrouble;
     private DateTime _warnsAt;
 
-    /// <summary>The authority that ends first among those that the node's certificate depends on.</summary>
+    /// <summary>The certificate authority that expires first among those in the chain of the node's certificate.</summary>
     private volatile X509Certificate2? _authority;
 
     /// <exception cref="ConfigurationException">A file has become unusable since it was checked.</exception>
@@ -76,7 +79,7 @@ internal sealed partial class NodeTls
     {
         while (await Task.WhenAny(stopped, Task.Delay(LookInterval)).ConfigureAwait(false) != stopped)
         {
-            // Only what is seen twice is trouble: a certificate and its key are not replaced at the same instant.
+            // Report a problem only after seeing it twice, because a certificate and its key are not replaced at the same instant.
             string? trouble = _certificates.Refresh();
             if (trouble == _trouble && trouble != _reportedTrouble)
             {
@@ -91,7 +94,10 @@ internal sealed partial class NodeTls
         _certificates.RemoveObjection(ObjectTo);
     }
 
-    /// <summary>Nodes often share their files, so a renewal that other nodes refuse would part all of them at once.</summary>
+    /// <summary>
+    /// Returns why a new certificate must not replace the current one, or null if it may. Nodes often share their files, so a renewal that other nodes reject
+    /// would disconnect all of them at the same time.
+    /// </summary>
     private string? ObjectTo(CertificateSet present, CertificateSet next) => FaultsOf(next).FindAddedTo(FaultsOf(present)) is { } fault
         ? $"the certificate {(next.CertificateFile is { } file ? $"in {file}" : "given in code")} {fault}"
         : null;
@@ -119,7 +125,10 @@ internal sealed partial class NodeTls
         }
     }
 
-    /// <summary>A certificate that lives for a day is renewed when a third of it is left, and must not warn before that.</summary>
+    /// <summary>
+    /// Returns whether a certificate is close enough to expiry for a warning. The threshold depends on its lifetime, because a one-day certificate is renewed
+    /// when a third of its lifetime is left, and must not cause a warning before that.
+    /// </summary>
     private static bool EndsSoon(X509Certificate2 certificate) =>
         LeftOf(certificate) is var left && left < WarningLeadMax && left < LifetimeOf(certificate) / 5;
 

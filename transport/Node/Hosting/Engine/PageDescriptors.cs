@@ -4,12 +4,15 @@ using DEngine.Storage.Pages;
 
 namespace DEngine.Engine;
 
-/// <summary>How many files of pages a node keeps open.</summary>
+/// <summary>Determines how many page files a node keeps open.</summary>
 internal static class PageDescriptors
 {
     private const int OpenFilesMax = 4096;
 
-    /// <summary>A quarter of the descriptors that its connections can never need. The rest stays for an application in the same process.</summary>
+    /// <summary>
+    /// Returns a quarter of the file descriptors that the node's connections can never need, within fixed bounds. The rest is left for an application in the
+    /// same process.
+    /// </summary>
     public static int Of(DEngineOptions options)
     {
         if (DescriptorLimit.Read() is not { } limit) return SharedPageReads.OpenFilesMin;

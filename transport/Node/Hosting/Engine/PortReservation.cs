@@ -6,8 +6,8 @@ using DEngine.Configuration.Schema;
 namespace DEngine.Engine;
 
 /// <summary>
-/// A free port that the system has chosen. On Linux the socket stays bound without listening: a node can listen on the port, and the system gives it to no
-/// other socket. Other systems allow no second socket on a bound port, so there it is released at once.
+/// Reserves a free port that the operating system has chosen. On Linux, the socket stays bound without listening, so a node can listen on the port, but the
+/// system assigns it to no other socket. Other systems allow no second socket on a bound port, so there the port is released immediately.
 /// </summary>
 internal sealed class PortReservation : IDisposable
 {
@@ -23,13 +23,13 @@ internal sealed class PortReservation : IDisposable
 
     public int Port { get; }
 
-    /// <summary>Puts a free port in the place of port 0 in the listen address.</summary>
-    /// <returns>To be disposed of when the node listens; null: the port is not 0.</returns>
+    /// <summary>Replaces port 0 in the listen address with a free port.</summary>
+    /// <returns>The reservation, to be disposed of once the node is listening, or null if the port is not 0.</returns>
     public static PortReservation? ResolveListenAddress(ClusterOptions cluster)
     {
         if (!AddressType.HasPortZero(cluster.ListenAddress)) return null;
 
-        // Any other host may be a name, or not this machine's: the code that listens reports that.
+        // Any other host may be a name, or may not belong to this machine. The code that listens reports such errors.
         string host = HostOf(cluster.ListenAddress);
         var reserved = new PortReservation(host == "127.0.0.1" ? IPAddress.Loopback : IPAddress.Any);
         cluster.ListenAddress = $"{host}:{reserved.Port}";
@@ -37,8 +37,8 @@ internal sealed class PortReservation : IDisposable
     }
 
     /// <summary>
-    /// The same for the member's own address, after the node has read its members. Port 0 thus leaves no address in the log, and the next start may get another
-    /// port.
+    /// Replaces port 0 in the member's own address with the port of the listen address. Call it after the node has read its members, so that port 0 leaves no
+    /// address in the log, and the next startup may use another port.
     /// </summary>
     public static void ResolveMemberAddress(ClusterOptions cluster)
     {

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>How far the start of a node is, for health checks and the log. Any thread.</summary>
+/// <summary>Tracks the progress of a node's startup, for health checks and the log. Thread-safe.</summary>
 internal sealed partial class StartProgress
 {
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(5);
@@ -15,7 +15,7 @@ internal sealed partial class StartProgress
     private readonly Lock _gate = new();
     private (StartStage Stage, long Done, long Total) _now;
 
-    /// <summary>That of the start.</summary>
+    /// <summary>The token that cancels the startup.</summary>
     public CancellationToken CancellationToken { get; set; }
 
     /// <summary>The reason why the node is not ready.</summary>
@@ -35,8 +35,8 @@ internal sealed partial class StartProgress
         lock (_gate) _now = (stage, done, total);
     }
 
-    /// <summary>Reports from the thread of the start, at a point where a cancelled start can end.</summary>
-    /// <exception cref="OperationCanceledException">The start has been cancelled.</exception>
+    /// <summary>Reports progress from the startup thread, at a point where the startup can be canceled.</summary>
+    /// <exception cref="OperationCanceledException">The startup has been canceled.</exception>
     public void Pass(StartStage stage, long done, long total)
     {
         CancellationToken.ThrowIfCancellationRequested();

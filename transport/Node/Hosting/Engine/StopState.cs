@@ -1,6 +1,8 @@
 namespace DEngine.Engine;
 
-/// <summary>Whether the node has been asked to stop, has failed, or has stopped. <see cref="NodeLifetime"/> does the stopping. Any thread.</summary>
+/// <summary>
+/// Tracks whether the node has been asked to stop, has failed, or has stopped. <see cref="NodeLifetime"/> performs the shutdown. Thread-safe.
+/// </summary>
 internal sealed class StopState
 {
     private readonly TaskCompletionSource _requested = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -17,7 +19,7 @@ internal sealed class StopState
 
     public void Request() => _requested.TrySetResult();
 
-    /// <summary>False: the node has failed before.</summary>
+    /// <summary>Marks the node as failed. Returns false if it had already failed.</summary>
     public bool TryFail() => Interlocked.Exchange(ref _hasFailed, 1) == 0;
 
     public void OnStopped() => _stopped.TrySetResult();

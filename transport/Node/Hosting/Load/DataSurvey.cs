@@ -5,24 +5,24 @@ using DEngine.Network.Service;
 
 namespace DEngine.Load;
 
-/// <summary>The keys and values that exist, without history.</summary>
-/// <param name="Keys">Of the whole store, exactly.</param>
-/// <param name="Bytes">Of the whole store, exactly.</param>
-/// <param name="IsEstimate">The prefixes' figures come from a sample of the keys.</param>
-/// <param name="Prefixes">Those that hold most bytes, the largest first.</param>
-/// <param name="Leases">That have been granted.</param>
-/// <param name="LeasesByOwner">Of the users that have most. The empty name has those without an owner.</param>
+/// <summary>The number and size of the current keys and values, excluding history.</summary>
+/// <param name="Keys">The exact number of keys in the whole store.</param>
+/// <param name="Bytes">The exact size of the keys and values in the whole store.</param>
+/// <param name="IsEstimate">Whether the figures for the prefixes come from a sample of the keys.</param>
+/// <param name="Prefixes">The prefixes that hold the most bytes, largest first.</param>
+/// <param name="Leases">The number of granted leases.</param>
+/// <param name="LeasesByOwner">The lease counts of the users that have the most. Leases without an owner are listed under the empty name.</param>
 internal sealed record DataSizes(long Keys, long Bytes, bool IsEstimate, IReadOnlyList<PrefixTally> Prefixes, int Leases = 0, Dictionary<string, int>? LeasesByOwner = null);
 
 /// <summary>
-/// Finds the prefixes that hold most data. It walks a view of the index on a thread of the pool, so it neither holds up the loop nor reads a value. Its cost is
-/// bounded twice: it looks at a limited number of keys, and its result serves all who ask for a while. Any thread.
+/// Finds the prefixes that hold the most data. It walks a view of the index on a thread pool thread, so it neither delays the event loop nor reads any value.
+/// Its cost is bounded in two ways: it examines a limited number of keys, and its result is cached for all callers for a while. Thread-safe.
 /// </summary>
 internal sealed class DataSurvey(IStore store)
 {
     private const int KeysWalkedMax = 250_000, PrefixesMax = 10, OwnersMax = 50, KeysBetweenPrunings = 4096;
 
-    /// <summary>A survey is repeated after so many times its duration, within the limits below.</summary>
+    /// <summary>A survey's result is cached for this many times the duration of the survey, within the limits below.</summary>
     private const int RestPerWork = 50;
 
     private const double ShareKept = 0.002;
@@ -33,8 +33,8 @@ internal sealed class DataSurvey(IStore store)
     private Task<DataSizes>? _last;
     private long _validUntilMs;
 
-    /// <param name="root">Of a view that is held.</param>
-    /// <param name="keysMax">A larger store is sampled.</param>
+    /// <param name="root">The root of a read view that the caller holds open.</param>
+    /// <param name="keysMax">The number of keys above which the store is sampled.</param>
     public static DataSizes Of(PublishedRoot root, int keysMax)
     {
         bool isEstimate = root.Count > keysMax;
@@ -48,7 +48,7 @@ internal sealed class DataSurvey(IStore store)
             (amounts.Count, amounts.Bytes) = (weight, weight * bytes);
             tree.Add(row.KeyBytes, amounts, withKey: !isEstimate && bytes >= bytesKept);
 
-            // Keys come in order, so only the prefixes of this one can still grow.
+            // Keys arrive in order, so only the prefixes of the current key can still grow.
             if (++seen % KeysBetweenPrunings == 0) tree.Prune(tally => tally.Bytes >= bytesKept, Encoding.Latin1.GetString(row.KeyBytes));
         }
 

@@ -1,8 +1,9 @@
 namespace DEngine.Load;
 
 /// <summary>
-/// Cuts a key into the prefixes that a person would name. A key is given as Latin-1 text, with one character for each byte. "/registry/pods/shop/web" has
-/// "/registry/", "/registry/pods/" and "/registry/pods/shop/". "users:123" has "users:", "job-17" has "job-", "order4711" has "order", and "sessionkey" has "sess".
+/// Splits a key into the prefixes that a person would name. A key is given as Latin-1 text, with one character for each byte. "/registry/pods/shop/web" has
+/// "/registry/", "/registry/pods/" and "/registry/pods/shop/". "users:123" has "users:", "job-17" has "job-", "order4711" has "order", and "sessionkey" has
+/// "sess".
 /// </summary>
 internal static class KeyPrefixes
 {
@@ -11,12 +12,12 @@ internal static class KeyPrefixes
     private const string Separators = "/:", WeakSeparators = "-_.|#";
     private const int PlainLength = 4;
 
-    /// <param name="key">Or its beginning.</param>
-    /// <param name="lengths">Gets the lengths of the prefixes, shortest first. It has room for <see cref="CountMax"/>.</param>
-    /// <returns>How many there are.</returns>
+    /// <param name="key">The key, or its beginning.</param>
+    /// <param name="lengths">Receives the lengths of the prefixes, shortest first. It must have space for <see cref="CountMax"/> elements.</param>
+    /// <returns>The number of prefixes.</returns>
     public static int Find(ReadOnlySpan<char> key, Span<int> lengths)
     {
-        // A separator in front, as in "/registry", separates nothing.
+        // A leading separator, as in "/registry", does not end a prefix.
         int start = Math.Min(1, key.Length), count = 0;
         string separators = key[start..].ContainsAny(Separators) ? Separators : WeakSeparators;
         while (count < CountMax && key[start..].IndexOfAny(separators) is >= 0 and var found) lengths[count++] = start += found + 1;

@@ -3,23 +3,26 @@ using DEngine.Network.Limits;
 
 namespace DEngine.Load;
 
-/// <summary>What a user holds, or an address where there is no login. The row with neither has the idempotency keys that no user has sent.</summary>
-/// <param name="User">Its name.</param>
-/// <param name="Address">Without a port.</param>
+/// <summary>
+/// The resources that one owner holds. The owner is a user, or an address if the caller is not authenticated. The row with neither has the idempotency keys
+/// that were not sent by any user.
+/// </summary>
+/// <param name="User">The user's name.</param>
+/// <param name="Address">The address, without a port.</param>
 /// <param name="Addresses">See <see cref="CallerLoad.AddressesOf"/>.</param>
-/// <param name="Connections">To the node's own port.</param>
-/// <param name="Watches">On all faces.</param>
-/// <param name="Calls">Open calls of HTTP/2.</param>
-/// <param name="IdempotencyBytes">Of all services. Every replica has the same.</param>
+/// <param name="Connections">The number of connections to the node's own port.</param>
+/// <param name="Watches">The number of watches on all front ends.</param>
+/// <param name="Calls">The number of open HTTP/2 calls.</param>
+/// <param name="IdempotencyBytes">The size of the owner's idempotency keys in all services. It is the same on every replica.</param>
 internal sealed record OwnerHolding(string? User, string? Address, string[]? Addresses, int Connections, int Watches, int Calls = 0, long IdempotencyBytes = 0);
 
-/// <summary>What callers hold at one node at this moment, with the limits and the largest owners. Nodes send it to each other.</summary>
+/// <summary>The resources that callers currently hold on one node, with the limits and the largest owners. Nodes exchange this record.</summary>
 internal sealed record NodeHoldings(int Connections, int ConnectionsMax, int Watches, int WatchesMax, IReadOnlyList<OwnerHolding> Owners, int Calls = 0, long CallsMax = 0)
 {
-    /// <summary>For each thing that can be held, which keeps the message short.</summary>
+    /// <summary>The maximum number of owners that are listed for each kind of resource, which keeps the message short.</summary>
     public const int OwnersMax = 50;
 
-    /// <summary>Of one service.</summary>
+    /// <summary>The size limit for the idempotency keys of one service.</summary>
     public static int IdempotencyBytesMax => IdempotencyBounds.Usual.BytesMax;
 
     public static NodeHoldings Of(

@@ -2,33 +2,36 @@ using DEngine.Network.Requests;
 
 namespace DEngine.Load;
 
-/// <summary>The load of a user, or of an address whose requests have no login. One of the two is null.</summary>
+/// <summary>The load from one user, or from one address whose requests are not authenticated. Either the user or the address is null.</summary>
 internal sealed record CallerLoad(string? User, string? Address, Tally Tally, string[]? Addresses = null)
 {
     private const int AddressesMax = 5;
 
-    /// <summary>The few addresses from which a user comes most often, the most frequent first. Null: the caller is an address itself.</summary>
+    /// <summary>
+    /// Returns the few addresses from which a user connects most often, the most frequent first. Returns null if there is no user, because the caller is then
+    /// identified by its address.
+    /// </summary>
     public static string[]? AddressesOf(string? user, IEnumerable<string> seen) => user is null ? null
         : [.. seen.CountBy(static address => address).OrderByDescending(static address => address.Value).Take(AddressesMax).Select(static address => address.Key)];
 }
 
-/// <summary>What one node's clients have caused in a second, on average over the last ones. Nodes send it to each other.</summary>
-/// <param name="Seconds">That it covers.</param>
-/// <param name="IsEstimate">False: every request has been counted.</param>
-/// <param name="Callers">In no order.</param>
-/// <param name="Keys">Its total is the node's, with the requests that name no key.</param>
-/// <param name="Data">Null: it was not asked for, or the node has no keys.</param>
-/// <param name="Held">Null: the node runs a release before 0.5.</param>
+/// <summary>The load per second that one node's clients have caused, averaged over the last few seconds. Nodes exchange this record.</summary>
+/// <param name="Seconds">The length of the period that the average covers.</param>
+/// <param name="IsEstimate">False if every request was counted.</param>
+/// <param name="Callers">The load of each caller, in no particular order.</param>
+/// <param name="Keys">The load by key prefix. Its total is that of the whole node, including requests that name no key.</param>
+/// <param name="Data">The sizes of the stored data, or null if they were not requested or the node stores no keys.</param>
+/// <param name="Held">The resources that callers hold, or null if the node runs a release before 0.5.</param>
 internal sealed record NodeLoad(double Seconds, bool IsEstimate, IReadOnlyList<CallerLoad> Callers, PrefixTree Keys, DataSizes? Data = null, NodeHoldings? Held = null)
 {
-    /// <summary>Beyond so many samples, callers and prefixes with a small share are left out, which keeps the message short.</summary>
+    /// <summary>With more samples than this, callers and prefixes with a small share are left out, which keeps the message short.</summary>
     private const int SamplesKeptMax = 600;
 
     private const double ShareMin = 0.01;
 
     public static NodeLoad Of(LoadWindow window)
     {
-        // The first request after a start is no rate of thousands.
+        // Use at least one second, so that the first request after startup does not appear as a rate of thousands per second.
         double seconds = Math.Max(1, window.Duration.TotalSeconds);
         Dictionary<(string? User, string? Address), (Tally Tally, List<string> Origins)> callers = [];
         PrefixTree keys = new();

@@ -7,7 +7,10 @@ namespace DEngine.Load;
 /// <summary>A prefix or a whole key, as Latin-1 text, with the sum of all keys that it stands for.</summary>
 internal sealed record PrefixTally(string Prefix, bool IsKey, Tally Tally);
 
-/// <summary>Sums for each of the <see cref="KeyPrefixes"/>. The root stands for everything. Names are Latin-1 text, and go on from their parent's. One thread.</summary>
+/// <summary>
+/// Holds sums for each of the <see cref="KeyPrefixes"/>. The root covers all keys. Names are Latin-1 text, and each is relative to its parent's prefix. Not
+/// thread-safe.
+/// </summary>
 internal sealed class PrefixTree
 {
     private const double ShareMin = 0.01, RestShareMin = 0.001, KeyShareMin = 0.05;
@@ -17,12 +20,12 @@ internal sealed class PrefixTree
 
     public Dictionary<string, PrefixTree> Prefixes { get; set; } = [];
 
-    /// <summary>Whole keys that have no longer prefix.</summary>
+    /// <summary>The whole keys for which this is the longest prefix.</summary>
     public Dictionary<string, Tally> Keys { get; set; } = [];
 
-    /// <param name="key">Only its beginning counts.</param>
-    /// <param name="amounts">Is not kept.</param>
-    /// <param name="withKey">False: only the prefixes of the key get sums.</param>
+    /// <param name="key">The key. Only its beginning is used.</param>
+    /// <param name="amounts">The amounts to add. The tree keeps no reference to this object.</param>
+    /// <param name="withKey">If false, the amounts are added only to the key's prefixes, and not to the key itself.</param>
     public void Add(ReadOnlySpan<byte> key, Tally amounts, bool withKey = true)
     {
         Span<char> text = stackalloc char[SampleBuffer.KeyBytesMax];
@@ -36,7 +39,7 @@ internal sealed class PrefixTree
             node.Total.Add(amounts);
         }
 
-        // A key that fills its sample may have been cut.
+        // A key that fills the sample buffer may have been truncated.
         if (withKey && start < text.Length && key.Length < SampleBuffer.KeyBytesMax) Child(node.Keys, text[start..]).Add(amounts);
     }
 
@@ -47,9 +50,9 @@ internal sealed class PrefixTree
         foreach ((string name, Tally key) in other.Keys) Child(Keys, name).Add(key);
     }
 
-    /// <summary>Forgets small prefixes and keys. Their parents' sums stay as they are.</summary>
-    /// <param name="isKept">Whether a sum is large enough.</param>
-    /// <param name="spared">The prefixes of this key stay, because they may still grow.</param>
+    /// <summary>Removes small prefixes and keys. The sums of their parents do not change.</summary>
+    /// <param name="isKept">Returns whether a sum is large enough to keep.</param>
+    /// <param name="spared">A key whose prefixes are kept regardless, because they may still grow.</param>
     public void Prune(Func<Tally, bool> isKept, ReadOnlySpan<char> spared = default)
     {
         foreach ((string name, PrefixTree child) in Prefixes)
@@ -66,8 +69,9 @@ internal sealed class PrefixTree
     }
 
     /// <summary>
-    /// The longest prefixes that explain a measure (hierarchical heavy hitters), and its few largest keys. A prefix is named if it has a large share beside the
-    /// longer prefixes that are named. So "users:" stands for a million users, while one busy namespace of Kubernetes is named itself.
+    /// Returns the longest prefixes that account for a measure (hierarchical heavy hitters), and the few largest keys. A prefix is listed if it has a large
+    /// share that the longer listed prefixes do not account for. So "users:" stands for a million users, while one busy Kubernetes namespace is listed by
+    /// itself.
     /// </summary>
     public IEnumerable<PrefixTally> Heaviest(Func<Tally, double> measure, int prefixesMax)
     {
@@ -80,7 +84,7 @@ internal sealed class PrefixTree
             if (named.Count <= prefixesMax) break;
         }
 
-        // Rows that are left go to the largest first levels that have none yet.
+        // The remaining rows go to the largest top-level prefixes that have no row yet.
         IEnumerable<PrefixTally> rest = Prefixes
             .Where(first => measure(first.Value.Total) >= RestShareMin * total && !named.Exists(row => row.Prefix.StartsWith(first.Key, StringComparison.Ordinal)))
             .Select(first => first.Value.Narrowest(first.Key, measure));
@@ -94,13 +98,13 @@ internal sealed class PrefixTree
     private static T Child<T>(Dictionary<string, T> children, ReadOnlySpan<char> name)
         where T : class, new() => CollectionsMarshal.GetValueRefOrAddDefault(children.GetAlternateLookup<ReadOnlySpan<char>>(), name, out _) ??= new T();
 
-    /// <returns>How much of this prefix the named ones explain.</returns>
+    /// <returns>How much of this prefix's measure the listed rows account for.</returns>
     private double Name(string prefix, Func<Tally, double> measure, double least, List<PrefixTally> named)
     {
         if (measure(Total) < least) return 0;
         double explained = Prefixes.Sum(child => child.Value.Name(prefix + child.Key, measure, least, named));
 
-        // Beside a longer prefix that is named, this prefix's row would mostly repeat that one, and hide its own keys.
+        // If a longer prefix is listed, a row for this prefix would mostly repeat it and hide this prefix's own keys, so the large keys get their own rows.
         if (explained > 0)
         {
             foreach ((string name, Tally key) in Keys.Where(key => measure(key.Value) >= least))
@@ -115,7 +119,7 @@ internal sealed class PrefixTree
         return measure(Total);
     }
 
-    /// <summary>This prefix, or the longer one or the key that has all of its measure.</summary>
+    /// <summary>Returns the row for this prefix, or for the longer prefix or key that accounts for all of its measure.</summary>
     private PrefixTally Narrowest(string prefix, Func<Tally, double> measure)
     {
         if (Prefixes.Count == 1 && Prefixes.First() is var (name, child) && measure(child.Total) == measure(Total)) return child.Narrowest(prefix + name, measure);

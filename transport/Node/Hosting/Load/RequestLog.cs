@@ -10,7 +10,9 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Load;
 
-/// <summary>Writes the line for a slow or very large request. It has no value, and of the key only a prefix: the rest may be a secret, such as a session's id.</summary>
+/// <summary>
+/// Logs slow or very large requests. The message contains no value, and only a prefix of the key, because the rest may be a secret such as a session ID.
+/// </summary>
 internal sealed partial class RequestLog(ILogger logger, uint node, MonitoringOptions options, Func<Caller, string?> userOf)
 {
     private const int LevelsMax = 2;
@@ -40,7 +42,7 @@ internal sealed partial class RequestLog(ILogger logger, uint node, MonitoringOp
         string text = Encoding.Latin1.GetString(key, 0, Math.Min(key.Length, SampleBuffer.KeyBytesMax));
         int count = Math.Min(KeyPrefixes.Find(text, lengths), LevelsMax);
 
-        // A part with a digit or an at sign is more likely an id or a person than a kind of key.
+        // A part with a digit or an at sign is more likely to identify an object or a person than a kind of key.
         while (count > 0 && text.AsSpan(0, lengths[count - 1]).ContainsAny(MarksOfIds)) count--;
         return count == 0 ? "" : $" under {Quote(Encoding.UTF8.GetString(key, 0, lengths[count - 1]))}";
     }

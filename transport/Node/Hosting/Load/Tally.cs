@@ -1,14 +1,14 @@
 namespace DEngine.Load;
 
-/// <summary>What is added up for a caller or a prefix: its load in a second, or the data that it holds.</summary>
+/// <summary>The sums for a caller or a prefix: either its load per second, or the data that it holds.</summary>
 internal sealed class Tally
 {
-    /// <summary>Requests, or keys.</summary>
+    /// <summary>The number of requests or keys.</summary>
     public double Count { get; set; }
 
     public double Bytes { get; set; }
 
-    /// <summary>From the arrival of requests to their answers.</summary>
+    /// <summary>The total time from the arrival of requests to their responses.</summary>
     public double Seconds { get; set; }
 
     public double Errors { get; set; }

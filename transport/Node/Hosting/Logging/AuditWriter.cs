@@ -5,12 +5,12 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DEngine.Engine;
 
-/// <summary>Takes the lines of the audit log to their file. Without a file, or while it cannot be written, they go to the logger.</summary>
+/// <summary>Writes the lines of the audit log to its file. If there is no file, or while it cannot be written, they go to the logger.</summary>
 internal static partial class AuditWriter
 {
     public const string Category = "DEngine.Audit";
 
-    /// <summary>A file of this size is renamed to FILE.1, and replaces the one before.</summary>
+    /// <summary>A file that reaches this size is renamed to FILE.1, which replaces the previous FILE.1.</summary>
     public const long FileBytesMax = 32 << 20;
 
     public static async Task RunAsync(ChannelReader<string> lines, string? path, ILoggerFactory? loggers, uint node)
@@ -34,8 +34,8 @@ internal static partial class AuditWriter
         }
     }
 
-    /// <summary>The file is opened each time, so another program may rotate it too.</summary>
-    /// <returns>Why the lines were not written; null: they were.</returns>
+    /// <summary>Appends lines to the file. The file is opened each time, so another program may rotate it too.</summary>
+    /// <returns>The reason why the lines were not written, or null if they were.</returns>
     private static string? Append(string path, List<string> lines)
     {
         try

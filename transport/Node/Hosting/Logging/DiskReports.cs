@@ -2,7 +2,7 @@ using DEngine.Core.Scrub;
 
 namespace DEngine.Engine;
 
-/// <summary>Logs and counts what the threads of the log and of the snapshots report.</summary>
+/// <summary>Logs and counts the events that the log thread and the snapshot thread report.</summary>
 internal sealed class DiskReports(NodeContext context, SlowDiskLog slowDisk)
 {
     public void OnSyncTimed(TimeSpan duration)
@@ -11,7 +11,7 @@ internal sealed class DiskReports(NodeContext context, SlowDiskLog slowDisk)
         context.Metrics.RecordSync(duration);
     }
 
-    /// <summary>On the log's or the snapshots' thread.</summary>
+    /// <summary>Handles a step of the scrub. Called on the log thread or the snapshot thread.</summary>
     public void OnScrubbed(ScrubStep step)
     {
         context.Metrics.OnScrubbed(step);

@@ -2,16 +2,19 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>Everything an engine logs. Categories: DEngine.Engine, DEngine.Transport, DEngine.Roles.</summary>
+/// <summary>The engine's log messages, in the categories DEngine.Engine, DEngine.Transport and DEngine.Roles.</summary>
 internal static partial class EngineLog
 {
     public const string EngineCategory = "DEngine.Engine";
     public const string TransportCategory = "DEngine.Transport";
 
-    /// <summary>Lines that scripts look for; meant to be shown at every level.</summary>
+    /// <summary>The category of the messages that scripts look for. They are meant to be shown at every log level.</summary>
     public const string RolesCategory = "DEngine.Roles";
 
-    /// <summary>A server prints these at every level: without the line of a renewal, an earlier warning would be the last word.</summary>
+    /// <summary>
+    /// The category of the TLS messages. The server prints them at every log level, because an earlier warning would still appear to apply if the message about
+    /// a renewal were hidden.
+    /// </summary>
     public const string TlsCategory = "DEngine.Tls";
 
     [LoggerMessage(1, LogLevel.Information, "[Node {Node}] {From} → {To} (term {Term})")]

@@ -6,18 +6,21 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace DEngine.Engine;
 
 /// <summary>
-/// The application's loggers, which may throw or block. A line that cannot be written is no reason to end a node, to hold it up, or to leave its stop half done.
-/// They get no control characters, for lines quote what callers and peers have sent.
+/// Wraps the application's loggers, which may throw or block. A message that cannot be written must not stop a node, delay it, or leave its shutdown
+/// incomplete. Control characters are escaped, because messages quote what callers and peers have sent.
 /// </summary>
 internal sealed class ForgivingLoggers(ILoggerFactory loggers) : ILoggerFactory
 {
-    /// <summary>Threads other than the node's own wait so long for their line: a call that has returned has logged, unless the logger hangs.</summary>
+    /// <summary>
+    /// How long a thread other than the node's own waits for its message to be written. A call that has returned has therefore logged its messages, unless the
+    /// logger hangs.
+    /// </summary>
     private static readonly TimeSpan LinePatience = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>For the lines after which the process may end.</summary>
+    /// <summary>How long to wait for messages after which the process may exit.</summary>
     private static readonly TimeSpan LastLinePatience = TimeSpan.FromSeconds(2);
 
-    /// <summary>Waits for the lines so far, within a limit.</summary>
+    /// <summary>Waits, for a limited time, until the messages queued so far have been written.</summary>
     public static void Flush(ILoggerFactory? loggers)
     {
         if (loggers is not null) LogQueue.Of(loggers).Flush(LastLinePatience, insists: true);
@@ -28,7 +31,7 @@ internal sealed class ForgivingLoggers(ILoggerFactory loggers) : ILoggerFactory
 
     public void AddProvider(ILoggerProvider provider) => loggers.AddProvider(provider);
 
-    /// <summary>The application's stay its own.</summary>
+    /// <summary>Does nothing, because the application owns its loggers.</summary>
     public void Dispose()
     {
     }
@@ -38,7 +41,10 @@ internal sealed class ForgivingLoggers(ILoggerFactory loggers) : ILoggerFactory
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => logger.BeginScope(state);
 
-        /// <summary>A filter is the application's code too. For the node's own threads it is asked when the line is written.</summary>
+        /// <summary>
+        /// Always returns true on the node's own threads. A filter is application code too, so for those threads it is evaluated only when the message is
+        /// written.
+        /// </summary>
         public bool IsEnabled(LogLevel logLevel)
         {
             try

@@ -16,16 +16,16 @@ internal sealed partial class LeaderLog(NodeId self, ILoggerFactory loggers)
     private readonly ILogger _roles = loggers.CreateLogger(EngineLog.RolesCategory);
     private readonly MonotonicClock _clock = new();
 
-    /// <summary>A hand-over that fails is tried again and again.</summary>
+    /// <summary>Throttles the messages about leadership transfers, because a failed transfer is retried repeatedly.</summary>
     private readonly Throttle<(LeaderTrouble, long Term)> _handOvers = new(TimeSpan.FromMinutes(1));
     private readonly Throttle<TransferRestarted> _restarts = new(TimeSpan.FromMinutes(1));
     private long _term;
     private volatile string? _whyStalled;
 
-    /// <summary>Why this node leads and commits nothing; null: that is not so. Any thread.</summary>
+    /// <summary>The reason why this node is the leader but commits nothing, or null if that is not the case. Thread-safe.</summary>
     public string? WhyStalled => _whyStalled;
 
-    /// <summary>Loop thread.</summary>
+    /// <summary>Handles an event of the node. Call it only on the event loop.</summary>
     public void OnEvent(NodeEvent happened)
     {
         switch (happened)

@@ -7,14 +7,14 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>The log lines about programs that are too old for their cluster. Loop thread.</summary>
+/// <summary>The log messages about nodes whose release is too old for their cluster. Use it only on the event loop.</summary>
 internal sealed partial class LevelLog(NodeId self, ILoggerFactory loggers)
 {
     private readonly ILogger _engine = loggers.CreateLogger(EngineLog.EngineCategory);
     private readonly MonotonicClock _clock = new();
     private readonly Throttle<NodeId> _outdated = new(TimeSpan.FromMinutes(1));
 
-    /// <summary>After an upgrade: says which members keep the cluster below the newest level that another member knows. Any thread.</summary>
+    /// <summary>Logs, after an upgrade, which members keep the cluster below the newest feature level that another member supports. Thread-safe.</summary>
     public static void NameOlderMembers(ILogger logger, uint self, UpgradeOutcome outcome)
     {
         foreach (uint older in outcome.HeldBackBy) HoldsBack(logger, self, outcome.Level, older, outcome.Newest);

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.Engine;
 
 /// <summary>
-/// Calls the application's loggers on a thread of its own, in order, so that a logger which blocks holds up no part of a node. The thread ends when it is idle.
-/// Any thread.
+/// Calls the application's loggers in order on a dedicated thread, so that a blocking logger delays no part of a node. The thread exits when it is idle.
+/// Thread-safe.
 /// </summary>
 internal sealed partial class LogQueue
 {
@@ -22,15 +22,18 @@ internal sealed partial class LogQueue
     private long _written;
     private int _dropped;
 
-    /// <summary>The line that a caller has last waited for in vain.</summary>
+    /// <summary>The sequence number of the last message for which a flush timed out.</summary>
     private long _overdue;
 
     private LogQueue(ILoggerFactory loggers) => _log = loggers.CreateLogger(EngineLog.EngineCategory);
 
-    /// <summary>One queue for each factory keeps the lines of all parts of a node in order.</summary>
+    /// <summary>Returns the queue of a logger factory. Having one queue for each factory keeps the messages of all of a node's components in order.</summary>
     public static LogQueue Of(ILoggerFactory loggers) => Queues.GetValue(loggers, static loggers => new LogQueue(loggers));
 
-    /// <summary>Has a line written. If too many wait, the oldest is dropped and counted: the last lines say why a node ended.</summary>
+    /// <summary>
+    /// Queues a message. If the queue is full, the oldest message is dropped and counted, because the last messages are the ones that explain why a node
+    /// stopped.
+    /// </summary>
     public void Add(Action write)
     {
         lock (_gate)
@@ -49,9 +52,9 @@ internal sealed partial class LogQueue
         }
     }
 
-    /// <summary>Waits until the lines so far are written, for so long at most.</summary>
-    /// <param name="patience">How long.</param>
-    /// <param name="insists">False: does not wait while the logger is still behind a line that was waited for in vain.</param>
+    /// <summary>Waits until the messages queued so far have been written, or the timeout expires.</summary>
+    /// <param name="patience">The maximum time to wait.</param>
+    /// <param name="insists">If false, returns immediately while the logger has not yet written a message for which an earlier flush timed out.</param>
     public void Flush(TimeSpan patience, bool insists)
     {
         long until = Environment.TickCount64 + (long)patience.TotalMilliseconds;
@@ -67,7 +70,7 @@ internal sealed partial class LogQueue
         }
     }
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Starts the writer thread. The caller must hold the lock.</summary>
     private void StartWriter()
     {
         try
@@ -77,7 +80,7 @@ internal sealed partial class LogQueue
         }
         catch (Exception error) when (error is OutOfMemoryException or ThreadStartException)
         {
-            // A process without descriptors can start no thread, and that is what the line may be about. The caller writes it.
+            // A process that has run out of file descriptors cannot start a thread, and the message may be about exactly that. Write it on the caller's thread.
             _writer = null;
             for (; _lines.TryDequeue(out Action? write); _written++) Forgive(write);
         }

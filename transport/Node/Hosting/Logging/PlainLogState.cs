@@ -3,9 +3,11 @@ using DEngine.Engine.Texts;
 
 namespace DEngine.Engine;
 
-/// <summary>A line of the log and its named values, both without control characters. A structured logger makes its own text of the values.</summary>
-/// <param name="line">Already plain.</param>
-/// <param name="values">As the line's author has named them.</param>
+/// <summary>
+/// A log message and its named values, both with control characters escaped. The values need it too, because a structured logger formats them itself.
+/// </summary>
+/// <param name="line">The message, already escaped.</param>
+/// <param name="values">The original named values.</param>
 internal sealed class PlainLogState(string line, IEnumerable<KeyValuePair<string, object?>> values) : IReadOnlyList<KeyValuePair<string, object?>>
 {
     private readonly List<KeyValuePair<string, object?>> _values = [.. values.Select(static named => KeyValuePair.Create(named.Key, Plain(named.Value)))];

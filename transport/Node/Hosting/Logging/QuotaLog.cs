@@ -3,10 +3,10 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>Warns that the store's quota or a memory budget refuses writes, at most once a minute. One thread at a time.</summary>
-/// <param name="logger">The engine's.</param>
-/// <param name="node">This node.</param>
-/// <param name="startIndex">The end of the log at the start. Refusals up to there are only replayed.</param>
+/// <summary>Warns that the store's quota or a memory budget is rejecting writes, at most once a minute. Not thread-safe.</summary>
+/// <param name="logger">The engine's logger.</param>
+/// <param name="node">This node's ID.</param>
+/// <param name="startIndex">The last log index at startup. Rejections up to this index are only being replayed, and are not logged.</param>
 internal sealed partial class QuotaLog(ILogger logger, uint node, long startIndex)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>The log's lines for reads that the system refuses.</summary>
+/// <summary>The log messages about reads that the operating system fails.</summary>
 internal static partial class ReadFailureLog
 {
     [LoggerMessage(520, LogLevel.Error, "[Node {Node}] {Failure} Nothing was changed, and the node will retry. Check the disk and the file's permissions. "

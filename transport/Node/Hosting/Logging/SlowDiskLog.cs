@@ -3,7 +3,10 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>Says that the node's disk is slow: in the log, and beside the reason why the node is not ready. A slow disk alone leaves it ready. Any thread.</summary>
+/// <summary>
+/// Reports that the node's disk is slow, both in the log and as an addition to the reason why the node is not ready. A slow disk alone does not make the node
+/// unready. Thread-safe.
+/// </summary>
 internal sealed partial class SlowDiskLog(ILogger log, uint node)
 {
     private static readonly TimeSpan SlowFrom = TimeSpan.FromSeconds(1);
@@ -19,7 +22,7 @@ internal sealed partial class SlowDiskLog(ILogger log, uint node)
         if (_lines.IsDue(node, now, out int more)) Slow(log, node, sync.Text, more == 0 ? "" : $" ({more} similar messages suppressed)");
     }
 
-    /// <summary>Sentences with a space in front; empty if no sync has lately been slow.</summary>
+    /// <summary>Describes the last slow fsync, starting with a space. Returns an empty string if no fsync has been slow recently.</summary>
     public string Describe(TimeSpan now) => _last is { } sync && now - sync.EndedAt < Interval ? $" {sync.Text}" : "";
 
     [LoggerMessage(270, LogLevel.Warning, "[Node {Node}] {Reason}{More}")]

@@ -8,9 +8,9 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>Says what has held the loop up. Any thread.</summary>
-/// <param name="log">Where.</param>
-/// <param name="node">This node.</param>
+/// <summary>Logs what has blocked the event loop. Thread-safe.</summary>
+/// <param name="log">The logger to write to.</param>
+/// <param name="node">This node's ID.</param>
 /// <param name="machines">The names of the application's state machines.</param>
 internal sealed partial class StallLog(ILogger log, uint node, ICollection<string> machines)
 {

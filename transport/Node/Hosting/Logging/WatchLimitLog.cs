@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>Tells the operator that a node has no free watch, and which caller has most. Any thread.</summary>
+/// <summary>Warns that a node has reached its watch limit, and names the caller that has the most watches. Thread-safe.</summary>
 internal sealed partial class WatchLimitLog(ILogger logger, uint node)
 {
     private readonly Throttle<bool> _lines = new(TimeSpan.FromMinutes(1));

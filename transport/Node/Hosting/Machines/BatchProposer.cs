@@ -27,7 +27,7 @@ internal sealed class BatchProposer(StoreService service, HostedMachine hosted, 
         }
         catch (InvalidRequestException rejected) when (rejected.Code == ErrorCodes.NotFound)
         {
-            // Only a leader of an earlier release takes a batch for a call to a service that it does not have.
+            // Only a leader that runs an earlier release mistakes a batch for a call to a service that it does not have.
             throw new InvalidRequestException(
                 "The batch was rejected, because the leader runs a release of DEngine that does not support batches. Nothing was written. "
                 + "Upgrade every member, or send the commands one by one.");
@@ -40,7 +40,7 @@ internal sealed class BatchProposer(StoreService service, HostedMachine hosted, 
     {
         if (ServiceReply.TryRead(kept) is { Status: ServiceStatus.Deferred } deferred) return new UnknownOutcomeException(deferred.Text);
 
-        // A leader of release 0.3 or older admits the entry as a command of the key-value store, which calls it invalid on every node.
+        // A leader of release 0.3 or older accepts the entry as a command of the key-value store, which reports it as invalid on every node.
         if (KeyValueReply.TryRead(kept, out _)) return Refusal.BatchesNeedUpgrade.ToException();
         return new UnknownOutcomeException(
             $"The batch was applied, but its replies were discarded because together they were larger than {NamedStateMachine.ReplyBytesMax} bytes, "

@@ -9,17 +9,20 @@ using DEngine.Threads;
 
 namespace DEngine.StateMachines;
 
-/// <summary>A service from inside a node's process. It only translates for the <see cref="ServiceGateway"/>.</summary>
+/// <summary>The channel to a service from inside a node's process. It only translates calls for the <see cref="ServiceGateway"/>.</summary>
 internal sealed class EmbeddedServiceChannel(ServiceGateway gateway, string name, RequestContext context) : IServiceChannel
 {
     public string Name => name;
 
-    /// <summary>A reader is woken by its events. It looks up in between only to notice that its node has left the cluster.</summary>
+    /// <summary>
+    /// How long a reader waits for events in one request. New events wake the reader, so it uses this timeout only to notice that its node has left the
+    /// cluster.
+    /// </summary>
     public TimeSpan EventWait => TimeSpan.FromSeconds(5);
 
-    /// <param name="gateway">Of the node.</param>
-    /// <param name="name">Of the service.</param>
-    /// <param name="json">Null: the service's own options.</param>
+    /// <param name="gateway">The node's gateway.</param>
+    /// <param name="name">The service's name.</param>
+    /// <param name="json">The serializer options, or null to use the service's own.</param>
     /// <param name="fence">See <see cref="RequestContext.Fence"/>.</param>
     public static IServiceClient ClientOf(ServiceGateway gateway, string name, JsonSerializerOptions? json, long fence)
     {

@@ -6,22 +6,24 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.StateMachines;
 
-/// <summary>Reads pages of a node's stored events, and waits for the next event. A waiting reader holds a position and no events. Any thread.</summary>
+/// <summary>Reads pages of a node's stored events, and waits for the next event. A waiting reader holds only a position, and no events. Thread-safe.</summary>
 internal sealed class EventPages(StoreService service, MachineReader reader)
 {
-    /// <summary>Remote requests that wait for an event at one node.</summary>
+    /// <summary>The maximum number of remote requests that may wait for an event on one node.</summary>
     public const int WaitersMax = 10_000;
 
-    /// <summary>A page ends with the event that exceeds this.</summary>
+    /// <summary>The target size of a page. A page ends with the event that exceeds it.</summary>
     private const int PageBytes = 256 << 10;
 
     private int _waiters;
 
-    /// <param name="machine">Has a <see cref="HostedMachine.Service"/>.</param>
-    /// <param name="read">What is asked.</param>
-    /// <param name="isVisible">By the name of an event; null: the reader is the embedding application, and gets all.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <returns>See <see cref="ServiceAnswer.Events"/>. It has no events if the time is over.</returns>
+    /// <param name="machine">A state machine that has a <see cref="HostedMachine.Service"/>.</param>
+    /// <param name="read">The request.</param>
+    /// <param name="isVisible">
+    /// Decides by an event's name whether the reader may see it. Null if the reader is the embedding application, which gets all events.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>A page as described at <see cref="ServiceAnswer.Events"/>. It has no events if the wait timed out.</returns>
     public async Task<EventPage> ReadAsync(HostedMachine machine, ServiceRead.Events read, Predicate<string>? isVisible, CancellationToken cancellationToken)
     {
         (EventPosition after, bool hasCaughtUp, long began) = (read.After, false, Stopwatch.GetTimestamp());
@@ -46,7 +48,7 @@ internal sealed class EventPages(StoreService service, MachineReader reader)
         }
     }
 
-    /// <summary>The events as they are now, unless this node must not show its state.</summary>
+    /// <summary>Returns the currently published events, or throws if this node must not serve its state.</summary>
     public async Task<EventLog> PublishedAsync(HostedMachine machine, CancellationToken cancellationToken)
     {
         if (service.Errors.Refusal() is { } refusal) throw refusal;
@@ -54,7 +56,7 @@ internal sealed class EventPages(StoreService service, MachineReader reader)
         return await reader.ReadPublishedAsync(machine, () => machine.Service!.Published.Events, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>False: the time is over.</summary>
+    /// <summary>Waits for the next events. Returns false if the wait times out.</summary>
     private async Task<bool> WaitAsync(Task nextEvents, TimeSpan patience, bool isCounted, CancellationToken cancellationToken)
     {
         try
@@ -62,7 +64,7 @@ internal sealed class EventPages(StoreService service, MachineReader reader)
             if (isCounted && Interlocked.Increment(ref _waiters) > WaitersMax)
                 throw new OverloadedException($"Too many event readers: {WaitersMax} are already waiting on this node. Retry later, or use another node.");
 
-            // The timeout is not thrown, because an idle reader meets it with every request.
+            // A timeout does not throw, because it happens on every request of an idle reader.
             using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             over.CancelAfter(patience);
             await nextEvents.WaitAsync(over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -40,10 +40,12 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
 
     public IStateMachine Machine { get; }
 
-    /// <summary>Null: it is the application's own <see cref="IStateMachine"/>, which has no messages and no stored events.</summary>
+    /// <summary>The service, or null if this is a custom <see cref="IStateMachine"/>, which has no messages and no stored events.</summary>
     public ServiceCore? Service => (Machine as IServiceHolder)?.Service;
 
-    /// <summary>Completes when the stored events or <see cref="Now"/> change, or the node stops. Take it before you look at those.</summary>
+    /// <summary>
+    /// A task that completes when the stored events or <see cref="Now"/> change, or the node stops. Get it before reading those, so that no change is missed.
+    /// </summary>
     public Task NextEvents
     {
         get
@@ -54,16 +56,22 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
 
     public bool HasEnded => _hasEnded;
 
-    /// <summary>The <see cref="ServiceCore.Restores"/> after which the node's clock is known to have been published.</summary>
+    /// <summary>The latest value of <see cref="ServiceCore.Restores"/> after which the node's clock is known to have been published.</summary>
     public int ClockedRestores { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    /// <summary>Another object after each change, so that a reader sees whether the state machine has served throughout its query.</summary>
+    /// <summary>
+    /// The state machine's current availability. Each change creates a new object, so a reader can tell whether the state machine was available throughout its
+    /// query.
+    /// </summary>
     public Standing Now => _standing;
 
     public IDisposable? Enter(string member, long index = 0) => _calls?.Enter(new MachineCall(member, Name, index));
 
-    /// <summary>Without a version and without a digest only the replies are compared, so states can drift apart unseen.</summary>
-    /// <param name="hasState">A command has reached it. The loop has not started yet.</param>
+    /// <summary>
+    /// Warns if the state machine has neither a version nor a digest. Only its replies are then compared, so its replicas can diverge undetected. Call it
+    /// before the event loop starts.
+    /// </summary>
+    /// <param name="hasState">Whether any command has reached the state machine.</param>
     public void WarnIfNotCompared(bool hasState)
     {
         if (Service is null && Machine is not IVersionedStateMachine { Version: > 0 } && !KeepsDigest(hasState)) NotCompared(_log, Name);
@@ -112,7 +120,10 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
         EndWatchers(null);
     }
 
-    /// <summary>The digest of an empty state may well be 0, so then the type is asked, where it can be.</summary>
+    /// <summary>
+    /// Returns whether the state machine maintains a digest. The digest of an empty state may well be 0, so in that case reflection, where it is available,
+    /// checks whether the type implements the property.
+    /// </summary>
     [SuppressMessage("Design", "CA1031", Justification = "A digest that throws halts the state machine at its next command.")]
     private bool KeepsDigest(bool hasState)
     {
@@ -130,7 +141,7 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
         return map.TargetMethods[getter].DeclaringType != typeof(IStateMachine);
     }
 
-    /// <summary>The compiler puts lambdas into nested classes, so those count too.</summary>
+    /// <summary>Warns if hot reload has changed the state machine's class. Its nested classes count too, because the compiler puts lambdas into them.</summary>
     private void WarnIfClassIsUpdated(Type[]? updatedTypes)
     {
         if (_hasEnded) return;
@@ -170,7 +181,7 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
 
     private static EventsLostException Lost(string why) => new($"{why}. Start a new watch, then read the state.");
 
-    /// <param name="Outage">Why the state machine serves no reads; null: it does.</param>
+    /// <param name="Outage">The reason why the state machine serves no reads, or null if it serves them.</param>
     internal sealed record Standing(string? Outage);
 
     [LoggerMessage(250, LogLevel.Warning, "The state machine {Name} may differ between nodes: {Warning}")]

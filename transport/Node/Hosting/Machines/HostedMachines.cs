@@ -7,10 +7,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DEngine.StateMachines;
 
-/// <summary>New instances of the application's state machines.</summary>
+/// <summary>Creates and holds new instances of the application's state machines.</summary>
 internal sealed class HostedMachines
 {
-    /// <summary>An instance that two engines shared would have each command applied twice.</summary>
+    /// <summary>The instances that have already been used. If two engines shared an instance, each command would be applied to it twice.</summary>
     private static readonly ConditionalWeakTable<IStateMachine, string> Taken = [];
 
     private readonly HostedMachine[] _all;
@@ -33,7 +33,7 @@ internal sealed class HostedMachines
 
     public IReadOnlyList<HostedMachine> All => _all;
 
-    /// <summary>The same as the core sees them.</summary>
+    /// <summary>The same state machines, wrapped for the core.</summary>
     public IReadOnlyList<NamedStateMachine> Named { get; }
 
     public HostedDatabases Databases => field ??= new([.. Named.Where(static named => named.Database is not null)]);
@@ -48,7 +48,7 @@ internal sealed class HostedMachines
             $"Exactly one state machine must be a {typeof(TMachine).Name}{(name is null ? "" : $" named {name}")}. This engine has: "
             + $"[{string.Join(", ", _all.Select(hosted => $"{hosted.Name} ({hosted.Machine.GetType().Name})"))}].");
 
-    /// <summary>Null: this node has none of that name.</summary>
+    /// <summary>Returns the state machine with this name, or null if this node has none.</summary>
     public HostedMachine? TryFind(string name)
     {
         foreach (HostedMachine hosted in _all)

@@ -3,11 +3,11 @@ using DEngine.Network.Service;
 
 namespace DEngine.StateMachines;
 
-/// <summary>Gives the application its state machines, to propose to and to read. Any thread.</summary>
+/// <summary>Creates the clients through which the application proposes commands to its state machines, and reads them. Thread-safe.</summary>
 internal sealed class MachineClients(
     StoreService service, HostedMachines machines, MachineReader reader, ReleasedRefusals released, MigrationWait migrations, int commandBytesMax)
 {
-    /// <param name="name">Null: the only one of that type.</param>
+    /// <param name="name">The state machine's name, or null for the only state machine of that type.</param>
     /// <param name="fence">See <see cref="RequestContext.Fence"/>.</param>
     public IReplicated<TMachine> Of<TMachine>(string? name, long fence)
         where TMachine : class, IStateMachine =>

@@ -141,7 +141,10 @@ internal sealed class MachineDirectories(string dataDirectory, string name) : IS
         return [.. found];
     }
 
-    /// <summary>A node that is killed again and again while it restores at startup would otherwise fill its disk with partial states.</summary>
+    /// <summary>
+    /// Deletes the unmarked directories that earlier processes left. Otherwise, a node that is repeatedly killed while it restores at startup would fill its
+    /// disk with partial states.
+    /// </summary>
     private void DeleteLeftovers()
     {
         StateDirectory[] leftovers;

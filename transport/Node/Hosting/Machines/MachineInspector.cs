@@ -8,7 +8,9 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.StateMachines;
 
-/// <summary>Looks into one state machine: see docs/reference/command-line.md. Each call first waits two seconds at most for the node to catch up. Any thread.</summary>
+/// <summary>
+/// Inspects a state machine. See docs/reference/command-line.md. Each inspection first waits up to two seconds for the node to catch up. Thread-safe.
+/// </summary>
 internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHandlers handlers, HostedDatabases databases)
 {
     private AccessGate Access => logins.Access;
@@ -20,7 +22,9 @@ internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHa
         return view.Describe(isCurrent, timersMax, withState, handlers);
     }
 
-    /// <summary>The services and databases that a caller may inspect, by the permissions that this node knows now. Omitting one is not audited.</summary>
+    /// <summary>
+    /// Returns the services and databases that a caller may inspect, according to the permissions that this node currently knows. Omitting one is not audited.
+    /// </summary>
     public IEnumerable<string> ServicesFor(Caller caller) => handlers.Machines.Select(static machine => machine.Name).Concat(databases.Names)
         .Order(StringComparer.Ordinal).Where(name => Admission.Of(Access.State, caller, RequestToInspect(name)).IsAllowed);
 
@@ -39,20 +43,22 @@ internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHa
     private static MachineView ViewOf(Replica replica, Node node, TimeSpan now) =>
         new(replica, MachineOrders.StatusOf(replica, node), node.AppliedIndex, node.ServiceTimeAt(now));
 
-    /// <summary>Admits a caller, and looks at a replica on the loop. Without the right to inspect, only a caller who may take a backup gets in.</summary>
+    /// <summary>
+    /// Authorizes a caller, and inspects a replica on the event loop. A caller without the permission to inspect is accepted only if it may take a backup.
+    /// </summary>
     private async Task<(T Found, bool IsCurrent)> InspectAsync<T>(
         Caller caller, string name, string operation, Func<Replica, Node, TimeSpan, T> look, CancellationToken cancellationToken)
         where T : class
     {
         ArgumentNullException.ThrowIfNull(name);
 
-        // A refusal and its line in the audit log quote the name.
+        // Validate the name first, because a rejection and its audit record quote it.
         if (!NamePrefix.IsValid(name))
             throw new InvalidRequestException($"Invalid state machine name: use 1 to {NamePrefix.NameLengthMax} letters, digits, '_', '-' and '.'.");
         bool isCurrent = await Access.CatchUpAsync(cancellationToken).ConfigureAwait(false);
         bool isRemote = caller != Caller.Trusted;
 
-        // A node that lags may have missed that logins were turned on.
+        // A lagging node may not know yet that authentication was enabled.
         if (isRemote && !isCurrent && !Access.IsEnabled)
             _ = await Access.DemandRootAsync(caller, operation, isJudgedAgain: false, cancellationToken).ConfigureAwait(false);
 
@@ -62,7 +68,7 @@ internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHa
                 : ((T?)null, node.Machines.Set.Replicas.ToArray().Select(static other => other.Name).ToArray()),
             cancellationToken).ConfigureAwait(false);
 
-        // The rights are taken after the state, so that they are never the older of the two.
+        // Permissions are read after the state, so that they are never older than the state.
         if (isRemote && Access.IsEnabled)
         {
             _ = Access.Demand(caller, RequestToInspect(name));

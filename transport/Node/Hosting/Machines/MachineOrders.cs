@@ -14,7 +14,9 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.StateMachines;
 
-/// <summary>The versions and halts of the application's state machines, and an operator's orders about them: see docs/guides/releases.md. Any thread.</summary>
+/// <summary>
+/// Reports the versions and halts of the application's state machines, and executes the admin requests about them. See docs/guides/releases.md. Thread-safe.
+/// </summary>
 internal sealed class MachineOrders(StoreService service, LoopCalls loop, HostedMachines machines, MigrationWait migrations)
 {
     /// <inheritdoc cref="EmbeddedEngine.GetStateMachinesAsync"/>
@@ -60,7 +62,7 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
     public Task AdoptStateAsync(Administrator? by, string name, uint nodeId, CancellationToken cancellationToken) =>
         OrderMachineAsync(by, new MachineControl.Adopt(name, new NodeId(nodeId)), migrationDeadline: null, cancellationToken);
 
-    /// <summary>On the loop.</summary>
+    /// <summary>Returns the status of a replica. Call it only on the event loop.</summary>
     public static StateMachineStatus StatusOf(Replica replica, Node node)
     {
         MachineRegistry registry = node.Machines!.Set.Registry;
@@ -91,7 +93,10 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
         }
     }
 
-    /// <summary>An order that may run a migration has a deadline from <see cref="MigrationWait"/>. Any other order has the usual request timeout.</summary>
+    /// <summary>
+    /// Executes an admin request for a state machine, and returns the version from its reply. A request that may run a migration has a deadline from
+    /// <see cref="MigrationWait"/>. Any other has the usual request timeout.
+    /// </summary>
     private async Task<int> OrderMachineAsync(
         Administrator? by, MachineControl.OfMachine order, TimeSpan? migrationDeadline, CancellationToken cancellationToken)
     {
@@ -109,7 +114,7 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
             throw new InvalidRequestException($"This node has no state machine of that name. Available: [{string.Join(", ", names)}].")
             { IsConfidential = true };
 
-        // The entry would keep its level for good, so a hook that sets a timer could never run.
+        // The entry would keep its feature level permanently, so a hook that sets a timer could never run.
         if (order is MachineControl.Raise && level < FeatureLevel.Fourth && machines.TryFind(order.Name)?.Machine is IJsonStateMachine { HasOwnHook: true })
             throw new InvalidRequestException(
                 "This state machine's migration method OnVersionRaised requires feature level 0.4 (the cluster's data format version). "
@@ -122,7 +127,7 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
             : await service.ExecuteAsync(RequestContext.Internal, command, form, cancellationToken).ConfigureAwait(false));
         if (reply.Refusal.Length > 0) throw new InvalidRequestException(reply.Refusal);
 
-        // So that the caller's next request at this node meets the effect.
+        // Catch up, so that the caller's next request to this node sees the effect.
         if (migrationDeadline is null) await ((Task)service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return reply.Version;
     }

@@ -8,8 +8,8 @@ namespace DEngine.StateMachines;
 /// <summary>Reads the published state of the application's state machines on the caller's thread.</summary>
 internal sealed class MachineReader(NodeContext context, LoopCalls loop)
 {
-    /// <summary>Reads the published state of a state machine, unless that has halted. The caller has confirmed the read.</summary>
-    /// <exception cref="StateMachineHaltedException">It has halted, and does not recover in time.</exception>
+    /// <summary>Reads the published state of a state machine, unless it has halted. The caller must already have confirmed the read's consistency.</summary>
+    /// <exception cref="StateMachineHaltedException">The state machine has halted, and did not recover in time.</exception>
     public async ValueTask<TResult> ReadPublishedAsync<TResult>(HostedMachine machine, Func<TResult> read, CancellationToken cancellationToken)
     {
         while (true)
@@ -18,7 +18,8 @@ internal sealed class MachineReader(NodeContext context, LoopCalls loop)
             HostedMachine.Standing before = machine.Now;
             if (before.Outage is null)
             {
-                // A state machine that halts meanwhile may go back to its last good state.
+                // A state machine that halts during the read may roll back to its last good state, so the result counts only if its availability has not
+                // changed.
                 TResult result = read();
                 if (ReferenceEquals(before, machine.Now)) return result;
             }
@@ -27,7 +28,7 @@ internal sealed class MachineReader(NodeContext context, LoopCalls loop)
         }
     }
 
-    /// <summary>Like <see cref="ReadPublishedAsync"/>, for a query of a service, which is told the time.</summary>
+    /// <summary>Like <see cref="ReadPublishedAsync"/>, but for a service's query, which also receives the current time.</summary>
     public async ValueTask<TResult> QueryAsync<TResult>(
         HostedMachine machine, PublishedClock clock, Func<QueryContext, TResult> query, CancellationToken cancellationToken)
     {
@@ -53,8 +54,8 @@ internal sealed class MachineReader(NodeContext context, LoopCalls loop)
         }
     }
 
-    /// <summary>Waits until a state machine serves again, while that can happen without an operator and the request has time.</summary>
-    /// <exception cref="StateMachineHaltedException">It does not.</exception>
+    /// <summary>Waits until a state machine serves reads again, as long as it can recover without an operator and the request has not timed out.</summary>
+    /// <exception cref="StateMachineHaltedException">The state machine cannot recover by itself, or did not recover in time.</exception>
     private async Task WaitOutOutageAsync(HostedMachine machine, CancellationToken cancellationToken)
     {
         for (TimeSpan began = context.Clock.Now; machine.Now.Outage is { } outage; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))

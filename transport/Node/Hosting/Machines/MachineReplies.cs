@@ -17,7 +17,7 @@ internal sealed class MachineReplies(HostedMachine machine, ReleasedRefusals rel
             ?? $"The command was applied, but its reply was discarded because it was larger than {NamedStateMachine.ReplyBytesMax} bytes. "
                 + "Return a smaller reply, and read the rest with a query.");
 
-    /// <summary>A command that was rolled back counts as the caller's mistake, as a service's failed command does.</summary>
+    /// <summary>Classifies a reply. A command that was rolled back counts as the caller's error, as a service's failed command does.</summary>
     public RequestOutcome OutcomeOf(ReadOnlyMemory<byte> reply)
     {
         if (!NamedStateMachine.TryReadReply(reply, out ReadOnlyMemory<byte> own)) return RequestOutcome.UnknownOutcome;

@@ -10,8 +10,8 @@ using DEngine.Protocol.Services;
 namespace DEngine.StateMachines;
 
 /// <summary>
-/// A replica at one instant. The loop makes it by taking references to immutable values, and runs none of the application's code for it. One other thread then
-/// reads it while commands go on.
+/// A point-in-time view of a replica. The event loop creates it by taking references to immutable values, without running any application code. One other
+/// thread then reads it while commands continue to be applied.
 /// </summary>
 internal sealed class MachineView
 {
@@ -23,21 +23,21 @@ internal sealed class MachineView
     private readonly long _bytes;
     private readonly ServiceTime _time;
 
-    /// <summary>Null: there is no state to show.</summary>
+    /// <summary>The service's data, or null if there is no state to show.</summary>
     private readonly ServiceData? _data;
     private readonly HandlerId[] _registered = [];
     private readonly IEnumerable<ReadOnlyMemory<byte>> _state = [];
     private readonly string? _whyNoState;
 
-    /// <param name="replica">Is not kept.</param>
-    /// <param name="status">Of the replica.</param>
-    /// <param name="appliedIndex">Of the node.</param>
-    /// <param name="time">By which timers are due.</param>
+    /// <param name="replica">The replica. The view keeps no reference to it.</param>
+    /// <param name="status">The replica's status.</param>
+    /// <param name="appliedIndex">The node's applied index.</param>
+    /// <param name="time">The time against which the timers' due times are measured.</param>
     public MachineView(Replica replica, StateMachineStatus status, long appliedIndex, ServiceTime time)
     {
         (_status, _appliedIndex, _bytes, _time) = (status, appliedIndex, replica.Code?.Bytes ?? 0, time);
 
-        // These halts leave an initial or outdated state in memory, which must not pass for the cluster's.
+        // These halts leave an initial or outdated state in memory, which must not be mistaken for the cluster's state.
         if (replica.Code is null || (!replica.IsRunning && replica.Fault?.Kind is null or HaltKind.Restore or HaltKind.Outdated))
             _whyNoState = $"This node does not currently have the state of \"{replica.Name}\". Use another node.";
         else if (replica.Code.Service is { } service)
@@ -49,9 +49,9 @@ internal sealed class MachineView
     }
 
     /// <param name="isCurrent">See <see cref="StateMachineDetails.IsCurrent"/>.</param>
-    /// <param name="timersMax">So many timers are listed, and as many calls and failures.</param>
-    /// <param name="withState">False: the state is not written, so none of the application's code runs.</param>
-    /// <param name="handlers">Have what this node knows of a handler beside the log.</param>
+    /// <param name="timersMax">The maximum number of timers to list. The same limit applies to calls and to failures.</param>
+    /// <param name="withState">Whether to include the state. If false, the state is not serialized, so no application code runs.</param>
+    /// <param name="handlers">Provides what this node knows about each handler in addition to what is in the log.</param>
     public StateMachineDetails Describe(bool isCurrent, int timersMax, bool withState, NodeHandlers handlers)
     {
         var details = new StateMachineDetails { Status = _status, AppliedIndex = _appliedIndex, IsCurrent = isCurrent, StateProblem = _whyNoState, Bytes = _bytes };
@@ -83,7 +83,7 @@ internal sealed class MachineView
         }
     }
 
-    /// <summary>Holds one piece at a time, and one batch of the serializer.</summary>
+    /// <summary>Writes the state as JSON. Only one piece, and one batch of the serializer, are held in memory at a time.</summary>
     /// <exception cref="InvalidRequestException">There is no state to show, or it cannot be written as JSON.</exception>
     public async Task WriteStateAsync(Stream destination, CancellationToken cancellationToken)
     {
@@ -105,7 +105,9 @@ internal sealed class MachineView
         await destination.WriteAsync(piece.WrittenMemory, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>The last date is rounded up like any other, and so lies beyond what the type holds.</summary>
+    /// <summary>
+    /// Returns the date of a timer, capped at the maximum date. That date is rounded up like any other, and would then be out of the type's range.
+    /// </summary>
     public static DateTimeOffset DateOf(PendingTimer dated) =>
         dated.Due < DateTimeOffset.MaxValue - DateTimeOffset.UnixEpoch ? DateTimeOffset.UnixEpoch + dated.Due : DateTimeOffset.MaxValue;
 
@@ -135,7 +137,10 @@ internal sealed class MachineView
         return runner?.Describe(call.Id, replicated) ?? replicated;
     }
 
-    /// <summary>Tells a state that cannot be written from a destination that cannot, which throws the same type.</summary>
+    /// <summary>
+    /// Enumerates the serialized state, and converts serialization errors. This distinguishes a state that cannot be serialized from a destination that cannot
+    /// be written, which throws the same exception type.
+    /// </summary>
     private IEnumerable<ReadOnlyMemory<byte>> Parts()
     {
         using IEnumerator<ReadOnlyMemory<byte>> parts = _state.GetEnumerator();

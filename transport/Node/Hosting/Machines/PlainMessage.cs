@@ -6,12 +6,17 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.StateMachines;
 
-/// <summary>A command or query that a remote caller has been admitted to. It takes and gives JSON in the plain form: see <see cref="MessageFormat"/>.</summary>
+/// <summary>
+/// A command or query that a remote caller has been authorized to send. It accepts and returns JSON in the plain form. See <see cref="MessageFormat"/>.
+/// </summary>
 internal sealed class PlainMessage(ServiceGateway gateway, RequestContext context, string service, MessageType type)
 {
     public bool IsQuery => type.Role == MessageRole.Query;
 
-    /// <summary>What this program cannot read, because another release has written it, is passed on as it is stored.</summary>
+    /// <summary>
+    /// Converts stored JSON to the plain form. JSON that this release of the application cannot read, because another release wrote it, is returned as it is
+    /// stored.
+    /// </summary>
     [SuppressMessage("Design", "CA1031", Justification = "The application's constructors may throw anything, and the command has been applied all the same.")]
     public static ReadOnlyMemory<byte> PlainOf(MessageFormat? format, ReadOnlyMemory<byte> stored)
     {
@@ -29,8 +34,8 @@ internal sealed class PlainMessage(ServiceGateway gateway, RequestContext contex
         ((ServiceAnswer.Result)await gateway.ReadAsync(context, new ServiceRead.Query(service, type.Name, json), consistency, cancellationToken).ConfigureAwait(false)).Json;
 
     /// <param name="json">The command.</param>
-    /// <param name="idempotencyKey">Empty: none.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <param name="idempotencyKey">The idempotency key, or an empty string for none.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<ReadOnlyMemory<byte>> SendAsync(byte[] json, string idempotencyKey, CancellationToken cancellationToken)
     {
         var call = new ServiceCommand.Call(type.Name, idempotencyKey, ServiceGateway.WriteStored(type, ServiceGateway.ReadPlain(type, json)), IsRemote: true);

@@ -6,11 +6,11 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.StateMachines;
 
 /// <summary>A replica's recent commands at one instant.</summary>
-/// <param name="Commands">Oldest first.</param>
+/// <param name="Commands">The commands, oldest first.</param>
 /// <param name="Problem">See <see cref="StateMachineStatus.Problem"/>.</param>
 internal sealed record RecentLog(IReadOnlyList<StateMachineCommand> Commands, string? Problem)
 {
-    /// <summary>On the loop.</summary>
+    /// <summary>Captures a replica's recent commands. Call it only on the event loop.</summary>
     public static RecentLog Of(Replica replica) =>
         new(new PrintableList<StateMachineCommand>(replica.Recent.ToArray().Select(command => Describe(command, replica.Fault))), replica.Outage);
 

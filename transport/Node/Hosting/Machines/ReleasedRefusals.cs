@@ -9,12 +9,12 @@ using DEngine.Runtime.EventLoop;
 namespace DEngine.StateMachines;
 
 /// <summary>
-/// Finds the cause of a refusal afterwards, by judging the command again on this node. Only releases before 0.5 need that: their leaders name no cause, and
-/// their clients ask for it.
+/// Finds the cause of a rejection after the fact, by checking the command again on this node. This is needed only with releases before 0.5, whose leaders
+/// report no cause, and whose clients ask for it.
 /// </summary>
 internal sealed class ReleasedRefusals(StoreService service, LoopCalls loop)
 {
-    /// <summary>Null: the state machine is not the cause, as far as this node can see.</summary>
+    /// <summary>Returns an exception with the cause, or null if the state machine is not the cause as far as this node can tell.</summary>
     public async Task<DEngineException?> FindCauseAsync(HostedMachine machine, byte[] command, OperationOutcome outcome, CancellationToken cancellationToken)
     {
         Refusal? obstacle;
@@ -42,7 +42,10 @@ internal sealed class ReleasedRefusals(StoreService service, LoopCalls loop)
         };
     }
 
-    /// <summary>A handler makes room at any moment, so the bound of events may be gone when this node looks. The text says that this is not certain.</summary>
+    /// <summary>
+    /// Returns an error that names the limit on stored events as a possible cause, or null if that is not plausible. A handler may free space at any moment, so
+    /// the limit may no longer be reached when this node checks. The message says that the cause is not certain.
+    /// </summary>
     private StorageFullException? OfPassedBound(HostedMachine machine) =>
         service.Loop.Counters[NodeNumber.DiskPressure] == (long)DiskPressure.None
         && machine.Service?.Published.Events is { Handlers.IsEmpty: false, Dropped.Number: > 0 } events

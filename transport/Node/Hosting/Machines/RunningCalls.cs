@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.StateMachines;
 
 /// <summary>
-/// The calls of state machines that one node waits for. It logs a call that does not return, and names it to a stop or a cancellation that leaves it behind.
-/// Any thread.
+/// Tracks the state machine calls that a node is waiting for. It logs a call that does not return, and names that call when a shutdown or a cancellation
+/// abandons it. Thread-safe.
 /// </summary>
 internal sealed partial class RunningCalls(ILogger log, uint node)
 {
@@ -21,10 +21,12 @@ internal sealed partial class RunningCalls(ILogger log, uint node)
     private readonly List<Running> _running = [];
     private bool _isLookDue;
 
-    /// <summary>Names the call that the loop is in; null: it is in none, or there is no loop yet.</summary>
+    /// <summary>
+    /// Describes the call that the event loop is running. The function returns null if there is no such call, and is itself null until the event loop exists.
+    /// </summary>
     public Func<string?>? OnLoop { get; set; }
 
-    /// <summary>Names what a wait that has run out of patience is waiting for; null: no call of a state machine has run for long.</summary>
+    /// <summary>The call that a timed-out wait is probably blocked on, or null if no state machine call has been running for long.</summary>
     public string? Blocked
     {
         get
@@ -38,7 +40,7 @@ internal sealed partial class RunningCalls(ILogger log, uint node)
     /// <inheritdoc cref="Core.StateMachine.ICallObserver.Enter"/>
     public IDisposable? Enter(in MachineCall call)
     {
-        // The calls about an entry are the frequent ones, and the loop watches those itself.
+        // Calls for a log entry are the frequent ones, and the event loop monitors those itself.
         if (call.Index != 0 && Poller.IsOnLoop) return null;
         var running = new Running(this, call);
         lock (_gate)
@@ -51,10 +53,10 @@ internal sealed partial class RunningCalls(ILogger log, uint node)
     }
 
     /// <summary>Waits for work that calls state machines. After a cancellation it waits only a moment longer, because such a call cannot be interrupted.</summary>
-    /// <param name="work">Ends by itself after the cancellation, unless it is blocked.</param>
-    /// <param name="consequence">What the caller has to know if the work is left behind.</param>
-    /// <param name="cancellationToken">The work has it too.</param>
-    /// <exception cref="OperationCanceledException">Names the call if the work is left behind.</exception>
+    /// <param name="work">The work. After a cancellation it ends by itself, unless it is blocked.</param>
+    /// <param name="consequence">Text for the error message that tells the caller what follows if the work is abandoned.</param>
+    /// <param name="cancellationToken">The cancellation token, which the work also observes.</param>
+    /// <exception cref="OperationCanceledException">The work was canceled. If it is abandoned, the message names the blocked call, if one is known.</exception>
     public async Task<T> WaitAsync<T>(Task<T> work, string consequence, CancellationToken cancellationToken)
     {
         await ((Task)work).WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -19,8 +19,8 @@ using DEngine.Threads;
 namespace DEngine.StateMachines;
 
 /// <summary>
-/// Stands behind the embedded, the native and the HTTP face of the application's services. A remote caller sees only what is exposed, and learns nothing about a
-/// service before its right has been checked. No code of the application runs on the loop from here. Any thread.
+/// Serves the application's services for the embedded, native and HTTP front ends. A remote caller sees only what is exposed, and learns nothing about a
+/// service until its permission has been checked. This class runs no application code on the event loop. Thread-safe.
 /// </summary>
 [SuppressMessage("Design", "CA1031", Justification = "The application's handlers, constructors and converters may throw anything, and that harms only their caller.")]
 internal sealed class ServiceGateway(
@@ -30,7 +30,9 @@ internal sealed class ServiceGateway(
 
     private readonly EventPages _events = new(store, reader);
 
-    /// <summary>The bytes of idempotency keys that the largest owners have, in all services. Those that no user has sent have the default owner.</summary>
+    /// <summary>
+    /// The size of the idempotency keys of the largest owners, summed over all services. Keys that were not sent by any user belong to the default owner.
+    /// </summary>
     public Dictionary<Owner, long> IdempotencyBytes => machines.All
         .SelectMany(static machine => machine.Service?.Published.Keys.BytesByOwner.Take(NodeHoldings.OwnersMax) ?? [])
         .GroupBy(static own => new Owner(own.Caller is "" or ['\0', ..] ? null : own.Caller, Address: null), static own => own.Bytes)
@@ -41,11 +43,11 @@ internal sealed class ServiceGateway(
     private Dictionary<HostedMachine, ServiceReplies> Replies =>
         field ??= machines.All.ToDictionary(static machine => machine, machine => new ServiceReplies(this, machine.Name));
 
-    /// <summary>Null: this node has no service of that name.</summary>
+    /// <summary>Returns the service with this name, or null if this node has none.</summary>
     public ServiceCore? TryFind(string service) => machines.TryFind(service)?.Service;
 
     /// <summary>Writes a command or a query in the stored form.</summary>
-    /// <exception cref="InvalidRequestException">It has a value that nodes would read differently.</exception>
+    /// <exception cref="InvalidRequestException">The message has a value that different nodes would read differently.</exception>
     public static byte[] WriteStored(MessageType type, object message)
     {
         try
@@ -58,7 +60,7 @@ internal sealed class ServiceGateway(
         }
     }
 
-    /// <summary>Reads a message in either form.</summary>
+    /// <summary>Reads a message in either the plain or the stored form.</summary>
     /// <exception cref="InvalidRequestException">The JSON does not fit its type.</exception>
     public static object ReadPlain(MessageType type, ReadOnlySpan<byte> json)
     {
@@ -72,7 +74,7 @@ internal sealed class ServiceGateway(
         }
     }
 
-    /// <summary>Carries a command through the node's own session. A native client proposes its commands itself.</summary>
+    /// <summary>Sends a command through the node's own session. A native client proposes its commands itself.</summary>
     /// <param name="context">The caller's context.</param>
     /// <param name="service">The name of the service.</param>
     /// <param name="call">The command, with a valid name and a valid or empty key.</param>
@@ -89,7 +91,7 @@ internal sealed class ServiceGateway(
         return store.ExecuteAsync(context, call.Encode(machine.Prefix), form, cancellationToken);
     }
 
-    /// <summary>Confirms a read and answers it.</summary>
+    /// <summary>Authorizes a read, confirms its consistency, and executes it.</summary>
     public async Task<ServiceAnswer> ReadAsync(RequestContext context, ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
         (TimeSpan startedAt, Exception? failure) = (store.Now, null);
@@ -98,7 +100,7 @@ internal sealed class ServiceGateway(
             if (read is ServiceRead.Query query) _ = await store.Rates.DemandAsync(context, query.Json.Length, cancellationToken).ConfigureAwait(false);
             _ = await Access.DemandAsync(context.Caller, RequestOf(read), cancellationToken).ConfigureAwait(false);
 
-            // The embedding application cannot go to another node, so its readers wait here also while there is no leader.
+            // The embedding application cannot switch to another node, so its event readers wait here even while there is no leader.
             if (read is not ServiceRead.Events || context.IsRemote)
                 _ = await store.ConfirmAsync(read.Confirmation ?? store.Reads.Of(consistency), cancellationToken).ConfigureAwait(false);
             return await AnswerAsync(context, read, cancellationToken).ConfigureAwait(false);
@@ -114,8 +116,8 @@ internal sealed class ServiceGateway(
         }
     }
 
-    /// <summary>Answers a native client's read, which its connection has confirmed.</summary>
-    /// <exception cref="DEngineException">The client has to log in again, or to ask another node. Other failures are answers.</exception>
+    /// <summary>Executes a native client's read, whose consistency the connection has already confirmed.</summary>
+    /// <exception cref="DEngineException">The client has to authenticate again, or to use another node. Other failures are returned as responses.</exception>
     public async Task<ServiceAnswer> AnswerNativeAsync(Caller caller, ServiceRead read, CancellationToken cancellationToken)
     {
         try
@@ -141,11 +143,11 @@ internal sealed class ServiceGateway(
         }
     }
 
-    /// <summary>Admits a remote caller that names a message without saying whether it is a command or a query.</summary>
-    /// <param name="context">Of the caller.</param>
-    /// <param name="service">Its name.</param>
-    /// <param name="message">Its name, in any case.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <summary>Authorizes a remote caller that names a message without saying whether it is a command or a query.</summary>
+    /// <param name="context">The caller's context.</param>
+    /// <param name="service">The name of the service.</param>
+    /// <param name="message">The name of the message, which is case-insensitive.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<PlainMessage> AdmitAsync(RequestContext context, string service, string message, CancellationToken cancellationToken)
     {
         MessageType? type = TryFind(service)?.Messages.Find(message) is { IsExposed: true, Role: MessageRole.Command or MessageRole.Query } found ? found : null;
@@ -153,7 +155,7 @@ internal sealed class ServiceGateway(
         Admission admission = await Access.AdmitAsync(context.Caller, StoreRequest.OfService(service, access, message), cancellationToken).ConfigureAwait(false);
         if (admission.IsAllowed) return new PlainMessage(this, context, service, type ?? throw Unknown(Find(service, context).Service!, message, context));
 
-        // The refusal must not tell a stranger to the service that there is such a query.
+        // The rejection must not reveal that this query exists to a caller who has no access to the service.
         bool knowsService = Allows(context, service, ServiceAccess.Commands, "") || Allows(context, service, ServiceAccess.Queries, "");
         throw Access.Refuse(context.Caller, admission, StoreRequest.OfService(service, knowsService ? access : ServiceAccess.Commands, message));
     }
@@ -193,7 +195,7 @@ internal sealed class ServiceGateway(
 
     private HostedMachine Find(string service, in RequestContext context)
     {
-        // A witness has no state, whichever program it runs.
+        // A witness has no state, whichever application it runs.
         if (node.Metrics.IsWitness && store.Errors.Refusal() is { } refusal) throw refusal;
         if (machines.TryFind(service) is { Service: { } core } machine && (!context.IsRemote || core.Messages.IsAnyExposed)) return machine;
         if (context.IsRemote) throw Refusal.UnknownService(service).At(new(node.NodeId)).ToException();
@@ -216,7 +218,8 @@ internal sealed class ServiceGateway(
         }
         finally
         {
-            // A right may have been withdrawn before the state that was read (A1). An error's text shows something of the service too.
+            // A permission may have been revoked before the state that was read (A1), so check again. This also applies to errors, whose text reveals something
+            // about the service.
             if (context.IsRemote) _ = Access.Demand(context.Caller, RequestOf(read));
         }
 
@@ -251,13 +254,13 @@ internal sealed class ServiceGateway(
         bool IsVisible(string name) => messages.Find(name) is { Role: MessageRole.Event, IsExposed: true } && Allows(context, read.Service, ServiceAccess.Events, name);
     }
 
-    /// <summary>Throws why a command was refused, for a leader or a client of a release before 0.5.</summary>
-    /// <returns>An empty result: this node knows no cause.</returns>
+    /// <summary>Throws an exception that explains why a command was rejected, for a leader or a client of a release before 0.5.</summary>
+    /// <returns>An empty result if this node knows no cause.</returns>
     public async Task<ServiceAnswer> ThrowCauseAsync(RequestContext context, ServiceRead.Refusal refused, CancellationToken cancellationToken)
     {
         if (refused.Outcome == OperationOutcome.Malformed && store.Loop.Counters.Members.Level < FeatureLevel.Fourth)
         {
-            // A node that lags may not have heard of the upgrade.
+            // A lagging node may not know about the upgrade yet.
             _ = await Access.CatchUpAsync(cancellationToken).ConfigureAwait(false);
             if (store.Loop.Counters.Members.Level < FeatureLevel.Fourth) throw ServiceErrors.UpgradeRequired();
         }

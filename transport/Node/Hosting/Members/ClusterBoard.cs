@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Engine;
 
-/// <summary>The present leader and members, for any thread. The loop sets them.</summary>
+/// <summary>Publishes the current leader and members. The event loop sets them, and any thread may read them.</summary>
 internal sealed class ClusterBoard(Func<NodeId, string> addressOf)
 {
     private Membership? _committed;
@@ -27,7 +27,7 @@ internal sealed class ClusterBoard(Func<NodeId, string> addressOf)
         if (!committed.IsJoint) Members.Set([.. committed.Members.ToArray().Select(Describe)], Enumerable.SequenceEqual);
     }
 
-    /// <summary>Clients are not told of this node while its directory does not count.</summary>
+    /// <summary>Updates whether this node is listed for clients. It is left out while the cluster does not recognize its data directory.</summary>
     public void SetStanding(NodeId self, MembershipStage stage)
     {
         if (stage == MembershipStage.Recognised) _outsider = NodeId.None;
@@ -36,8 +36,8 @@ internal sealed class ClusterBoard(Func<NodeId, string> addressOf)
     }
 
     /// <summary>
-    /// This node hears of no leader any more, and is none: that is the last change. Before another node can lead, so that two are never shown as leaders by
-    /// a node that ends.
+    /// Publishes a final change without a leader, and closes both feeds, because this node no longer leads or learns of a leader. Call it before another node
+    /// can become the leader, so that a stopping node never makes two nodes appear to lead.
     /// </summary>
     public void Close()
     {

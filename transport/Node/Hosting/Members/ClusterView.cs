@@ -6,7 +6,7 @@ using DEngine.Store;
 
 namespace DEngine.Engine;
 
-/// <summary>What this node knows of itself and of its cluster. It changes nothing. Any thread.</summary>
+/// <summary>A read-only view of what this node knows about itself and its cluster. Thread-safe.</summary>
 internal sealed class ClusterView(NodeContext context, ClusterBoard board, StatusReport report, StoreService service, LoopCalls loop, StopState stop)
 {
     public uint NodeId => context.NodeId;
@@ -24,33 +24,35 @@ internal sealed class ClusterView(NodeContext context, ClusterBoard board, Statu
 
     public bool HasStopped => stop.Completion.IsCompleted;
 
-    /// <summary>What this node's revisions belong to.</summary>
+    /// <summary>The lineage to which this node's revisions belong.</summary>
     public HistoryId History => service.Loop.Counters.Members.History;
 
     public IAsyncEnumerable<LeaderChange> LeaderChanges => board.Leaders;
 
     public IAsyncEnumerable<IReadOnlyList<MemberDescription>> MembershipChanges => board.Members;
 
-    /// <summary>How this node dials another one.</summary>
+    /// <summary>The options with which this node connects to other nodes.</summary>
     public required ConnectionOptions Dialing { get; init; }
 
-    /// <summary>How long a remote watch stays at a node that has no leader.</summary>
+    /// <summary>How long a remote watch stays open on a node that has no leader.</summary>
     public TimeSpan WatchPatience => TimeSpan.FromMilliseconds(Options.Election.ElectionTimeoutMaxMs) * WatchGuard.UnconfirmedTimeoutsMax;
 
     /// <inheritdoc cref="EmbeddedEngine.GetStatusAsync"/>
     public Task<EngineStatus> GetStatusAsync(CancellationToken cancellationToken) => loop.AskAsync(report.Of, cancellationToken);
 
-    /// <summary>False for a witness.</summary>
+    /// <summary>Returns false if the node is a witness.</summary>
     public bool ServesClients(uint node) => board.Members.Current?.Any(member => member.Id == node && member.IsWitness) != true;
 
-    /// <summary>The members, with every change that was done when this was called. A witness cannot catch up, and says what it knows.</summary>
+    /// <summary>
+    /// Returns the members, including every change that had completed when this method was called. A witness cannot catch up, so it returns what it knows.
+    /// </summary>
     public async Task<IReadOnlyList<EngineMember>> GetCurrentMembersAsync(CancellationToken cancellationToken)
     {
         if (!Metrics.IsWitness) _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
         return (await GetStatusAsync(cancellationToken).ConfigureAwait(false)).Members;
     }
 
-    /// <summary>The committed members, and the index of the entry that made them so. Waits while a change is under way.</summary>
+    /// <summary>Returns the committed members, and the index of the entry that established them. Waits while a membership change is in progress.</summary>
     public async Task<(IReadOnlyList<EngineMember> Members, long Index)> GetCommittedMembersAsync(CancellationToken cancellationToken)
     {
         while (true)

@@ -2,10 +2,10 @@ using DEngine.Core.Recovery;
 
 namespace DEngine.Engine;
 
-/// <summary>An operator's order to accept a loss, as every face gives it.</summary>
-/// <param name="GiveUp">Nodes with longer logs that are gone for good.</param>
-/// <param name="MayEmptyStore">The order holds even if no data is left.</param>
-/// <param name="IsDryRun">The node only says what the order would cost.</param>
+/// <summary>An admin request to accept a data loss, in the form that all front ends use.</summary>
+/// <param name="GiveUp">The nodes with longer logs that are permanently lost.</param>
+/// <param name="MayEmptyStore">Whether to accept the loss even if no data is left.</param>
+/// <param name="IsDryRun">Whether the node only reports what would be lost.</param>
 internal sealed record LossOrder(IEnumerable<uint>? GiveUp, bool MayEmptyStore = false, bool IsDryRun = false)
 {
     public bool Allows(LossCost cost) => !IsDryRun && (MayEmptyStore || !cost.EmptiesStore);

@@ -5,13 +5,15 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Engine;
 
-/// <summary>An operator's order to go on although acknowledged writes may be lost. This node carries it out by itself. Any thread.</summary>
+/// <summary>
+/// Executes the admin request to continue although acknowledged writes may be lost. This node executes it by itself, without a leader. Thread-safe.
+/// </summary>
 internal sealed class LossOrders(NodeContext context, LoopCalls loop, NodeCondition condition)
 {
     public async Task<LossAcceptance> OrderAsync(Administrator? by, LossOrder order, CancellationToken cancellationToken) =>
         await TryOrderAsync(by, order, cancellationToken).ConfigureAwait(false) ?? throw new InvalidRequestException(condition.WhyNoLossToAccept);
 
-    /// <returns>Null: there is no loss to accept at this node.</returns>
+    /// <returns>The result, or null if there is no loss to accept on this node.</returns>
     public async Task<LossAcceptance?> TryOrderAsync(Administrator? by, LossOrder order, CancellationToken cancellationToken)
     {
         NodeId[] givenUp = [.. (order.GiveUp ?? []).Select(node => new NodeId(node))];

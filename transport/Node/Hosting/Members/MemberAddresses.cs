@@ -4,7 +4,7 @@ using DEngine.Runtime.EventLoop;
 
 namespace DEngine.Engine;
 
-/// <summary>Where this node looks for the other nodes, and where they find it. Any thread.</summary>
+/// <summary>Provides the addresses at which this node reaches the other nodes, and at which they reach it. Thread-safe.</summary>
 internal sealed class MemberAddresses(NodeContext context, Late<PeerNetwork> network, Late<NodeLoop> loop)
 {
     public string AddressOf(NodeId id)
@@ -13,7 +13,9 @@ internal sealed class MemberAddresses(NodeContext context, Late<PeerNetwork> net
         return network.Value.AddressOf(id) ?? context.Options.Cluster.InitialCluster.FirstOrDefault(member => member.Id == id.Value)?.Address ?? "";
     }
 
-    /// <summary>Every host at which this node would look for a node, so that one certificate serves for dialling and for being dialled.</summary>
+    /// <summary>
+    /// Returns every host at which this node might look for the given node, so that one certificate works for both outgoing and incoming connections.
+    /// </summary>
     public string[] HostsOf(NodeId id)
     {
         string?[] addresses =

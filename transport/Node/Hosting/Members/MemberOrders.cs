@@ -11,7 +11,9 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Engine;
 
-/// <summary>An operator's orders that the leader carries out: changes of members, a hand-over, a replacement and the upgrade. Any thread.</summary>
+/// <summary>
+/// Handles the admin requests that the leader executes: membership changes, leadership transfers, member replacements and feature level upgrades. Thread-safe.
+/// </summary>
 internal sealed class MemberOrders(
     NodeContext context, LoopCalls loop, StoreService service, ClusterView view, EngineObserver observer, LeaderServices leaderServices)
 {
@@ -27,11 +29,11 @@ internal sealed class MemberOrders(
     public Task<bool> OrderAsync(Administrator? by, MemberOrder order, CancellationToken cancellationToken) =>
         OrderAsync(by, order, context.Services.RequestTimeout, errorOf: null, cancellationToken);
 
-    /// <param name="by">Null: the application.</param>
-    /// <param name="order">What the members are to become.</param>
-    /// <param name="patience">How long it may wait for its turn.</param>
-    /// <param name="errorOf">Makes another API's error of a refusal, which has changed nothing, and of our words for it.</param>
-    /// <param name="cancellationToken">Stops the waiting, not the order.</param>
+    /// <param name="by">The administrator, or null if the application is the caller.</param>
+    /// <param name="order">The requested change.</param>
+    /// <param name="patience">How long the request may wait for its turn.</param>
+    /// <param name="errorOf">Creates another API's exception from the status and the message of a rejection that changed nothing.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the request.</param>
     public async Task<bool> OrderAsync(
         Administrator? by, MemberOrder order, TimeSpan patience, Func<OrderStatus, string, Exception>? errorOf, CancellationToken cancellationToken)
     {
@@ -39,7 +41,7 @@ internal sealed class MemberOrders(
         cancellationToken.ThrowIfCancellationRequested();
         (OrderAnswer answer, bool mayHaveActed) = await SubmitAsync(by, order, patience, cancellationToken).ConfigureAwait(false);
 
-        // The leader may be waiting for its services. It runs the same application, so this node knows for how long.
+        // The leader may be waiting for its leader services to stop. It runs the same application, so this node knows how long that can take.
         if (answer.Status == OrderStatus.Busy && !mayHaveActed && leaderServices.StopTimeout is { Ticks: > 0 } longer)
             (answer, mayHaveActed) = await SubmitAsync(by, order, longer, cancellationToken).ConfigureAwait(false);
         if (answer.Status == OrderStatus.Done) return mayHaveActed;

@@ -14,11 +14,11 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.Engine;
 
 /// <summary>The log lines about nodes that join, are promoted, move and leave.</summary>
-/// <param name="self">This node.</param>
-/// <param name="directory">That it runs on.</param>
-/// <param name="listed">What its file says.</param>
-/// <param name="recovered">What its log says at the start; null: nothing.</param>
-/// <param name="loggers">Where the lines go.</param>
+/// <param name="self">This node's ID.</param>
+/// <param name="directory">The identity of this node's data directory.</param>
+/// <param name="listed">The members that the configuration lists.</param>
+/// <param name="recovered">The members in the log at startup, or null if it has none.</param>
+/// <param name="loggers">The logger factory.</param>
 internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Membership listed, Membership? recovered, ILoggerFactory loggers)
 {
     private readonly ILogger _roles = loggers.CreateLogger(EngineLog.RolesCategory);
@@ -39,10 +39,10 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
 
     public LeaderLog Leading { get; } = new(self, loggers);
 
-    /// <summary>Why this node is not a member at its address yet, or cannot be elected; null: nothing is known. Any thread.</summary>
+    /// <summary>The reason why this node is not yet a member at its address, or cannot be elected. Null if no reason is known. Thread-safe.</summary>
     public string? WhyNotJoined => _whyNotJoined;
 
-    /// <summary>At the start: says where the file is out of date in a way that matters.</summary>
+    /// <summary>Logs at startup where the configuration file differs from the given membership in a way that matters.</summary>
     public void CompareWithFile(Membership members)
     {
         WarnIfGrown(members);
@@ -55,7 +55,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
         _whyNotJoined = $"The cluster membership records this node at {logged}. If it has moved, run `dengine join {self.Value} --address {own}`.";
     }
 
-    /// <summary>Loop thread.</summary>
+    /// <summary>Handles an event of the node. Call it only on the event loop.</summary>
     public void OnEvent(NodeEvent happened)
     {
         Leading.OnEvent(happened);

@@ -12,7 +12,7 @@ using DEngine.Runtime.EventLoop;
 
 namespace DEngine.Engine;
 
-/// <summary>Describes the node and its members as the loop sees them. On the loop.</summary>
+/// <summary>Describes the node and its cluster's members as the event loop sees them. Use it only on the event loop.</summary>
 internal sealed class StatusReport(NodeContext context, PeerNetwork network, MemberAddresses addresses)
 {
     public static string NameOf(DirectoryStanding standing) => standing switch

@@ -4,13 +4,16 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Engine;
 
-/// <summary>Where an upgrade has left the cluster.</summary>
-/// <param name="Level">Of the cluster.</param>
-/// <param name="Newest">The newest level that a member's program knows.</param>
-/// <param name="HeldBackBy">The members whose programs do not know that level.</param>
+/// <summary>The state of the cluster after a feature level upgrade.</summary>
+/// <param name="Level">The cluster's feature level.</param>
+/// <param name="Newest">The newest level that any member's release supports.</param>
+/// <param name="HeldBackBy">The members whose releases do not support the newest level.</param>
 internal sealed record UpgradeOutcome(FeatureLevel Level, FeatureLevel Newest, IReadOnlyList<uint> HeldBackBy)
 {
-    /// <summary>On the leader's loop. It goes by what the members have last said, because the log may name an earlier start of theirs.</summary>
+    /// <summary>
+    /// Determines the outcome from what the members last reported, because the log may describe an earlier incarnation of a member. Call it only on the
+    /// leader's event loop.
+    /// </summary>
     public static UpgradeOutcome Of(RaftNode raft)
     {
         NodeId[] members = [.. raft.Membership.Members.ToArray().Select(member => member.Id)];

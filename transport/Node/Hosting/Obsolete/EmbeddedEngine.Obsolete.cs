@@ -8,7 +8,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine;
 
-// Members of 0.1.0-preview. The low priority keeps every call that compiles without them on the member that it had.
+// Members from 0.1.0-preview. Their low overload priority ensures that every call that compiles without them still binds to the same member.
 public sealed partial class EmbeddedEngine
 {
     // C# cannot overload on a parameter's name, so "cancellation" is a nullable token. It is required, so that no other call becomes ambiguous.
@@ -28,7 +28,7 @@ public sealed partial class EmbeddedEngine
     public static Task<EmbeddedEngine> StartAsync(ConfigurationResult configuration, [Optional] EngineServices? services, CancellationToken? cancellation) =>
         StartAsync(configuration, services, cancellation ?? default);
 
-    /// <summary>The leader now, then every change of it.</summary>
+    /// <summary>Returns the current leader, and then every leader change.</summary>
     [Obsolete("Use LeaderChanges.WithCancellation(token)."), EditorBrowsable(EditorBrowsableState.Never)]
     public async IAsyncEnumerable<LeaderChange> WatchLeaderAsync([EnumeratorCancellation] CancellationToken cancellation = default)
     {
@@ -40,9 +40,9 @@ public sealed partial class EmbeddedEngine
     public Task<long> WriteSnapshotAsync(Stream destination, CancellationToken cancellation) =>
         WriteSnapshotAsync(destination, ReadConsistency.Linearizable, cancellation);
 
-    /// <summary>Has a recovering node go on although acknowledged writes may be lost.</summary>
-    /// <returns>False when this node is not recovering: nothing has happened.</returns>
-    /// <exception cref="InvalidRequestException">Nothing has happened: another node may have a longer log, or the store would be empty.</exception>
+    /// <summary>Makes a recovering node continue although acknowledged writes may be lost.</summary>
+    /// <returns>False if this node is not recovering, in which case nothing was changed.</returns>
+    /// <exception cref="InvalidRequestException">Another node may have a longer log, or the store would be empty. Nothing was changed.</exception>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     [Obsolete("Use AcceptLossAsync(cancellationToken: token). It throws InvalidRequestException where this returns false.")]
     [EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]

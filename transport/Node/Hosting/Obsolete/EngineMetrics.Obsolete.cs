@@ -12,7 +12,9 @@ public sealed partial class EngineMetrics
     private readonly long[] _syncCounts = new long[SyncBounds.Length + 1];
     private long _syncTicks;
 
-    /// <summary>Upper bounds in seconds of the buckets of <see cref="DiskSyncCountOf"/>, ascending; one more bucket has no bound.</summary>
+    /// <summary>
+    /// Gets the upper bounds of the buckets of <see cref="DiskSyncCountOf"/>, in seconds and in ascending order. One additional bucket has no upper bound.
+    /// </summary>
     [Obsolete(UseTheMeter), EditorBrowsable(EditorBrowsableState.Never)]
     public static ReadOnlySpan<double> DiskSyncBoundsSeconds => SyncBounds;
 
@@ -20,7 +22,7 @@ public sealed partial class EngineMetrics
     [Obsolete(UseTheMeter), EditorBrowsable(EditorBrowsableState.Never)]
     public double DiskSyncSumSeconds => TimeSpan.FromTicks(Interlocked.Read(ref _syncTicks)).TotalSeconds;
 
-    /// <summary>How many group commits fell into a bucket, and into no earlier one.</summary>
+    /// <summary>Returns the number of group commits whose duration fell into a bucket. The counts are not cumulative.</summary>
     [Obsolete(UseTheMeter), EditorBrowsable(EditorBrowsableState.Never)]
     public long DiskSyncCountOf(int bucket) => Interlocked.Read(ref _syncCounts[bucket]);
 

@@ -31,11 +31,11 @@ public static class ObsoleteEngineExtensions
 
     extension(NodeRole)
     {
-        /// <summary>Whether the role has that name, such as "leader".</summary>
+        /// <summary>Returns whether the role has the given name, such as "leader".</summary>
         [Obsolete(RoleAsText)]
         public static bool operator ==(NodeRole role, string name) => role.ToString().Equals(name, StringComparison.OrdinalIgnoreCase);
 
-        /// <summary>Whether the role has another name.</summary>
+        /// <summary>Returns whether the role does not have the given name.</summary>
         [Obsolete(RoleAsText)]
         public static bool operator !=(NodeRole role, string name) => !(role == name);
     }

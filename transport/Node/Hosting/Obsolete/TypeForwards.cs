@@ -1,7 +1,8 @@
 using System.Runtime.CompilerServices;
 using DEngine;
 
-// These types were in this assembly in 0.1.0-preview, and are in DEngine.Client or DEngine.Protocol now. Programs compiled then still find them.
+// These types were in this assembly in 0.1.0-preview, and are now in DEngine.Client or DEngine.Protocol. Applications compiled against that release still find
+// them.
 [assembly: TypeForwardedTo(typeof(ConditionalResult))]
 [assembly: TypeForwardedTo(typeof(DEngineClient))]
 [assembly: TypeForwardedTo(typeof(DEngineClientOptions))]

@@ -7,27 +7,29 @@ using DEngine.Store;
 
 namespace DEngine.Quotas;
 
-/// <summary>Revokes the leases of one owner. Each is an ordinary revocation, so it is judged, bounded and archived like any other.</summary>
+/// <summary>Revokes the leases of one owner. Each revocation is an ordinary one, so it is authorized, limited and archived like any other.</summary>
 internal static class OwnedLeases
 {
-    /// <summary>One request ends so many, so that it is answered within a client's timeout.</summary>
+    /// <summary>The maximum number of leases that one request revokes, so that it completes within a client's timeout.</summary>
     private const int PieceMax = 4096;
 
-    /// <summary>So many are under way at once, which leaves the node's queue of writes to others.</summary>
+    /// <summary>The maximum number of concurrent revocations, which leaves space in the node's write queue for other clients.</summary>
     private const int BatchMax = 256;
 
-    /// <param name="store">The node's.</param>
+    /// <param name="store">The node's store.</param>
     /// <param name="caller">An administrator.</param>
-    /// <param name="owner">A user's name. The user may have been deleted. Null: the granted leases that have no owner.</param>
-    /// <param name="fromId">Leases with a lower id stay, so the pieces end although the owner goes on granting.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <returns>How many have ended, and the id at which the next piece begins; null: there is none.</returns>
+    /// <param name="owner">The name of a user, who may have been deleted, or null for the granted leases that have no owner.</param>
+    /// <param name="fromId">
+    /// The lowest lease ID to revoke. Leases with a lower ID are skipped, so the sequence of requests ends even if the owner keeps granting leases.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The number of revoked leases, and the ID at which the next request should begin, or null if none is needed.</returns>
     public static async Task<(int Revoked, long? NextId)> RevokePieceAsync(NodeStore store, Caller caller, string? owner, long fromId, CancellationToken cancellationToken)
     {
         if (owner is not null && AccessFields.MistakeOfName("user", owner) is { } mistake) throw new InvalidRequestException(mistake);
         _ = await store.Service.ConfirmAsync(ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
 
-        // The walk may pass a million leases, and this thread delivers the answers of other callers.
+        // Switch threads, because the scan may cover a million leases, and the current thread delivers the responses of other callers.
         await Task.Yield();
         PublishedRoot root = (store.Service.Store ?? throw RequestErrors.NoStore()).Newest;
         if (root.IsReleased) throw RequestErrors.OfUnavailableStore(new StoreReleasedException());
@@ -46,7 +48,7 @@ internal static class OwnedLeases
             revoked += revocations.Count(static one => one is { IsCompletedSuccessfully: true, Result: true });
             if (all.IsCompletedSuccessfully) continue;
 
-            // An error would say that nothing was written. The next piece meets it again if it lasts.
+            // Report the progress so far, because an error would imply that nothing was written. If the error persists, the next request gets it again.
             if (revoked > 0) return (revoked, batch[Array.FindIndex(revocations, static one => !one.IsCompletedSuccessfully)]);
             await (Array.Find(revocations, static one => one.Exception?.InnerException is DEngineException { Code: ErrorCodes.UnknownOutcome }) ?? all).ConfigureAwait(false);
         }

@@ -8,7 +8,7 @@ using DEngine.Tls;
 
 namespace DEngine.Quotas;
 
-/// <summary>Sets and deletes quotas for an administrator, whose right the log judges again.</summary>
+/// <summary>Sets and deletes quotas for an administrator, whose permission is checked again when the log entry is applied.</summary>
 internal static class QuotaOrders
 {
     /// <summary>Sets the limits that the quota names, and leaves its other limits as they are.</summary>
@@ -19,14 +19,14 @@ internal static class QuotaOrders
                 "The quota has no limit. For a user, specify a limit on requests per second or on leases. For a prefix, specify a limit on bytes or on keys.");
         await CheckAsync(store, quota, cancellationToken).ConfigureAwait(false);
 
-        // A misspelt name would limit no one, in silence.
+        // A quota with a misspelled name would silently limit no one.
         if (quota.Kind == QuotaKind.User && store.Service.Access.State.FindUser(quota.Name) is null)
             throw new InvalidRequestException($"There is no user \"{CertificateChecks.Show(quota.Name)}\". `dengine user list` shows the users.", ErrorCodes.UserNotFound);
         if (!await ChangeAsync(store, caller, quota, cancellationToken).ConfigureAwait(false))
             throw new InvalidRequestException($"The cluster is at its limit of {Quota.CountMax} quotas. Delete one first: `dengine quota list` shows them.");
     }
 
-    /// <returns>False: there was no such quota.</returns>
+    /// <returns>False if there was no such quota.</returns>
     public static async Task<bool> DeleteAsync(NodeStore store, Caller caller, QuotaKind kind, string name, CancellationToken cancellationToken)
     {
         var deletion = new Quota(kind, name);
@@ -34,7 +34,9 @@ internal static class QuotaOrders
         return await ChangeAsync(store, caller, deletion, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>The level is checked here too, because a leader of release 0.4 would take the command into its log.</summary>
+    /// <summary>
+    /// Validates a quota change. The feature level is checked here too, because a leader of release 0.4 would accept the command into its log.
+    /// </summary>
     private static async Task CheckAsync(NodeStore store, Quota change, CancellationToken cancellationToken)
     {
         if (change.Mistake is { } mistake) throw new InvalidRequestException(mistake);

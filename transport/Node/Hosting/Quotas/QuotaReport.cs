@@ -5,15 +5,15 @@ using DEngine.Protocol.Quotas;
 
 namespace DEngine.Quotas;
 
-/// <summary>One limit of a quota, and what is used of it.</summary>
-/// <param name="Kind">Of the quota.</param>
-/// <param name="Name">Of its user or prefix.</param>
+/// <summary>One limit of a quota, and its current usage.</summary>
+/// <param name="Kind">The kind of quota.</param>
+/// <param name="Name">The quota's user or prefix.</param>
 /// <param name="Resource">The limit's name in JSON and in metrics.</param>
-/// <param name="Limit">As it was set.</param>
-/// <param name="Used">A rate is that of the last whole second at this node.</param>
+/// <param name="Limit">The configured limit.</param>
+/// <param name="Used">The current usage. For a rate, this is the last full second on this node.</param>
 internal sealed record QuotaUse(QuotaKind Kind, string Name, string Resource, long Limit, long Used);
 
-/// <summary>Lists every limit as this node has applied it, for <c>dengine quota list</c> and the metrics. Any thread.</summary>
+/// <summary>Lists every quota limit as this node has applied it, for <c>dengine quota list</c> and the metrics. Thread-safe.</summary>
 internal static class QuotaReport
 {
     public const string RequestsPerSecond = "requests_per_second", Leases = "leases", Bytes = "bytes", Keys = "keys";

@@ -6,15 +6,15 @@ using DEngine.Runtime.EventLoop;
 namespace DEngine.Store;
 
 /// <summary>
-/// Drops what the last compaction had to keep: the values that were replaced or deleted at the very revision to which it compacted. History then begins one
-/// revision later. Nothing else needs defragmenting, because nodes clean their pages by themselves.
+/// Discards what the last compaction had to keep: the values that were replaced or deleted at exactly the compaction revision. The history then begins one
+/// revision later. Nothing else needs defragmenting, because nodes clean up their pages automatically.
 /// </summary>
 internal static class Defragmentation
 {
     /// <returns>The oldest revision that can be read afterwards.</returns>
     public static async Task<long> RunAsync(StoreService service, ClusterView view, CancellationToken cancellationToken)
     {
-        // A follower may have answered the compaction before it has applied it.
+        // A follower may have responded to the compaction request before applying it.
         _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
         EngineStatus status = await view.GetStatusAsync(cancellationToken).ConfigureAwait(false);
         long compacted = status.Store.CompactRevision, oldestChange = status.Numbers[NodeNumber.StoreOldestChange.Position];
@@ -26,14 +26,16 @@ internal static class Defragmentation
         }
         catch (StorageFullException)
         {
-            // The quota or the memory budget has no room for the marker. History counts against neither, so dropping it would not help.
+            // The marker does not fit in the quota or the memory budget. The history counts against neither, so discarding it would not help.
             return compacted;
         }
 
         return await client.CompactAsync(compacted + 1, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>If an earlier marker has not expired yet, deleting it makes the revision.</summary>
+    /// <summary>
+    /// Creates a new revision by writing a marker. If an earlier marker has not expired yet, deleting that marker creates the revision instead.
+    /// </summary>
     private static async Task WriteRevisionAsync(IKeyValueClient client, CancellationToken cancellationToken)
     {
         if ((await client.CommitAsync(RevisionMarker.Transaction, cancellationToken).ConfigureAwait(false)).Succeeded) return;

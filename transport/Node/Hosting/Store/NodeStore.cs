@@ -9,22 +9,22 @@ using DEngine.Store.Browsing;
 
 namespace DEngine.Store;
 
-/// <summary>The node's key-value store as its faces reach it: a client for each caller, and what answers need beside. Any thread.</summary>
-/// <param name="service">Where every face sends its requests.</param>
-/// <param name="watches">Null: the node has no store.</param>
-/// <param name="metrics">Say whether the node is a witness.</param>
+/// <summary>Gives the front ends access to the node's key-value store: a client for each caller, and the other data that responses need. Thread-safe.</summary>
+/// <param name="service">The service to which every front end sends its requests.</param>
+/// <param name="watches">The watch hub, or null if the node has no store.</param>
+/// <param name="metrics">The metrics, which report whether the node is a witness.</param>
 internal sealed class NodeStore(StoreService service, WatchHub? watches, EngineMetrics metrics)
 {
     private readonly EngineClient?[] _anonymous = new EngineClient?[2];
 
     public StoreService Service => service;
 
-    /// <summary>The application's own, which checks no right.</summary>
+    /// <summary>The application's own client, for which no permissions are checked.</summary>
     public EngineClient Client { get; } = new(service, RequestContext.Embedded);
 
     public BrowseService Browsing => new(service);
 
-    /// <summary>Null: the node has no store.</summary>
+    /// <summary>The survey of the store's data, or null if the node has no store.</summary>
     public DataSurvey? DataSurvey { get; } = service.Store is { } store ? new DataSurvey(store) : null;
 
     public bool HasKeys => service.Store is not null && !metrics.IsWitness;
@@ -32,7 +32,7 @@ internal sealed class NodeStore(StoreService service, WatchHub? watches, EngineM
     /// <inheritdoc cref="ReadRule.Strong"/>
     public ReadConsistency StrongConsistency => service.Reads.Strong;
 
-    /// <summary>The revision of the last change that this node has applied; 1 without a store.</summary>
+    /// <summary>The revision of the last change that this node has applied, or 1 if the node has no store.</summary>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     public long Revision => watches?.Newest.StoreRevision ?? 1;
 
@@ -41,13 +41,13 @@ internal sealed class NodeStore(StoreService service, WatchHub? watches, EngineM
     /// <summary>The owner and the address of each open watch.</summary>
     public IEnumerable<(Owner Owner, string Origin)> WatchOwners => (watches?.List() ?? []).Select(static watch => (watch.Owner, watch.Origin));
 
-    /// <summary>Whether a read that asks for this consistency gets it.</summary>
+    /// <summary>Returns whether a read that requests this consistency level gets it.</summary>
     public bool Grants(ReadConsistency asked) => service.Reads.Of(asked) == asked;
 
-    /// <summary>A client that may do what a caller from the network may.</summary>
+    /// <summary>Returns a client with the permissions of a remote caller.</summary>
     /// <remarks>
-    /// While authentication is off, anonymous callers share one, so that their renewals of leases are batched. A request that may watch names its
-    /// <see cref="RequestContext.Connection"/>, and gets a client of its own.
+    /// While authentication is off, anonymous callers share one client, so that their lease renewals are batched. A request that may open a watch specifies its
+    /// <see cref="RequestContext.Connection"/>, and gets its own client.
     /// </remarks>
     public IKeyValueClient ClientFor(Caller caller, bool followsEtcd = false, string? connection = null, bool isWithinRate = false)
     {
@@ -64,6 +64,8 @@ internal sealed class NodeStore(StoreService service, WatchHub? watches, EngineM
         });
     }
 
-    /// <summary>The store, for a service that may write only while this node leads in <paramref name="term"/>; 0: no fence.</summary>
+    /// <summary>
+    /// Returns a client for a service that may write only while this node leads in <paramref name="term"/>. A term of 0 means that the client is not fenced.
+    /// </summary>
     public EngineClient ClientFencedBy(long term) => term == 0 ? Client : new(service, RequestContext.Embedded with { Fence = term });
 }

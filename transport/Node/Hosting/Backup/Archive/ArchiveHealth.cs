@@ -4,23 +4,25 @@ using DEngine.Runtime.EventLoop;
 
 namespace DEngine.Archive;
 
-/// <summary>Says why a restore would not work as planned: the runs are late, the files may be gone, or a full backup is overdue. Any thread.</summary>
-/// <param name="counters">Of the node.</param>
-/// <param name="location">Of the archive.</param>
-/// <param name="lateSeconds">From when on runs are late, and so is a job that has failed.</param>
-/// <param name="failureOf">The last failure of a kind of job, unless one has succeeded since.</param>
+/// <summary>
+/// Reports why a restore would not work as planned: the archived log is lagging, the files may be missing, or a full backup is overdue. Thread-safe.
+/// </summary>
+/// <param name="counters">The node's counters.</param>
+/// <param name="location">The location of the archive.</param>
+/// <param name="lateSeconds">The delay in seconds beyond which the archived log, or a job that has failed, counts as late.</param>
+/// <param name="failureOf">Returns the last failure of a type of job, or null if a job of that type has succeeded since.</param>
 internal sealed class ArchiveHealth(LoopCounters counters, string location, long lateSeconds, Func<Type, string?> failureOf)
 {
-    /// <summary>A long job that has not failed may take so long.</summary>
+    /// <summary>How many seconds a long job that has not failed may be overdue before it is reported.</summary>
     private const long SlowSeconds = 3600;
 
     private static readonly Type[] Needed = [typeof(ArchiveJob.Run), typeof(ArchiveJob.Gap), typeof(ArchiveJob.Full), typeof(ArchiveJob.Survey)];
 
-    /// <summary>Why a job that a restore depends on has failed; null: none has.</summary>
+    /// <summary>The failure of a job that a restore depends on, or null if none has failed.</summary>
     private string? Failure => Needed.Select(failureOf).FirstOrDefault(static text => text is not null);
 
-    /// <param name="obstacle">Why no node writes the archive at all; null: one should.</param>
-    /// <returns>Null: there is none.</returns>
+    /// <param name="obstacle">The reason why no node writes the archive at all, or null if some node should be writing it.</param>
+    /// <returns>A description of the problem, or null if there is none.</returns>
     public string? FindProblem(string? obstacle)
     {
         if (counters[NodeNumber.BackupAgeSeconds] is var age && age > lateSeconds)

@@ -4,31 +4,32 @@ using DEngine.Storage.Archive;
 namespace DEngine.Archive;
 
 /// <summary>What the names of an archive's files show: the spans that can be restored, and the holes.</summary>
-/// <param name="Histories">The ids, in the order in which the histories began.</param>
-/// <param name="Spans">Oldest first.</param>
-/// <param name="Holes">In any order.</param>
+/// <param name="Histories">The IDs of the lineages, in the order in which they began.</param>
+/// <param name="Spans">The spans that can be restored, oldest first.</param>
+/// <param name="Holes">The holes, in no particular order.</param>
 internal sealed record ArchiveListing(IReadOnlyList<string> Histories, IReadOnlyList<RestorableSpan> Spans, IReadOnlyList<ArchiveFinding> Holes)
 {
-    /// <summary>Blocks.</summary>
-    /// <param name="archive">A cluster may be writing it.</param>
-    /// <param name="history">Null: all.</param>
-    /// <exception cref="RestorePointException">The place holds no archive, or not that history.</exception>
+    /// <summary>Lists an archive. This method blocks.</summary>
+    /// <param name="archive">The archive. A cluster may be writing to it concurrently.</param>
+    /// <param name="history">The lineage to list, or null for all.</param>
+    /// <exception cref="RestorePointException">The location contains no archive, or does not contain that lineage.</exception>
     public static ArchiveListing Read(IArchive archive, string? history)
     {
-        // A listing takes time. It may lack a file that was written meanwhile, or show a backup that has expired without its runs. So a loss must show twice.
+        // A listing is not atomic. It may miss a file that was written in the meantime, or show an expired backup without its runs. So a missing range is
+        // reported only if two listings show it.
         ArchiveListing first = ReadOnce(archive, history);
         if (!first.Holes.Any(static hole => hole.Kind == ArchiveFindingKind.Missing)) return first;
         ArchiveListing second = ReadOnce(archive, history);
         return second with { Holes = [.. second.Holes.Where(hole => hole.Kind != ArchiveFindingKind.Missing || first.Holes.Contains(hole))] };
     }
 
-    /// <summary>The files of one history, or of all if none is named. A history needs no full backup for this.</summary>
-    /// <exception cref="RestorePointException">There are none.</exception>
+    /// <summary>Returns the files of one lineage, or of all lineages if none is specified. The lineage does not need to have a full backup.</summary>
+    /// <exception cref="RestorePointException">There are no such files.</exception>
     public static ArchiveFile[] FilesOf(IArchive archive, ArchiveCatalog catalog, string? history)
     {
         ArchiveFile[] files = [.. catalog.Files.Where(file => history is null || PointFinder.IsNamed(file.History, history))];
 
-        // It has the words for an empty place and for an unknown history.
+        // PointFinder throws the appropriate error for an empty location and for an unknown lineage.
         if (files.Length == 0) _ = new PointFinder(archive, catalog).SpansOf(history);
         return files;
     }
@@ -45,7 +46,7 @@ internal sealed record ArchiveListing(IReadOnlyList<string> Histories, IReadOnly
             [.. histories.SelectMany(own => HolesIn([.. own.Where(static file => !file.IsMonthly)], newest).Distinct())]);
     }
 
-    /// <remarks>The files are those of one history without its monthly backups, behind which no log is expected.</remarks>
+    /// <remarks>The files must be those of one lineage, excluding its monthly backups, because no log is expected after those.</remarks>
     private static List<ArchiveFinding> HolesIn(ArchiveFile[] files, ArchiveFile newest)
     {
         if (files.Length == 0) return [];
@@ -53,7 +54,7 @@ internal sealed record ArchiveListing(IReadOnlyList<string> Histories, IReadOnly
         long[] fulls = [.. files.Where(static file => file.Kind == ArchiveFileKind.Full).Select(static file => file.Last.Index)];
         if (fulls.Length == 0) return [WithoutFull(files[0].FirstIndex, files.Max(static file => file.Last.Index))];
 
-        // Files before the first backup expire one by one, so none counts as lost there.
+        // Files before the first backup expire one by one, so none of them counts as missing.
         ArchiveFile[] gaps = [.. files.Where(static file => file.Kind == ArchiveFileKind.Gap)];
         List<ArchiveFinding> holes = [.. gaps.Where(gap => gap.Last.Index <= fulls[0]).Select(gap => Hole(gap.FirstIndex, gap.Last.Index, isRecorded: true))];
         if (holes is [.., var early] && early.LastRevision + 1 < fulls[0]) holes.Add(WithoutFull(early.LastRevision + 1, fulls[0] - 1));
@@ -64,12 +65,12 @@ internal sealed record ArchiveListing(IReadOnlyList<string> Histories, IReadOnly
             AddHoles(reach + 1, first - 1);
             reach = Math.Max(reach, last);
 
-            // The run in which the oldest backup lies usually begins before it.
+            // The run that contains the oldest backup's index usually begins before that backup.
             long restorable = fulls.FirstOrDefault(full => full >= first - 1 && full <= last, last + 1);
             if (restorable > first && (restorable != fulls[0] || firstRun.Last.Index < restorable)) holes.Add(WithoutFull(first, restorable - 1));
         }
 
-        // A backup may be written before the runs that lead to it, so only a gap shows that entries lie behind the last run.
+        // A backup may be written before the runs that lead up to it, so only a recorded gap proves that there are entries after the last run.
         AddHoles(reach + 1, gaps.Select(static gap => gap.Last.Index).DefaultIfEmpty().Max());
         return holes;
 
@@ -98,7 +99,7 @@ internal sealed record ArchiveListing(IReadOnlyList<string> Histories, IReadOnly
         }
     }
 
-    /// <summary>Each series of runs that follow each other without a hole: its first run, and its last index.</summary>
+    /// <summary>Returns each sequence of runs that follow each other without a hole, as its first run and its last index.</summary>
     private static List<(ArchiveFile FirstRun, long LastIndex)> ChainsOf(ArchiveFile[] files)
     {
         List<(ArchiveFile FirstRun, long LastIndex)> chains = [];

@@ -4,12 +4,14 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Archive;
 
-/// <summary>Reads the text that names an archive, for <c>backup.to</c> and for every command. No message repeats an address, because it may hold a secret.</summary>
+/// <summary>
+/// Parses the location of an archive, for <c>backup.to</c> and for every command. No error message includes the address, because it may contain a secret.
+/// </summary>
 internal static partial class ArchiveLocation
 {
     public const string Allowed = "a directory, or s3://BUCKET/PREFIX";
 
-    /// <summary>What is wrong with the text, as a noun phrase; null: nothing.</summary>
+    /// <summary>Returns what is wrong with the location, as a noun phrase, or null if it is valid.</summary>
     public static string? FindFault(string location)
     {
         if (string.IsNullOrWhiteSpace(location)) return "an empty string";
@@ -18,11 +20,11 @@ internal static partial class ArchiveLocation
         return Expand(location) is null ? "a path that begins with an environment variable that is not set" : null;
     }
 
-    /// <summary>The full path of an archive in a directory; null: the text names none.</summary>
+    /// <summary>Returns the full path of an archive in a directory, or null if the location is invalid or is not a directory.</summary>
     public static string? DirectoryOf(string location) => FindFault(location) is null && !IsS3(location) ? Path.GetFullPath(Expand(location)!) : null;
 
-    /// <summary>Contacts nothing yet.</summary>
-    /// <exception cref="ArgumentException">The text names no archive that this program can use.</exception>
+    /// <summary>Opens an archive, without accessing it yet.</summary>
+    /// <exception cref="ArgumentException">The location is not an archive that this application can use.</exception>
     public static IArchive Open(string location, EngineServices? services)
     {
         if (FindFault(location) is { } fault) throw new ArgumentException($"The archive location is invalid: it is {fault}. Specify {Allowed}.");
@@ -37,7 +39,7 @@ internal static partial class ArchiveLocation
 
     private static string? Expand(string path) => new PathExpansion(Environment.GetEnvironmentVariable).Expand(path);
 
-    /// <summary>One letter is a drive of Windows.</summary>
+    /// <summary>Matches a URI scheme of at least two characters, because a single letter is a Windows drive.</summary>
     [GeneratedRegex("^[A-Za-z][A-Za-z0-9+.-]+:/")]
     private static partial Regex Scheme();
 }

@@ -32,7 +32,7 @@ public static class ArchiveRevertExtensions
         ArgumentNullException.ThrowIfNull(archive);
         ArgumentNullException.ThrowIfNull(point);
 
-        // A wrong address or a missing right should show before a long replay.
+        // Read from the store first, so that a wrong address or a missing permission fails before the long replay.
         _ = await RevertPlan.ReadStoreRevisionAsync(client, keys, cancellationToken).ConfigureAwait(false);
         ulong cluster = (client as IStoreClient)?.Calls.History.Root ?? 0;
         FoundPoint found = await BackupArchive.RunAsync(() => Find(archive.Until(cancellationToken), point, cluster)).WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -54,7 +54,10 @@ public static class ArchiveRevertExtensions
         }
     }
 
-    /// <summary>Another cluster's keys would replace this one's, so only an operator who names its history gets them.</summary>
+    /// <summary>
+    /// Finds the restore point among this cluster's backups. Another cluster's keys would replace this one's, so its backups are used only if the operator
+    /// specifies its lineage.
+    /// </summary>
     private static FoundPoint Find(BackupArchive archive, RestorePoint point, ulong cluster)
     {
         if (point.History is not null || cluster == 0) return archive.Find(point);

@@ -3,8 +3,8 @@ using DEngine.Storage.Archive;
 namespace DEngine.Archive;
 
 /// <summary>
-/// Reads every file of an archive. It loads each full backup as a restore does and replays the entries up to the next one, so damage costs the comparison
-/// of digests only up to there. One thread; it blocks.
+/// Verifies every file of an archive. It loads each full backup as a restore would, and replays the entries up to the next full backup. A corrupted file
+/// therefore prevents the comparison of digests only up to that next backup. It blocks, and is not thread-safe.
 /// </summary>
 internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? progress, CancellationToken cancellationToken)
 {
@@ -15,7 +15,7 @@ internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? 
     private int _fullBackups;
     private long _entries;
 
-    /// <param name="history">Null: all.</param>
+    /// <param name="history">The lineage to verify, or null for all.</param>
     public ArchiveReport Verify(string? history)
     {
         var catalog = ArchiveCatalog.ReadHistory(archive.Files, history);
@@ -26,7 +26,7 @@ internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? 
             for (int i = 0; i < span.Fulls.Count; i++) Replay(span, span.Fulls[i], i + 1 < span.Fulls.Count ? span.Fulls[i + 1].Last.Index : span.Last.Index, onRead);
         }
 
-        // These lie behind damage or a hole, or another run has their entries too. Their checksums are all that can be checked.
+        // These runs come after a corrupted file or a hole, or another run has the same entries. Only their checksums can be verified.
         ArchiveFile[] others = [.. files.Where(file => file.Kind == ArchiveFileKind.Run && !_opened.Contains(file))];
         using var fetched = new ReadAheadArchive(archive.Files, others);
         foreach (ArchiveFile run in others)
@@ -35,7 +35,7 @@ internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? 
             onRead(run.Bytes);
         }
 
-        // Only a new listing tells a file that has expired meanwhile from one that was lost: the lost one leaves a hole.
+        // Only a new listing distinguishes a file that has expired in the meantime from one that was lost, because a lost file leaves a hole.
         var listing = ArchiveListing.Read(archive.Files, history);
         List<string> histories = [.. listing.Histories];
         return new ArchiveReport
@@ -82,7 +82,7 @@ internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? 
         }
         catch (InvalidDataException damage)
         {
-            // The readers of a backup's content do not know the file.
+            // The code that reads a backup's content does not know the file's name, so add it.
             string message = damage.Message.Contains(file.History.Folder, StringComparison.Ordinal) ? damage.Message : $"{file.Name} cannot be used. {damage.Message}";
             _damage.Add(new ArchiveFinding(ArchiveFindingKind.Damaged, file.History.Id, file.FirstIndex, file.Last.Index, message));
         }

@@ -7,8 +7,8 @@ using DEngine.Storage.Backups;
 namespace DEngine.Archive;
 
 /// <summary>
-/// Does a leader's jobs on the archive, on two threads of its own: one for runs, and one for long jobs. The archive may hang, so nothing ever waits for these
-/// threads, and a backup's capture can be taken away from them.
+/// Runs a leader's archive jobs on two dedicated threads, one for log runs and one for long jobs. The archive may hang, so nothing ever waits for these
+/// threads, and a backup's capture can be released before its job has finished.
 /// </summary>
 internal sealed class Archiver : IArchivePort, IDisposable
 {
@@ -18,19 +18,19 @@ internal sealed class Archiver : IArchivePort, IDisposable
     private readonly BlockingCollection<ArchiveJob>[] _queues = [[], []];
     private readonly Lock _captureGate = new();
 
-    /// <summary>The backup whose capture is not released yet.</summary>
+    /// <summary>The full backup whose capture has not been released yet, or null if there is none.</summary>
     private volatile ArchiveJob.Full? _full;
 
-    /// <param name="archive">This disposes of it.</param>
-    /// <param name="guard">Of that archive.</param>
-    /// <param name="node">For the names of the threads.</param>
-    /// <param name="onDone">Gets each job back on its thread, with the exception that has ended it.</param>
+    /// <param name="archive">The archive. This object takes ownership of it.</param>
+    /// <param name="guard">The key guard for that archive.</param>
+    /// <param name="node">The node ID, for the names of the threads.</param>
+    /// <param name="onDone">Called on the job's thread when a job ends, with the exception if it failed.</param>
     public Archiver(IArchive archive, KeyGuard guard, uint node, Action<ArchiveJob, Exception?> onDone) =>
         (_archive, _guard, Node, _onDone) = (archive, guard, node, onDone);
 
     public string Location => _archive.Location;
 
-    /// <summary>A backup holds a state of the store beside the newest.</summary>
+    /// <summary>Whether a backup is retaining a state of the store in addition to the current one.</summary>
     public bool HoldsCapture => _full is not null;
 
     private uint Node { get; }
@@ -46,7 +46,9 @@ internal sealed class Archiver : IArchivePort, IDisposable
         _queues[job.IsLong ? 1 : 0].Add(job);
     }
 
-    /// <remarks>The backup's thread may be reading a page, for which the loop must not wait.</remarks>
+    /// <remarks>
+    /// The capture is released on the thread pool, because the backup's thread may be reading a page, and the event loop must not wait for that.
+    /// </remarks>
     public void Abandon(ArchiveJob.Full job) => _ = Task.Run(() => Release(job));
 
     /// <summary>Call it after the loop has ended, and before the store is closed.</summary>

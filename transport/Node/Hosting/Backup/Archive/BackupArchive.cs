@@ -11,7 +11,7 @@ namespace DEngine;
 /// </summary>
 public sealed class BackupArchive : IDisposable
 {
-    /// <summary>How far a replay may be ahead of the reader of its changes.</summary>
+    /// <summary>The maximum number of changes by which a replay may be ahead of their reader.</summary>
     private const int WaitingChangesMax = 1024;
 
     private readonly IArchive _place;
@@ -147,7 +147,7 @@ public sealed class BackupArchive : IDisposable
         }
         finally
         {
-            // The replay removes its temporary files before the caller goes on.
+            // Wait for the replay, so that it removes its temporary files before the caller continues.
             await stop.CancelAsync().ConfigureAwait(false);
             await replay.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -161,10 +161,13 @@ public sealed class BackupArchive : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _place.Dispose();
 
-    /// <summary>Work on an archive blocks for long, so it gets a thread of its own.</summary>
+    /// <summary>Runs work on a dedicated thread, because work on an archive blocks for a long time.</summary>
     internal static Task<T> RunAsync<T>(Func<T> work) => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    /// <summary>Makes an <see cref="ArchiveReplay.OnRead"/> that reports the share of so many bytes, and gives up when it is asked to.</summary>
+    /// <summary>
+    /// Creates an <see cref="ArchiveReplay.OnRead"/> callback that reports the fraction of <paramref name="totalBytes"/> that has been read, and throws if
+    /// cancellation is requested.
+    /// </summary>
     internal static Action<long> Meter(long totalBytes, IProgress<double>? progress, CancellationToken cancellationToken)
     {
         long read = 0;
@@ -175,7 +178,7 @@ public sealed class BackupArchive : IDisposable
         };
     }
 
-    /// <summary>The same archive for one piece of work, whose waits during an outage end with a token.</summary>
+    /// <summary>Returns a view of the archive for one operation, whose waits during an outage end when the token is canceled.</summary>
     internal BackupArchive Until(CancellationToken cancellationToken)
     {
         var view = (BackupArchive)MemberwiseClone();
@@ -183,7 +186,7 @@ public sealed class BackupArchive : IDisposable
         return view;
     }
 
-    /// <summary>Does the work of <see cref="SaveAsync"/>, and also gives the point's date. Blocks.</summary>
+    /// <summary>Implements <see cref="SaveAsync"/>, and also returns the restore point's time. This method blocks.</summary>
     internal (RestorePoint Point, DateTimeOffset Time) Save(
         Action<ReadOnlyMemory<byte>> receive, RestorePoint? point, IProgress<double>? progress, CancellationToken cancellationToken)
     {
@@ -199,16 +202,19 @@ public sealed class BackupArchive : IDisposable
         return (found.Exactly, time);
     }
 
-    /// <summary>Blocks.</summary>
+    /// <summary>Finds a restore point in the archive. This method blocks.</summary>
     internal FoundPoint Find(RestorePoint? point) => new PointFinder(Files, ArchiveCatalog.ReadHistory(Files, point?.History)).Find(point ?? new RestorePoint());
 
-    /// <summary>Builds the state at a point. The caller disposes of it, and trusts it only after <see cref="ArchiveReplay.ConfirmRestOfRun"/>. Blocks.</summary>
+    /// <summary>
+    /// Builds the state at a restore point. The caller must dispose of the result, and may trust it only after calling
+    /// <see cref="ArchiveReplay.ConfirmRestOfRun"/>. This method blocks.
+    /// </summary>
     internal ScratchReplay ReplayTo(FoundPoint point, IProgress<double>? progress, CancellationToken cancellationToken)
     {
         ArchiveFile full = point.Span.FullFor(point.Index);
         Action<long> onRead = Meter(ArchiveReplay.BytesToRead(point.Span, full, point.Index), progress, cancellationToken);
 
-        // Only a node holds the application's commands against the cluster's comparisons, so they are left to the restored nodes.
+        // Leave the application's commands to the restored nodes, because only a node checks their results against the cluster's comparisons.
         var scratch = new ScratchReplay(Until(cancellationToken).Files, point.Span, ScratchDirectory, services: null, onRead);
         try
         {

@@ -3,7 +3,9 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Archive;
 
-/// <summary>Replays the parts of an archive that a filter asks for, and tells their changes and the holes between them. One thread; it blocks.</summary>
+/// <summary>
+/// Replays the parts of an archive that a filter selects, and reports their changes and the holes between them. It blocks, and is not thread-safe.
+/// </summary>
 internal sealed class ChangeLog(BackupArchive archive, ArchivedChangeFilter filter, Action<ArchivedChange> tell)
 {
     private readonly long _first = Math.Max(1, filter.FromRevision ?? 1), _last = filter.ToRevision ?? long.MaxValue;
@@ -41,8 +43,8 @@ internal sealed class ChangeLog(BackupArchive archive, ArchivedChangeFilter filt
         lastIndex >= _first && firstIndex <= _last && dateMsMax >= _sinceMs && dateMsMin <= _untilMs;
 
     /// <summary>
-    /// Each full backup that has wanted entries behind it, and the last of those before the next backup. A replay begins anew at each, because it keeps the
-    /// commands of the application's state machines in memory.
+    /// Returns each full backup that is followed by requested entries, with the index of the last such entry up to the next backup. The replay restarts at each
+    /// backup, because it keeps the commands of the application's state machines in memory.
     /// </summary>
     private IEnumerable<(ArchiveFile Full, long LastIndex)> PartsOf(ArchiveSpan span)
     {
@@ -69,7 +71,7 @@ internal sealed class ChangeLog(BackupArchive archive, ArchivedChangeFilter filt
         scratch.Replay.ConfirmRestOfRun();
     }
 
-    /// <summary>A history begins with a gap if the log has dropped the end of the one before it.</summary>
+    /// <summary>Reports the gap at the start of a lineage, if there is one. It occurs if the log has dropped the end of the previous lineage.</summary>
     private void TellGapBefore(ArchiveSpan span, ArchiveCatalog catalog)
     {
         if (catalog.Files.First(file => file.History == span.History) is not { Kind: ArchiveFileKind.Gap } gap
@@ -80,7 +82,9 @@ internal sealed class ChangeLog(BackupArchive archive, ArchivedChangeFilter filt
         TellHole(ArchivedChangeKind.Gap, span.History, (gap.FirstIndex, sinceMs), span.First, hole.ToString());
     }
 
-    /// <summary>The changes are unknown up to the next full backup, although the archive may have entries before that.</summary>
+    /// <summary>
+    /// Reports the hole after a span, if there is one. The changes are unknown up to the next full backup, even if the archive has entries before it.
+    /// </summary>
     private void TellHoleAfter(ArchiveSpan span, ArchiveCatalog catalog)
     {
         ArchiveFile[] later = [.. catalog.Files.Where(file => file.History == span.History && file.Last.Index > span.Last.Index)];

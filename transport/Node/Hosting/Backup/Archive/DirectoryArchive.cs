@@ -3,11 +3,14 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Archive;
 
-/// <summary>An archive in a directory. Several nodes may write it at once, so it takes no lock.</summary>
-/// <param name="root">A full path. It is never made here: if a share is not mounted, the archive would grow on the node's own disk, and be lost with it.</param>
+/// <summary>An archive in a directory. Several nodes may write to it concurrently, so it takes no lock.</summary>
+/// <param name="root">
+/// The full path of the directory. This class never creates it, because if a share were not mounted, the archive would grow on the node's own disk, and be lost
+/// with that disk.
+/// </param>
 internal sealed class DirectoryArchive(string root) : IArchive
 {
-    /// <summary>The path of the file that this node has written last; null: there is none to look for.</summary>
+    /// <summary>The path of the file that this node wrote last, or null if there is no file to check for.</summary>
     private string? _lastWritten;
 
     public string Location => root;
@@ -16,7 +19,7 @@ internal sealed class DirectoryArchive(string root) : IArchive
     {
         ThrowIfAbsent();
 
-        // A folder such as lost+found is not the archive's, and may be closed to this user.
+        // Skip folders such as lost+found, which are not part of the archive, and may be inaccessible to this user.
         return Guarded(() => new DirectoryInfo(root).GetDirectories($"{prefix}*")).Where(static folder => folder.Name.Count('-') == 2)
             .SelectMany(static folder => FilesIn(folder).Where(IsBackup).Concat(FilesIn(folder).Where(static file => !IsBackup(file)))
 
@@ -41,8 +44,8 @@ internal sealed class DirectoryArchive(string root) : IArchive
     {
         ThrowIfAbsent();
 
-        // The failure makes the leader list the archive at once, so it does not go on adding runs that nothing leads to. A file that is gone from beside its
-        // backups has been merged by another leader.
+        // This failure makes the leader list the archive immediately, so that it does not keep adding runs that no backup leads to. If the file is missing but
+        // its folder still has backups, another leader has merged it.
         if (Interlocked.Exchange(ref _lastWritten, null) is { } last && !File.Exists(last) && !FilesIn(new FileInfo(last).Directory!).Any(IsBackup))
             throw new IOException(
                 $"The most recently written archive file, {last}, is missing. "
@@ -63,7 +66,7 @@ internal sealed class DirectoryArchive(string root) : IArchive
     {
     }
 
-    /// <summary>A missing permission is a failure of the place like any other.</summary>
+    /// <summary>Runs an operation, and reports a missing permission as an <see cref="IOException"/>, like any other failure of the archive.</summary>
     private static T Guarded<T>(Func<T> work)
     {
         try
@@ -86,7 +89,7 @@ internal sealed class DirectoryArchive(string root) : IArchive
         }
         catch (DirectoryNotFoundException)
         {
-            // The folder has gone with its last file.
+            // The folder was deleted together with its last file.
             return [];
         }
     });
@@ -103,7 +106,10 @@ internal sealed class DirectoryArchive(string root) : IArchive
 
     private sealed class Upload : IArchiveUpload
     {
-        /// <summary>The node's log may be on the same device, and its next sync would wait for all that has gathered.</summary>
+        /// <summary>
+        /// The number of written bytes after which the file is synced. The node's log may be on the same device, and its next sync would have to wait for all
+        /// data that has accumulated.
+        /// </summary>
         private const long UnsyncedBytesMax = 8 << 20;
 
         private readonly string _path;
@@ -117,7 +123,7 @@ internal sealed class DirectoryArchive(string root) : IArchive
             (_path, _onComplete) = (path, onComplete);
             if (!Directory.Exists(Folder)) PrivateFiles.MakeDirectory(Folder);
 
-            // It holds every value, so only the user of the process may read it.
+            // The file contains stored values, so only the user that runs the process may read it.
             FileStreamOptions options = new() { Mode = FileMode.CreateNew, Access = FileAccess.Write, Share = FileShare.Read, BufferSize = 0 };
             if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
             _file = new FileStream($"{path}{ArchiveFile.PartialMark}{Path.GetRandomFileName()}", options);

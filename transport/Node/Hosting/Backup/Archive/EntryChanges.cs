@@ -14,7 +14,9 @@ using DEngine.Store;
 
 namespace DEngine.Archive;
 
-/// <summary>Tells what the entry that was just applied has changed. It asks the state and not the command, so a command without an effect gives nothing.</summary>
+/// <summary>
+/// Reports what the entry that was just applied has changed. It examines the state instead of the command, so a command without an effect reports nothing.
+/// </summary>
 internal sealed class EntryChanges
 {
     private readonly Applier _applier;
@@ -24,11 +26,11 @@ internal sealed class EntryChanges
     private readonly Action<ArchivedChange> _tell;
     private AccessChange? _lastAccessChange;
 
-    /// <param name="applier">Has loaded its backup.</param>
-    /// <param name="store">That applier's.</param>
-    /// <param name="history">The id that the changes get.</param>
+    /// <param name="applier">The applier, which must have loaded its backup.</param>
+    /// <param name="store">The applier's store.</param>
+    /// <param name="history">The lineage ID to report with the changes.</param>
     /// <param name="keys">See <see cref="ArchivedChangeFilter.Keys"/>.</param>
-    /// <param name="tell">Gets the changes.</param>
+    /// <param name="tell">Receives the changes.</param>
     public EntryChanges(Applier applier, IStore store, string history, KeyRange? keys, Action<ArchivedChange> tell)
     {
         (_applier, _store, _history, _keys, _tell) = (applier, store, history, keys, tell);
@@ -43,7 +45,7 @@ internal sealed class EntryChanges
         TellKeys(caller, command);
         if (_keys is not null) return;
 
-        // A user who changes a password, or deletes a user, may have no login afterwards.
+        // Take the user's name from the change, because after changing a password or deleting a user, the caller's credentials may no longer be valid.
         if (_applier.Access.State.Revision == entry.Index && _lastAccessChange is { } change)
             _tell(Describe(ArchivedChangeKind.Access, caller) with { User = change.User, Description = TextOf(change.Command) });
         else if (QuotaCommand.TryRead(command) is { } quota && _applier.Access.Allows(caller, command))
@@ -52,7 +54,7 @@ internal sealed class EntryChanges
             _tell(Describe(ArchivedChangeKind.Command, caller) with { Description = text });
     }
 
-    /// <summary>Null: it is for the store, or the engine's own bookkeeping.</summary>
+    /// <summary>Returns a description of a state machine command, or null if the command is for the store or is the engine's own bookkeeping.</summary>
     private static string? TextOfMachineCommand(ReadOnlySpan<byte> command)
     {
         if (MachineControl.IsIn(command))

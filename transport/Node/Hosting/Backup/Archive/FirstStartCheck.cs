@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.Archive;
 
 /// <summary>
-/// Compares the state that a new cluster begins with to the last state in its archive. If the archive's is later, the cluster has probably been rebuilt by
-/// mistake. <c>backup.leave_behind</c> excuses one lineage, so a setting that stays in a file does not excuse the next rebuild.
+/// Compares the initial state of a new cluster with the latest state in its archive. If the archive's state is later, the cluster has probably been rebuilt by
+/// mistake. <c>backup.leave_behind</c> exempts only one lineage, so a setting that is left in a file does not exempt the next rebuild.
 /// </summary>
 internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServices services, ILogger log)
 {
@@ -16,15 +16,16 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
 
     private volatile string? _leftBehind;
 
-    /// <summary>The lineage with the later state, if this process has formed a cluster beside one.</summary>
+    /// <summary>The ID of the lineage that has a later state than the cluster which this process formed, or null if none was found.</summary>
     public string? LeftBehind => _leftBehind;
 
     private uint Node => options.Cluster.NodeId;
 
     /// <summary>
-    /// For a pod of the chart, which waits by ending. Kubernetes starts the pod again, and the chart's Job gives new values only to pods whose node does not run.
+    /// Runs the check before startup, for a pod of the Helm chart, which exits instead of waiting. Kubernetes restarts the pod, and the chart's Job gives new
+    /// values only to pods whose node is not running.
     /// </summary>
-    /// <exception cref="FirstStartRefusedException">The archive is later, or cannot be listed.</exception>
+    /// <exception cref="FirstStartRefusedException">The archive has a later state, or cannot be listed.</exception>
     public void ThrowIfLater(FirstStart start)
     {
         ArchiveFile? later;
@@ -49,10 +50,10 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
             + $"{restore} To start without that data, set archive.leaveBehind to \"{later.History.Id}\". See docs/operating/runbook.md.");
     }
 
-    /// <summary>Lets the cluster form, and then says whether it has left a later state behind.</summary>
-    /// <param name="start">Of this node.</param>
-    /// <param name="root">That of the node's cluster; 0 until the node knows one.</param>
-    /// <param name="cancellationToken">Set when the node stops.</param>
+    /// <summary>Waits until the cluster has formed, and then logs whether the archive has a later state than the cluster started with.</summary>
+    /// <param name="start">This node's first start.</param>
+    /// <param name="root">Returns the root of the lineage of the node's cluster, or 0 until the node knows it.</param>
+    /// <param name="cancellationToken">A token that is canceled when the node stops.</param>
     public async Task ReportAsync(FirstStart start, Func<ulong> root, CancellationToken cancellationToken)
     {
         long startedMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
@@ -76,7 +77,7 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
             await Task.Delay(RetryPause, cancellationToken).ConfigureAwait(false);
         }
 
-        // A wiped node starts like a new one. But the cluster that it joins wrote files before it started.
+        // A wiped node starts like a new one. The difference is that the cluster which it joins wrote files before the node started.
         bool IsOwn(ArchiveFile file)
         {
             hasJoined |= file.History.Root == own && file.Last.DateMs < startedMs;
@@ -88,7 +89,7 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
 
     private static string Describe(ArchiveFile file) => $"revision {file.Last.Index} at {PointFinder.Show(file.Last.Date)}, in lineage {file.History.Id}";
 
-    /// <returns>The file with the archive's last state; null: that state is not later, or its lineage is excused.</returns>
+    /// <returns>The file with the archive's latest state, or null if that state is not later or its lineage is exempt.</returns>
     private ArchiveFile? FindLater(FirstStart start, Func<ArchiveFile, bool> isIgnored)
     {
         using IArchive archive = NodeArchive.OpenPlace(options.Backup.To!, services);

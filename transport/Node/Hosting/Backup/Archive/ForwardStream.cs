@@ -1,7 +1,7 @@
 namespace DEngine.Archive;
 
-/// <summary>A stream that is read once from its beginning, and has its bytes from another one.</summary>
-/// <param name="source">This disposes of it.</param>
+/// <summary>A read-only, forward-only stream that gets its bytes from another stream.</summary>
+/// <param name="source">The underlying stream. This object takes ownership of it.</param>
 internal abstract class ForwardStream(Stream source) : Stream
 {
     public override bool CanRead => true;

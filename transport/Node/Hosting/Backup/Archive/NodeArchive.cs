@@ -14,12 +14,12 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Archive;
 
-/// <summary>Connects a node's loop with its <see cref="Archiver"/>, and tells people how the archive is doing: in the log, and for health checks.</summary>
+/// <summary>Connects a node's event loop to its <see cref="Archiver"/>, and reports the archive's status in the log and to health checks.</summary>
 internal sealed partial class NodeArchive : IDisposable
 {
     private const long RepeatMs = 60_000, MergeRepeatMs = 24 * 60 * RepeatMs;
 
-    /// <summary>The archive is late when it is so many intervals behind, and a minute at least.</summary>
+    /// <summary>The number of backup intervals by which the archive must lag to count as late. The threshold is at least a minute.</summary>
     private const int LateIntervals = 6;
 
     private static readonly TimeSpan FlushPatience = TimeSpan.FromSeconds(2);
@@ -31,7 +31,7 @@ internal sealed partial class NodeArchive : IDisposable
     private readonly ILogger _log;
     private readonly Action<Exception> _onFatal;
 
-    /// <summary>By the kind of job: its last failure, and when that was logged. The next success of that kind removes it.</summary>
+    /// <summary>The last failure of each type of job, and when it was logged. The next successful job of that type removes the entry.</summary>
     private readonly ConcurrentDictionary<Type, (string Text, long LoggedAtMs)> _failures = new();
     private readonly bool _merges;
     private readonly KeyGuard _guard;
@@ -56,31 +56,31 @@ internal sealed partial class NodeArchive : IDisposable
 
     public required FirstStartCheck FirstStartCheck { get; init; }
 
-    /// <summary>Why a restore would not work as planned; null: it would.</summary>
+    /// <summary>The reason why a restore would not work as planned, or null if it would.</summary>
     public string? Problem => _health?.FindProblem(Obstacle) ?? (_loop?.Counters.Role == Role.Leader ? _guard.Refusal : null);
 
-    /// <summary>Why nothing can be written yet; null: it can.</summary>
+    /// <summary>The reason why nothing can be written to the archive yet, or null if it can be written.</summary>
     public string? Obstacle => NeedsUpgrade ? $"The archive needs feature level {_levelMin}: run 'dengine upgrade'." : null;
 
-    /// <summary>Why this node, if it leads, cannot list the archive; null: it can, or it does not lead.</summary>
+    /// <summary>The reason why this node cannot list the archive, or null if it can or if it is not the leader.</summary>
     public string? ListingFailure => _loop!.Counters.Role == Role.Leader ? FailureOf(typeof(ArchiveJob.Survey)) : null;
 
-    /// <summary>Null: there is none to check.</summary>
+    /// <summary>The first start to check against the archive, or null if there is none.</summary>
     private FirstStart? FirstStart { get; init; }
 
     private bool NeedsUpgrade => _loop!.Counters.Members is { IsInitial: false } members && members.Level < _levelMin;
 
-    /// <returns>Null: the node has no archive.</returns>
-    /// <exception cref="ConfigurationException">This program cannot use the place.</exception>
+    /// <returns>The archive, or null if the node has none configured.</returns>
+    /// <exception cref="ConfigurationException">This application cannot use the archive's location.</exception>
     public static NodeArchive? Open(DEngineOptions options, EngineServices services, FirstStart? firstStart, ILogger log, Action<Exception> onFatal) =>
         options.Backup.To is not { } location ? null : new NodeArchive(OpenPlace(location, services), options, log, onFatal)
         {
-            // A strict start has been checked already.
+            // A strict first start has already been checked.
             FirstStart = services.IsFirstStartStrict ? null : firstStart,
             FirstStartCheck = new FirstStartCheck(options, services, log),
         };
 
-    /// <exception cref="ConfigurationException">This program cannot use the place.</exception>
+    /// <exception cref="ConfigurationException">This application cannot use the archive's location.</exception>
     public static IArchive OpenPlace(string location, EngineServices services)
     {
         try
@@ -119,7 +119,7 @@ internal sealed partial class NodeArchive : IDisposable
             // The entries stay in the log.
         }
 
-        // What has failed before the stop gets one more try.
+        // A job that failed before the shutdown gets one more attempt.
         bool Hurry(Node node, TimeSpan now)
         {
             ArchiveWriter writer = (_keeper = node.Archive!).Writer;
@@ -127,7 +127,7 @@ internal sealed partial class NodeArchive : IDisposable
         }
     }
 
-    /// <summary>Call it when the loop has ended.</summary>
+    /// <summary>Logs a warning if the archive may lack the latest writes. Call it after the event loop has ended.</summary>
     public void WarnOfUnarchivedWrites()
     {
         if (_keeper is { UnarchivedIndex: > 0 } keeper) LeavesWritesOut(_log, _node, keeper.UnarchivedIndex, Archiver.Location, keeper.RestorableIndex);
@@ -153,26 +153,26 @@ internal sealed partial class NodeArchive : IDisposable
 
     private void OnDone(ArchiveJob job, Exception? failure)
     {
-        // A state that is not what its own digest says is nothing to go on with.
+        // The node must not continue with a state that does not match its own digest.
         if (failure is StateDivergedException) _onFatal(failure);
         if (job.Failure is { } text) OnFailed(job, text);
         else OnSucceeded(job);
 
-        // A loop that has ended needs no answer.
+        // Ignore a failure, because an event loop that has ended does not need the result.
         _ = _loop!.CallAsync(Return).ContinueWith(static returned => returned.Exception, TaskScheduler.Default);
 
         bool Return(Node node, TimeSpan now)
         {
             node.Archive!.OnDone(job, now);
 
-            // The node's own snapshot fails likewise, and halts that state machine. The next backup then does without its code.
+            // Trigger a snapshot, which fails in the same way and halts that state machine. The next backup then does not need the state machine's code.
             return failure is CaptureFailedException && node.SaveSnapshot();
         }
     }
 
     private void OnFailed(ArchiveJob job, string text)
     {
-        // Two leaders have met at the same runs, or files are lost, which the next listing reports.
+        // Either two leaders tried to merge the same runs, or files are lost, which the next listing reports.
         if (job is ArchiveJob.Merge { IsFileMissing: true }) return;
         if (job is ArchiveJob.Merge { IsFileDamaged: true })
         {

@@ -4,10 +4,10 @@ using DEngine.Network.Access;
 
 namespace DEngine.Archive;
 
-/// <summary>Has this node write a full backup into the archive, whether it leads or not, and waits for it.</summary>
+/// <summary>Makes this node write a full backup to the archive, whether or not it is the leader, and waits for the backup.</summary>
 internal static class RequestedBackup
 {
-    /// <summary>How long the node may be without a place for the backup, while no job is under way that could find one.</summary>
+    /// <summary>How long to wait for the node to learn where the backup belongs in the archive, while no job that could find out is in progress.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     public static async Task<(long Revision, string History)> WriteAsync(NodeArchive archive, LoopCalls loop, Administrator? by, CancellationToken cancellationToken)

@@ -2,20 +2,23 @@ using System.Text.RegularExpressions;
 
 namespace DEngine.Archive;
 
-/// <summary><c>s3://BUCKET/PREFIX?endpoint=URL&amp;region=NAME</c>, taken apart. It is read here so that the check of a configuration finds its mistakes.</summary>
-/// <param name="Bucket">Its name.</param>
-/// <param name="Folder">The prefix with one '/' behind it; empty for the whole bucket.</param>
-/// <param name="Endpoint">Null: the environment decides.</param>
-/// <param name="Region">Null: the environment decides.</param>
+/// <summary>
+/// The parsed form of <c>s3://BUCKET/PREFIX?endpoint=URL&amp;region=NAME</c>. It is parsed in this assembly so that configuration validation can find its
+/// errors.
+/// </summary>
+/// <param name="Bucket">The name of the bucket.</param>
+/// <param name="Folder">The prefix with one trailing '/', or an empty string for the whole bucket.</param>
+/// <param name="Endpoint">The endpoint, or null to take it from the environment.</param>
+/// <param name="Region">The region, or null to take it from the environment.</param>
 internal sealed partial record S3Address(string Bucket, string Folder, Uri? Endpoint, string? Region)
 {
     public const string Scheme = "s3://";
 
     private const string WithCredentials = "an address with credentials, which belong in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
 
-    /// <param name="location">Begins with <see cref="Scheme"/>.</param>
-    /// <param name="fault">What is wrong, as a noun phrase. It repeats nothing of the text, where a secret may stand in any place.</param>
-    /// <returns>Null: there is a fault.</returns>
+    /// <param name="location">The address, which must begin with <see cref="Scheme"/>.</param>
+    /// <param name="fault">What is wrong, as a noun phrase. It never quotes the address, because a secret may be anywhere in it.</param>
+    /// <returns>The parsed address, or null if it is invalid.</returns>
     public static S3Address? Read(string location, out string? fault)
     {
         string[] halves = location[Scheme.Length..].Split('?', 2);
@@ -46,7 +49,7 @@ internal sealed partial record S3Address(string Bucket, string Folder, Uri? Endp
         return fault is null ? address : null;
     }
 
-    /// <summary>Without the parameters.</summary>
+    /// <summary>Returns the address without its parameters.</summary>
     public override string ToString() => $"{Scheme}{Bucket}/{Folder}".TrimEnd('/');
 
     private static Uri? ReadEndpoint(string text) =>

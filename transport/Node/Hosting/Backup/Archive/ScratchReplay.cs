@@ -13,10 +13,12 @@ internal sealed class ScratchReplay : IDisposable
     private readonly Stack<IDisposable> _parts = [];
     private readonly string _folder;
 
-    /// <param name="archive">Stays the caller's.</param>
-    /// <param name="span">Of that archive.</param>
-    /// <param name="within">The temporary folder is made in this directory; null: in the system's.</param>
-    /// <param name="services">With the application's state machines. The commands of those that are not given are kept for the program that has them.</param>
+    /// <param name="archive">The archive. The caller keeps ownership of it.</param>
+    /// <param name="span">The span of the archive to replay.</param>
+    /// <param name="within">The directory in which to create the temporary folder, or null for the system's temporary directory.</param>
+    /// <param name="services">
+    /// The services that provide the application's state machines. Commands for a state machine that is not provided are kept for the application that has it.
+    /// </param>
     /// <param name="onRead">See <see cref="ArchiveReplay.OnRead"/>.</param>
     public ScratchReplay(IArchive archive, ArchiveSpan span, string? within, EngineServices? services, Action<long>? onRead)
     {

@@ -2,11 +2,11 @@ using DEngine.Configuration.Toml;
 
 namespace DEngine.Configuration.Loading;
 
-/// <summary>The field that is being read: its full path, and where its values come from.</summary>
-/// <param name="ledger">What is said about it.</param>
-/// <param name="source">The file or variable.</param>
-/// <param name="hasLines">Whether positions in values are lines of the source; those in the text of a variable are not shown.</param>
-/// <param name="path">The full path; empty at the top.</param>
+/// <summary>Identifies the field that is being read, by its full path and the source of its values.</summary>
+/// <param name="ledger">Collects the errors and notices.</param>
+/// <param name="source">The name of the file or variable.</param>
+/// <param name="hasLines">Whether the positions in values are lines of the source. Positions in a variable's text are not shown.</param>
+/// <param name="path">The field's full path, or an empty string at the top level.</param>
 internal sealed class BindingScope(ConfigurationLedger ledger, string source, bool hasLines, string path)
 {
     public ConfigurationLedger Ledger { get; } = ledger;

@@ -3,10 +3,10 @@ using DEngine.Configuration.Toml;
 
 namespace DEngine.Configuration.Loading;
 
-/// <summary>Carries values from a tree into options by way of the table of fields, and reports every key that has no field.</summary>
+/// <summary>Copies values from a TOML tree into options, using the table of fields, and reports every key that has no field.</summary>
 internal static class ConfigurationBinder
 {
-    /// <summary>Binds a whole table: afterwards everything that is required has been asked for.</summary>
+    /// <summary>Binds a complete table, and reports every required field that is missing.</summary>
     public static void Bind<T>(IReadOnlyList<ConfigurationField<T>> fields, TomlTable table, T target, BindingScope scope)
     {
         HashSet<string> given = new(StringComparer.Ordinal);
@@ -18,7 +18,7 @@ internal static class ConfigurationBinder
         }
     }
 
-    /// <summary>Binds what is there and asks for nothing: other sources may still come.</summary>
+    /// <summary>Binds the values that are present. It does not report missing fields, because other sources may still provide them.</summary>
     public static void BindGiven<T>(
         IReadOnlyList<ConfigurationField<T>> fields, TomlTable table, T target, BindingScope scope, HashSet<string> given, string section = "")
     {
@@ -50,14 +50,14 @@ internal static class ConfigurationBinder
         }
     }
 
-    /// <summary>Reports every value out of its range, for options that came from code.</summary>
+    /// <summary>Reports every value that is out of range, for options that were set in code.</summary>
     public static void Judge<T>(IReadOnlyList<ConfigurationField<T>> fields, T target, BindingScope scope)
     {
         foreach (ConfigurationField<T> field in fields)
             field.Judge(target, scope.Field(field.Path));
     }
 
-    /// <summary>The fields and the tables that they are in.</summary>
+    /// <summary>Returns the paths of the fields and of the tables that contain them.</summary>
     public static IEnumerable<string> WithTables(IEnumerable<string> paths)
     {
         foreach (string path in paths)

@@ -6,15 +6,15 @@ using DEngine.Configuration.Schema;
 namespace DEngine.Configuration.Loading;
 
 /// <summary>
-/// What fields owe one another, and what this version refuses or only tolerates. A check whose fields are unusable is left out: their own
-/// mistakes are already reported.
+/// Checks the constraints between fields, and reports the settings that this version rejects or only warns about. A check is skipped if its fields are
+/// unusable, because their own errors have already been reported.
 /// </summary>
 internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationLedger ledger, ReadingPurpose purpose)
 {
-    /// <summary>Each clock may run so much too fast or too slow, in percent, before a lease is no longer safe.</summary>
+    /// <summary>The maximum percentage by which each clock may run fast or slow while a lease remains safe.</summary>
     public const int DriftPercentMax = 5;
 
-    /// <summary>The same rules in words, for the reference page.</summary>
+    /// <summary>Descriptions of the rules, for the reference page.</summary>
     public static IReadOnlyList<string> Rules { get; } =
     [
         $"`{FieldPaths.ElectionTimeoutMin}` must be less than `{FieldPaths.ElectionTimeoutMax}`.",
@@ -52,7 +52,7 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         if (!ledger.AreUsable(FieldPaths.BackupTo) || options.Backup.To is not { } location) return;
         if (ArchiveLocation.FindFault(location) is { } fault) ledger.ReportAcross(FieldPaths.BackupTo, fault, ArchiveLocation.Allowed);
 
-        // A share that hangs must not hold up a start, so only 'dengine check' looks.
+        // A network share that hangs must not block startup, so only 'dengine check' accesses the directory.
         if (purpose == ReadingPurpose.Check && ArchiveLocation.DirectoryOf(location) is { } directory && !Directory.Exists(directory))
             ledger.Notice($"{FieldPaths.BackupTo}: the directory {directory} does not exist. Nothing is archived until you create or mount it");
     }
@@ -164,7 +164,7 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         }
     }
 
-    /// <summary>Only the node itself learns which port the system chose.</summary>
+    /// <summary>Checks that port 0 is used only in a single-node cluster, because only the node itself learns which port the system chose.</summary>
     private void CheckPortZero()
     {
         IReadOnlyList<ClusterMember> members = options.Cluster.InitialCluster;
@@ -193,7 +193,10 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
             ledger.ReportAcross(FieldPaths.PrometheusPort, $"{metrics}", $"a port that {FieldPaths.ListenAddress} does not use", FieldPaths.ListenAddress);
     }
 
-    /// <summary>A node whose own directory exists writes nothing beside it.</summary>
+    /// <summary>
+    /// Returns the directory that must be writable. If the node's own directory already exists, the node writes nothing else in the root directory, so the root
+    /// may be read-only.
+    /// </summary>
     private string DirectoryToWrite() =>
         $"{options.Cluster.DbRootDir}{Path.DirectorySeparatorChar}{options.Cluster.NodeId}" is var own && Directory.Exists(own)
         && DirectoryProbe.ForeseeFault(options.Cluster.DbRootDir) is not null ? own : options.Cluster.DbRootDir;

@@ -3,10 +3,10 @@ using DEngine.Directories;
 
 namespace DEngine.Configuration.Loading;
 
-/// <summary>The file that a path means, and what is in it. <see cref="Mistake"/> is null exactly when it could be read.</summary>
+/// <summary>The configuration file that a path refers to, and its content. <see cref="Mistake"/> is null if, and only if, the file could be read.</summary>
 internal sealed record ConfigurationFile(string Name, TomlDocument Document, ConfigurationMistake? Mistake)
 {
-    /// <summary>Thousands of times the size of any real one.</summary>
+    /// <summary>The maximum size of a configuration file, which is thousands of times that of any real one.</summary>
     public const int BytesMax = 1 << 20;
 
     private const string Extension = ".toml";
@@ -77,7 +77,7 @@ internal sealed record ConfigurationFile(string Name, TomlDocument Document, Con
     private static string Show(List<string> candidates) =>
         string.Join(", ", candidates.Take(CandidatesShownMax)) + (candidates.Count > CandidatesShownMax ? ", …" : "");
 
-    /// <summary>Nothing of it is known, so nothing in it can be missing.</summary>
+    /// <summary>Creates the result for a file that cannot be read. Its document is marked as incomplete, so that no field is reported as missing.</summary>
     private static ConfigurationFile Unusable(string name, string found, string allowed) =>
         new(name, TomlReader.Read("") with { IsIncomplete = true }, new ConfigurationMistake(name, null, "", found, allowed));
 }

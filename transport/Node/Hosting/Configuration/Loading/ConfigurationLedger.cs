@@ -3,7 +3,9 @@ namespace DEngine.Configuration.Loading;
 /// <summary>Where a field was given.</summary>
 internal readonly record struct ConfigurationOrigin(string Source, int? Line);
 
-/// <summary>What is known about one reading: where each field was given, which are unusable, what is to be said.</summary>
+/// <summary>
+/// Records the results of reading one configuration: where each field was set, which fields are unusable, and the errors and notices to report.
+/// </summary>
 internal sealed class ConfigurationLedger(ConfigurationOrigin whole)
 {
     private readonly Dictionary<string, ConfigurationOrigin> _origins = new(StringComparer.Ordinal);
@@ -11,17 +13,17 @@ internal sealed class ConfigurationLedger(ConfigurationOrigin whole)
     private readonly List<ConfigurationMistake> _mistakes = [];
     private readonly List<string> _notices = [];
 
-    /// <summary>Parts of the file could not be read, so that what is absent may only be unread.</summary>
+    /// <summary>Whether parts of the file could not be read, so that a field which seems absent may be in those parts.</summary>
     public bool IsIncomplete { get; init; }
 
-    /// <summary>Whether a field that was not given has its default: not so for options filled by hand.</summary>
+    /// <summary>Whether a field that was not given has its default value. That is not true for options that were set in code.</summary>
     public bool NamesDefaults { get; init; } = true;
 
     public IReadOnlyList<string> Notices => _notices;
 
     public bool HasMistakes => _mistakes.Count > 0;
 
-    /// <summary>File first, by line; then the others as they came.</summary>
+    /// <summary>The errors. Those in the file come first, ordered by line, followed by the others in the order in which they were reported.</summary>
     public IReadOnlyList<ConfigurationMistake> Mistakes =>
         [.. _mistakes.OrderBy(m => m.Source == whole.Source ? 0 : 1).ThenBy(m => m.Source == whole.Source ? m.Line ?? 0 : 0)];
 
@@ -29,14 +31,17 @@ internal sealed class ConfigurationLedger(ConfigurationOrigin whole)
 
     public bool IsGiven(string path) => _origins.ContainsKey(path);
 
-    /// <summary>An unusable field is left out of the checks across fields: one slip gives one mistake.</summary>
+    /// <summary>Marks a field as unusable. It is then excluded from the checks across fields, so that one typo produces only one error.</summary>
     public void Break(string path) => _broken.Add(path);
 
     /// <summary>Whether the field, or anything inside it, is unusable.</summary>
     public bool IsBroken(string path) =>
         _broken.Any(b => b == path || (b.StartsWith(path, StringComparison.Ordinal) && b[path.Length] is '.' or '['));
 
-    /// <summary>Whether the fields have the values that were meant. A default may only stand in for a value in an unread part of the file.</summary>
+    /// <summary>
+    /// Returns whether the fields have their intended values. If part of the file could not be read, a field that was not given is unusable, because its real
+    /// value may be in that part.
+    /// </summary>
     public bool AreUsable(params ReadOnlySpan<string> paths)
     {
         foreach (string path in paths)
@@ -50,7 +55,7 @@ internal sealed class ConfigurationLedger(ConfigurationOrigin whole)
     public void Report(ConfigurationOrigin origin, string field, string found, string allowed) =>
         _mistakes.Add(new ConfigurationMistake(origin.Source, origin.Line, field, found, allowed));
 
-    /// <summary>A mistake between fields: placed where the first of them that was given at all was given.</summary>
+    /// <summary>Reports an error that involves several fields, at the location of the first of them that was explicitly set.</summary>
     public void ReportAcross(string field, string found, string allowed, params ReadOnlySpan<string> others)
     {
         if (_origins.TryGetValue(field, out ConfigurationOrigin own))

@@ -86,7 +86,7 @@ public static class ConfigurationLoader
         return new ConfigurationResult(mistakes.Count > 0 ? null : expanded, mistakes, ledger.Notices);
     }
 
-    /// <summary>Placed at the header of the table that the field belongs in, if there is one.</summary>
+    /// <summary>Reports each missing required field, at the header of its table if the file has one.</summary>
     private static void ReportMissing(TomlTable root, string file, ConfigurationLedger ledger)
     {
         if (ledger.IsIncomplete)
@@ -104,7 +104,7 @@ public static class ConfigurationLoader
         }
     }
 
-    /// <summary>A later change of the working directory must not move the data.</summary>
+    /// <summary>Makes the directories absolute, so that a later change of the working directory does not affect where the data is.</summary>
     private static void MakeDirectoriesAbsolute(ClusterOptions cluster)
     {
         cluster.MakeDbRootDirAbsolute();

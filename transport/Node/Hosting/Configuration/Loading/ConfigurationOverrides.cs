@@ -3,13 +3,16 @@ using DEngine.Configuration.Toml;
 
 namespace DEngine.Configuration.Loading;
 
-/// <summary>Fields given outside the file: each one by its whole path, its value as text.</summary>
+/// <summary>Applies settings from outside the file. Each is given by its field's full path, with its value as text.</summary>
 internal sealed class ConfigurationOverrides(DEngineOptions options, ConfigurationLedger ledger)
 {
     private const string Prefix = "DENGINE__";
     private const string Separator = "__";
 
-    /// <summary>DENGINE__CLUSTER__NODE_ID or DEngine__Cluster__NodeId. In the order of their names, so that messages do not depend on the environment's.</summary>
+    /// <summary>
+    /// Applies environment variables, such as DENGINE__CLUSTER__NODE_ID or DEngine__Cluster__NodeId. They are applied in order of name, so that messages do not
+    /// depend on the order of the environment.
+    /// </summary>
     public void ApplyEnvironment(IReadOnlyDictionary<string, string> environment)
     {
         Dictionary<string, string> setBy = new(StringComparer.OrdinalIgnoreCase);
@@ -32,7 +35,7 @@ internal sealed class ConfigurationOverrides(DEngineOptions options, Configurati
         }
     }
 
-    /// <summary>cluster.node_id or --cluster.node-id; of several for one field the last counts.</summary>
+    /// <summary>Applies command-line settings, such as cluster.node_id or --cluster.node-id. If a field is given several times, the last value wins.</summary>
     public void ApplyCommandLine(IReadOnlyList<KeyValuePair<string, string>> overrides)
     {
         foreach ((string key, string text) in overrides)
@@ -57,7 +60,10 @@ internal sealed class ConfigurationOverrides(DEngineOptions options, Configurati
     private static ConfigurationField<DEngineOptions>? Find(string name) => ConfigurationSchema.Fields.FirstOrDefault(
         f => f.Path.Equals(name, StringComparison.OrdinalIgnoreCase) || f.Option.Equals(name, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Text stands for itself; anything else is written as in the file, True and FALSE allowed. What is neither is shown as the text it is.</summary>
+    /// <summary>
+    /// Converts text to a TOML value. A text field takes it verbatim. Any other field uses the file's syntax, except that booleans are case-insensitive. Text
+    /// that cannot be parsed is returned verbatim, so that the error shows it.
+    /// </summary>
     private static TomlValue ToValue(ConfigurationField<DEngineOptions> field, string text)
     {
         TomlString verbatim = new(default, text);

@@ -5,12 +5,14 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Configuration.Loading;
 
-/// <summary>Finds out whether a directory can be written by trying: permission bits say little (root, read-only mounts, quotas).</summary>
+/// <summary>
+/// Checks whether a directory is writable by trying to write to it. Permission bits are unreliable, because of root, read-only mounts and quotas.
+/// </summary>
 internal static class DirectoryProbe
 {
     /// <summary>
-    /// Null: it exists now and can be written, were it not full. Otherwise what is there instead. A directory that had to be made stays: another node
-    /// starting beside this one may already be using it.
+    /// Creates the directory if necessary, and tries to write to it. Returns null if it is writable or merely full, and otherwise a description of the problem.
+    /// A newly created directory is kept, because another node that is starting concurrently may already be using it.
     /// </summary>
     public static string? FindFault(string directory)
     {
@@ -27,7 +29,7 @@ internal static class DirectoryProbe
         }
         catch (IOException full) when (RealDisk.IsFull(full))
         {
-            // It can be written, and there is no room: a node serves reads then, and waits for room.
+            // The directory is writable but full. A node then serves reads, and waits for free space.
             return null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
@@ -36,7 +38,10 @@ internal static class DirectoryProbe
         }
     }
 
-    /// <summary>The same without making or writing anything: it asks the system about the nearest directory that exists. Windows is not asked for rights.</summary>
+    /// <summary>
+    /// Predicts the result of <see cref="FindFault"/> without creating or writing anything, by asking the system about the nearest existing directory.
+    /// Permissions are not checked on Windows.
+    /// </summary>
     public static string? ForeseeFault(string directory)
     {
         const int WriteAndSearch = 2 | 1;

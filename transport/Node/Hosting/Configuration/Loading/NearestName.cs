@@ -3,13 +3,13 @@ namespace DEngine.Configuration.Loading;
 /// <summary>Finds the known name that an unknown one was probably meant to be.</summary>
 internal static class NearestName
 {
-    /// <summary>Names are compared up to here, so that a file of nonsense costs no time.</summary>
+    /// <summary>The maximum number of characters that are compared, so that a file of nonsense does not take long to process.</summary>
     private const int ComparedCharactersMax = 128;
 
     /// <summary>
-    /// The candidate that the fewest insertions, deletions and replacements turn into the name, letters' case aside. A right name in the wrong
-    /// table counts as one step: <c>election.election_timeout_min</c> means raft.election's. The first of equals.
-    /// A name that is like none gets one of its own table.
+    /// Returns the candidate with the smallest edit distance to the name, ignoring case. The correct name in the wrong table counts as one edit, so
+    /// <c>election.election_timeout_min</c> matches the field in raft.election. In a tie, the first candidate wins. A name that resembles no candidate gets one
+    /// from its own table.
     /// </summary>
     public static string Of(string name, IEnumerable<string> candidates)
     {

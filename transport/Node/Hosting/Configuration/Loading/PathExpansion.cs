@@ -5,12 +5,12 @@ using DEngine.Configuration.Toml;
 namespace DEngine.Configuration.Loading;
 
 /// <summary>Replaces <c>~</c>, <c>$NAME</c>, <c>${NAME}</c> or <c>%NAME%</c> at the start of a path, as a shell does.</summary>
-/// <param name="variable">The value of an environment variable, or null.</param>
+/// <param name="variable">Returns the value of an environment variable, or null if it is not set.</param>
 internal sealed partial class PathExpansion(Func<string, string?> variable)
 {
     private const string Variable = @"\$(?<name>[A-Za-z_]\w*)|\$\{(?<name>\w+)\}|%(?<name>[A-Za-z_]\w*)%";
 
-    /// <summary>Null when the variable is not set, or the home is another user's.</summary>
+    /// <summary>Returns the expanded path, or null if the variable is not set or the path refers to another user's home directory.</summary>
     public string? Expand(string path)
     {
         if (Start().Match(path) is not { Success: true } start) return path;
@@ -21,8 +21,8 @@ internal sealed partial class PathExpansion(Func<string, string?> variable)
     }
 
     /// <summary>
-    /// The directory that a field means. Version 0.1 took the path literally: a node that has its files in a directory named <c>~</c> keeps using it,
-    /// because it would start empty anywhere else.
+    /// Returns the directory that a field refers to. Version 0.1 took the path literally, so a node that has its files in a directory named <c>~</c> keeps
+    /// using it, because it would start empty anywhere else.
     /// </summary>
     public string ExpandDirectory(string field, string directory, uint node, ConfigurationLedger ledger)
     {
@@ -60,7 +60,7 @@ internal sealed partial class PathExpansion(Func<string, string?> variable)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It may hold the data, and opening it will name the fault.
+            // The directory may contain the data, and opening it will report the actual error.
             return true;
         }
     }

@@ -1,6 +1,6 @@
 namespace DEngine.Configuration.Loading;
 
-/// <summary>What a configuration is read for.</summary>
+/// <summary>The purpose for which a configuration is read.</summary>
 internal enum ReadingPurpose
 {
     /// <summary>A node inside an application, which writes no text logs.</summary>
@@ -8,9 +8,13 @@ internal enum ReadingPurpose
 
     Server,
 
-    /// <summary>As for the server, which is not started: nothing is made or written, and a certificate that other nodes would refuse is a mistake.</summary>
+    /// <summary>
+    /// Validation as for the server, but without starting it. Nothing is created or written, and a certificate that other nodes would reject is an error.
+    /// </summary>
     Check,
 
-    /// <summary>For a command on the directory of a stopped node, perhaps under another user: directories and certificates are neither made nor looked at.</summary>
+    /// <summary>
+    /// A command on the directory of a stopped node, which may run as another user. Directories and certificates are neither created nor checked.
+    /// </summary>
     Offline,
 }

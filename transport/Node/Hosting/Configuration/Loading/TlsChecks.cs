@@ -4,12 +4,12 @@ using DEngine.Tls;
 
 namespace DEngine.Configuration.Loading;
 
-/// <summary>What <c>[tls]</c> needs. A node never starts with less protection than it is asked for.</summary>
+/// <summary>Validates the <c>[tls]</c> section. A node never starts with less protection than its configuration requests.</summary>
 internal static class TlsChecks
 {
     public const string UsableFiles = "a certificate with its private key (PEM or PFX), and a CA certificate (PEM); see docs/operating/security.md";
 
-    /// <returns>What the files hold; null if none are used, or they cannot be.</returns>
+    /// <returns>The certificates from the files, or null if no files are used or they cannot be loaded.</returns>
     public static CertificateSet? Run(TlsOptions tls, ConfigurationLedger ledger)
     {
         (string Field, string? Path)[] files = FilesOf(tls);
@@ -42,7 +42,10 @@ internal static class TlsChecks
         return null;
     }
 
-    /// <summary>What a node that starts only warns of. A node without peers needs no member's certificate, only one that is not out of date.</summary>
+    /// <summary>
+    /// Reports the certificate problems for which a starting node only logs a warning. A node without peers does not need a member certificate, only one that
+    /// is currently valid.
+    /// </summary>
     public static void CheckMembership(CertificateSet certificates, ClusterOptions cluster, ConfigurationLedger ledger)
     {
         string?[] addresses = [cluster.AdvertiseAddress, cluster.InitialCluster.FirstOrDefault(member => member.Id == cluster.NodeId)?.Address];
@@ -57,7 +60,7 @@ internal static class TlsChecks
         }
     }
 
-    /// <summary>The setting of the file that an error of loading names first.</summary>
+    /// <summary>Returns the setting for the first file that a loading error mentions.</summary>
     public static string FieldOf(IOException error, TlsOptions tls) => FilesOf(tls).Where(file => !string.IsNullOrEmpty(file.Path))
         .Select(file => (file.Field, At: error.Message.IndexOf(Path.GetFullPath(file.Path!), StringComparison.Ordinal)))
         .Where(file => file.At >= 0).OrderBy(file => file.At).Select(file => file.Field).FirstOrDefault(FieldPaths.EnableTls);

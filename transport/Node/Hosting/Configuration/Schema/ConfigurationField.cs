@@ -4,25 +4,25 @@ using DEngine.Configuration.Toml;
 
 namespace DEngine.Configuration.Schema;
 
-/// <summary>One row of <see cref="ConfigurationSchema"/>: everything that is known about a field, said once.</summary>
+/// <summary>One row of <see cref="ConfigurationSchema"/>, which defines everything about a field in one place.</summary>
 internal abstract class ConfigurationField<TTarget>(string path, string option, string summary)
 {
-    /// <summary>The property that it fills, from the target: <c>Cluster.NodeId</c>.</summary>
+    /// <summary>The property that the field sets, relative to the target, such as <c>Cluster.NodeId</c>.</summary>
     public string Option { get; } = option;
 
-    /// <summary>From the top, or from the table that the field is in; dots between its parts.</summary>
+    /// <summary>The field's dotted path, relative to the top level or to the table that contains it.</summary>
     public string Path { get; } = path;
 
-    /// <summary>One sentence: what it decides.</summary>
+    /// <summary>One sentence that describes what the field controls.</summary>
     public string Summary { get; } = summary;
 
-    /// <summary>There is no default.</summary>
+    /// <summary>Whether the field must be set, because it has no default.</summary>
     public bool IsRequired { get; init; }
 
-    /// <summary>Unless it is set, the node chooses. No value that could be written means the same, so none is shown as the default.</summary>
+    /// <summary>Whether the node chooses the value if the field is not set. No explicit value has the same effect, so no default is shown.</summary>
     public bool IsAutomatic { get; init; }
 
-    /// <summary>Null: it does what its summary says. Otherwise what is missing in this version for it to do so.</summary>
+    /// <summary>The reason why the field has no effect in this version, or null if it works as its summary says.</summary>
     public string? WithoutEffect { get; init; }
 
     public abstract string Range { get; }
@@ -32,16 +32,18 @@ internal abstract class ConfigurationField<TTarget>(string path, string option, 
 
     public abstract bool IsText { get; }
 
-    /// <summary>What <paramref name="target"/> has, as it would stand in the file. Of a new target: the default.</summary>
+    /// <summary>Returns the field's value in <paramref name="target"/>, as it would be written in the file. For a new target, that is the default.</summary>
     public abstract string Show(TTarget target);
 
     /// <summary>Reads the value into the target, or reports why not.</summary>
     public abstract void Bind(TTarget target, TomlValue value, BindingScope scope);
 
-    /// <summary>Reads a value of the application's configuration into the target, or reports why not. Its range may be left to <see cref="Judge"/>.</summary>
+    /// <summary>
+    /// Reads a value from the application's configuration into the target, or reports why it cannot. The range check may be left to <see cref="Judge"/>.
+    /// </summary>
     public abstract void BindText(TTarget target, string text, BindingScope scope);
 
-    /// <summary>Reports what is wrong with a value that came from code.</summary>
+    /// <summary>Reports what is wrong with a value that was set in code.</summary>
     public abstract void Judge(TTarget target, BindingScope scope);
 }
 

@@ -4,8 +4,8 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Configuration.Schema;
 
 /// <summary>
-/// Every field there is. The binder, the overrides, the suggestions for unknown names and the reference page all read this table; a field that
-/// is not in it does not exist, and a default is what a new options object has.
+/// Lists every configuration field. The binder, the overrides, the suggestions for unknown names and the reference page all read this table, so a field exists
+/// only if it is listed here. A field's default is its value in a new options object.
 /// </summary>
 internal static class ConfigurationSchema
 {
@@ -14,7 +14,7 @@ internal static class ConfigurationSchema
     public static IReadOnlyList<ConfigurationField<DEngineOptions>> Fields { get; } =
         [.. Cluster(), .. Raft(), .. RaftPersistence(), .. RaftSnapshot(), .. RaftServing(), .. Store(), .. Surroundings()];
 
-    /// <summary>Inside each table of <c>cluster.initial_cluster</c>.</summary>
+    /// <summary>The fields of each member's table in <c>cluster.initial_cluster</c>.</summary>
     public static IReadOnlyList<ConfigurationField<ClusterMember>> MemberFields { get; } =
     [
         new ConfigurationField<ClusterMember, uint>("id", new IntegerType<uint>(1, uint.MaxValue, ""), m => m.Id, (m, v) => m.Id = v,
@@ -30,7 +30,7 @@ internal static class ConfigurationSchema
             "Whether the member is a witness, which votes but stores no data and never becomes the leader."),
     ];
 
-    /// <summary>Inside the table form of <c>raft.persistence.flush_policy</c>.</summary>
+    /// <summary>The fields of the table form of <c>raft.persistence.flush_policy</c>.</summary>
     public static IReadOnlyList<ConfigurationField<BatchFlush>> BatchFields { get; } =
     [
         new ConfigurationField<BatchFlush, int>("Batch.threshold", new IntegerType<int>(1, 1_000_000, "entries"), b => b.Threshold, (b, v) => b.Threshold = v,
@@ -316,7 +316,7 @@ internal static class ConfigurationSchema
         [CallerArgumentExpression(nameof(get))] string getter = "") =>
         new(path, new BooleanType(), get, set, summary, getter);
 
-    /// <summary>A path that must be there may still have a default.</summary>
+    /// <summary>Creates a field whose value is a path. A required path may still have a default.</summary>
     private static ConfigurationField<DEngineOptions, string?> Path(
         string path, bool isRequired, Func<DEngineOptions, string?> get, Action<DEngineOptions, string?> set, string summary, string? withoutEffect = null,
         [CallerArgumentExpression(nameof(get))] string getter = "") =>

@@ -1,6 +1,6 @@
 namespace DEngine.Configuration.Schema;
 
-/// <summary>Paths that the checks across fields name as well as the table.</summary>
+/// <summary>The field paths that are used both by the schema's table and by the cross-field checks.</summary>
 internal static class FieldPaths
 {
     public const string NodeId = "cluster.node_id";

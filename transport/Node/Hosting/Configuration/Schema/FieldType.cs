@@ -5,34 +5,39 @@ using DEngine.Configuration.Toml;
 
 namespace DEngine.Configuration.Schema;
 
-/// <summary>What a field's values are: how one is read, which are allowed, how it is shown.</summary>
+/// <summary>The type of a field's values. It defines how a value is read, which values are allowed, and how a value is displayed.</summary>
 internal abstract class FieldType<T>
 {
     public virtual string Unit => "";
 
-    /// <summary>What is allowed, without the unit.</summary>
+    /// <summary>A description of the allowed values, without the unit.</summary>
     public abstract string Range { get; }
 
-    /// <summary>Overrides give the text itself, without quotes. Other kinds are written as in the file.</summary>
+    /// <summary>Whether an override gives the value as plain text, without quotes. Values of other types are written as in the file.</summary>
     public virtual bool IsText => false;
 
     public string Allowed => Unit.Length == 0 ? Range : $"{Range} {Unit}";
 
-    /// <summary>As it would stand in the file; for messages and the reference page.</summary>
+    /// <summary>Formats a value as it would be written in the file, for messages and the reference page.</summary>
     public abstract string Show(T value);
 
-    /// <summary>False: the mistake is reported. True may come with mistakes inside (a member of a list).</summary>
+    /// <summary>
+    /// Reads a TOML value. Reports an error and returns false if it cannot. Errors in a part of the value, such as a member of a list, may be reported even if
+    /// it returns true.
+    /// </summary>
     public abstract bool TryRead(TomlValue value, BindingScope scope, [MaybeNullWhen(false)] out T result);
 
-    /// <summary>The same for a value of the application's configuration. One with parts is written as in the file.</summary>
+    /// <summary>
+    /// Reads a value from the application's configuration, as <see cref="TryRead"/> does from the file. A composite value is written as in the file.
+    /// </summary>
     public virtual bool TryReadText(string text, BindingScope scope, [MaybeNullWhen(false)] out T result) =>
         TryRead(TomlReader.ReadValue(text.Trim()) ?? new TomlString(default, text), scope, out result);
 
-    /// <summary>Reports what is wrong with a value that came from code.</summary>
+    /// <summary>Validates a value that was set in code, and reports its errors.</summary>
     public abstract void Judge(T value, BindingScope scope);
 }
 
-/// <summary>A value without parts.</summary>
+/// <summary>The type of a value that has no parts.</summary>
 internal abstract class ScalarType<T> : FieldType<T>
 {
     public sealed override bool TryRead(TomlValue value, BindingScope scope, [MaybeNullWhen(false)] out T result)
@@ -64,11 +69,14 @@ internal abstract class ScalarType<T> : FieldType<T>
 
     protected abstract bool TryConvert(TomlValue value, [MaybeNullWhen(false)] out T result);
 
-    /// <summary>Takes at least what .NET's configuration binder takes for the type, with the same meaning.</summary>
+    /// <summary>Parses text. Accepts at least what .NET's configuration binder accepts for the type, with the same meaning.</summary>
     protected abstract bool TryParse(string text, [MaybeNullWhen(false)] out T result);
 
     protected abstract bool IsAllowed(T value);
 
-    /// <summary>Says the kind as well, when the value is of another.</summary>
+    /// <summary>
+    /// Describes the allowed values for an error about <paramref name="value"/>. An override may also name the expected TOML type if the value has another
+    /// type.
+    /// </summary>
     protected virtual string AllowedInsteadOf(TomlValue value) => Allowed;
 }

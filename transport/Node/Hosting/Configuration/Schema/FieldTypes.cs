@@ -14,7 +14,9 @@ internal sealed class IntegerType<T>(long min, long max, string unit) : ScalarTy
 
     public override string Show(T value) => value.ToString(null, CultureInfo.InvariantCulture);
 
-    /// <summary>Beyond the options' own type is beyond the range as well, which is why that answer may be cut.</summary>
+    /// <summary>
+    /// Converts an integer that is in range. The range is checked before the conversion, because a number outside it may not fit in the option's type.
+    /// </summary>
     protected override bool TryConvert(TomlValue value, out T result)
     {
         long given = value is TomlInteger integer ? integer.Value : 0;
@@ -52,7 +54,7 @@ internal sealed class BooleanType : ScalarType<bool>
     protected override bool IsAllowed(bool value) => true;
 }
 
-/// <summary>One of a few names; letters' case, '_' and '-' are ignored. Some may be given as numbers too.</summary>
+/// <summary>One of a fixed set of names. Case, '_' and '-' are ignored. Some names may also be given as numbers.</summary>
 internal sealed class NameType<T>(params (string Name, int? Number, T Value)[] names) : ScalarType<T>
     where T : struct, Enum
 {
@@ -60,7 +62,7 @@ internal sealed class NameType<T>(params (string Name, int? Number, T Value)[] n
 
     public override bool IsText => true;
 
-    /// <summary>Added to the mistake when the number is one above the highest.</summary>
+    /// <summary>A hint that is appended to the error if the given number is one above the highest allowed number.</summary>
     public string? HintForNextNumber { get; init; }
 
     public override string Show(T value) =>
@@ -86,7 +88,7 @@ internal sealed class NameType<T>(params (string Name, int? Number, T Value)[] n
         return false;
     }
 
-    /// <summary>The file's names and numbers, then the enum's own.</summary>
+    /// <summary>Tries the names and numbers that the file uses first, and then those of the enum itself.</summary>
     protected override bool TryParse(string text, out T result) =>
         TryConvert(long.TryParse(text, CultureInfo.InvariantCulture, out long number) ? new TomlInteger(default, number) : new TomlString(default, text), out result)
         || (Enum.TryParse(text, ignoreCase: true, out result) && IsAllowed(result));
@@ -97,7 +99,7 @@ internal sealed class NameType<T>(params (string Name, int? Number, T Value)[] n
         HintForNextNumber is { } hint && value is TomlInteger given && given.Value == names.Max(n => n.Number) + 1 ? $"{Allowed}. {hint}" : Allowed;
 }
 
-/// <summary>Text that is null when it is not given, unless it must be.</summary>
+/// <summary>A string value. Null means that it is not set, which is allowed only if the value is not required.</summary>
 internal abstract class TextType(bool isRequired) : ScalarType<string?>
 {
     public sealed override bool IsText => true;
@@ -123,8 +125,10 @@ internal abstract class TextType(bool isRequired) : ScalarType<string?>
     protected abstract bool IsFine(string value);
 }
 
-/// <param name="isRequired">Whether null is a mistake.</param>
-/// <param name="allowsPortZero">Whether the system may choose the port. The checks across fields allow that in a cluster of one.</param>
+/// <param name="isRequired">Whether null is an error.</param>
+/// <param name="allowsPortZero">
+/// Whether port 0 is accepted, which lets the operating system choose the port. The cross-field checks allow it in a single-node cluster.
+/// </param>
 internal sealed class AddressType(bool isRequired, bool allowsPortZero = false) : TextType(isRequired)
 {
     public override string Range => "HOST:PORT or [IPv6]:PORT, port 1 to 65535";
@@ -145,7 +149,7 @@ internal sealed class PathType(bool isRequired) : TextType(isRequired)
         value.Length is > 0 and <= CharactersMax && !string.IsNullOrWhiteSpace(value) && !value.Contains('\0', StringComparison.Ordinal);
 }
 
-/// <summary>A name that may become part of file names, metrics and messages as it is.</summary>
+/// <summary>A name that can be used without escaping in file names, metrics and messages.</summary>
 internal sealed class IdentifierType() : TextType(isRequired: false)
 {
     public const int CharactersMax = 64;

@@ -1,12 +1,15 @@
 namespace DEngine.Configuration.Schema;
 
-/// <summary>Where files written for the Rust library d-engine differ from ours, so that a mistake can name that cause.</summary>
+/// <summary>
+/// Describes how configuration files for the Rust library d-engine differ from DEngine's, so that an error message can name that as the cause.
+/// </summary>
 internal static class ForeignSettings
 {
     public const string VariablePrefix = "RAFT__";
 
     /// <summary>
-    /// For a role of 4 or a status of 3. Every such file has an active member, and so gets this; its other numbers would pass with another meaning.
+    /// The hint for a role of 4 or a status of 3. Every file for d-engine 0.2.3 or later has an active member (status 3), and therefore gets this hint. The
+    /// file's other numbers would be accepted, but with a different meaning.
     /// </summary>
     public const string Numbering = "d-engine 0.2.3 and later number these values from 1 (role 3 is leader and 4 is learner; "
         + "status 1 is promotable, 2 is read_only and 3 is active). If the file was written for d-engine, replace every role and status number with its name";
@@ -18,7 +21,7 @@ internal static class ForeignSettings
         "raft.snapshot.snapshots_dir", "raft.snapshot.snapshot_cool_down_since_last_check",
     ];
 
-    /// <summary>What to write instead of a setting that only d-engine has; null for any other path.</summary>
+    /// <summary>Returns advice on what to write instead of a setting that only d-engine has, or null for any other path.</summary>
     public static string? Advice(string path) =>
         path == $"{FieldPaths.FlushPolicy}.Batch.idle_flush_interval_ms" ? "interval_ms instead"
         : Paths.Contains(path) || (path.StartsWith("raft.", StringComparison.Ordinal) && path.EndsWith("channel_capacity", StringComparison.Ordinal))

@@ -7,7 +7,7 @@ namespace DEngine.Configuration.Schema;
 /// <summary><c>[{ id, address, role, status }, …]</c>.</summary>
 internal sealed class MembersType : FieldType<IReadOnlyList<ClusterMember>>
 {
-    /// <summary>More members than any quorum protocol is run with; a bound, not a recommendation.</summary>
+    /// <summary>The maximum number of members. It is more than quorum protocols are run with in practice, and is not a recommendation.</summary>
     public const int MembersMax = 101;
 
     public const string Example = "{ id = 1, address = \"127.0.0.1:9081\" }";
@@ -18,8 +18,8 @@ internal sealed class MembersType : FieldType<IReadOnlyList<ClusterMember>>
         $"[{string.Join(", ", value.Select(m => $"{{ id = {m.Id}, address = {TomlText.Quote(m.Address)} }}"))}]";
 
     /// <summary>
-    /// A member keeps its place whatever is wrong in it, with id 0 or an empty address for what could not be read: the checks among members
-    /// look at the rest.
+    /// Reads the list of members. An invalid member keeps its position, with ID 0 or an empty address where that field could not be read, so that the
+    /// cross-member checks can still examine the rest.
     /// </summary>
     public override bool TryRead(TomlValue value, BindingScope scope, [MaybeNullWhen(false)] out IReadOnlyList<ClusterMember> result)
     {

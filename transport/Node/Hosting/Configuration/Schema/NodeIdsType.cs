@@ -20,7 +20,7 @@ internal sealed class NodeIdsType : FieldType<IReadOnlyList<uint>>
         return result is not null;
     }
 
-    /// <summary>.NET's JSON provider turns an empty array into an empty string.</summary>
+    /// <summary>Reads the list from text. Empty text is an empty list, because .NET's JSON provider turns an empty array into an empty string.</summary>
     public override bool TryReadText(string text, BindingScope scope, [MaybeNullWhen(false)] out IReadOnlyList<uint> result) =>
         base.TryReadText(text.Length == 0 ? "[]" : text, scope, out result);
 

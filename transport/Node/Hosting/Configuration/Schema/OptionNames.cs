@@ -2,10 +2,12 @@ using DEngine.Configuration.Loading;
 
 namespace DEngine.Configuration.Schema;
 
-/// <summary>Says names of fields as the properties that an application fills: <c>cluster.node_id</c> is <c>Cluster.NodeId</c> there.</summary>
+/// <summary>
+/// Translates field paths into the names of the option properties that an application sets. For example, <c>cluster.node_id</c> becomes <c>Cluster.NodeId</c>.
+/// </summary>
 internal static class OptionNames
 {
-    /// <summary>Longer names first: one may begin with another.</summary>
+    /// <summary>Pairs of a field path and its property name. Longer top-level paths come first, because one path may be a prefix of another.</summary>
     private static readonly (string Path, string Option)[] Names =
     [
         .. ConfigurationSchema.Fields.Select(field => (field.Path, field.Option)).OrderByDescending(name => name.Path.Length),
@@ -13,11 +15,13 @@ internal static class OptionNames
         .. ConfigurationSchema.BatchFields.Select(field => (field.Path, field.Option)),
     ];
 
-    /// <summary>The mistake, with the names that options have in code.</summary>
+    /// <summary>Returns the error with its field paths replaced by property names.</summary>
     public static ConfigurationMistake Translate(ConfigurationMistake mistake) =>
         mistake with { Field = Translate(mistake.Field), Allowed = Translate(mistake.Allowed) };
 
-    /// <summary>A name or path without what its spellings differ in: the letters' case, '_' and '-', and ':' for '.'.</summary>
+    /// <summary>
+    /// Normalizes a name or path so that its different spellings compare equal: ignores case, removes '_' and '-', and replaces ':' with '.'.
+    /// </summary>
     public static string Plain(string name) =>
         name.Replace("_", "", StringComparison.Ordinal).Replace("-", "", StringComparison.Ordinal).Replace(':', '.').ToUpperInvariant();
 

@@ -9,8 +9,8 @@ using Settings = System.Collections.Generic.OrderedDictionary<string, DEngine.Co
 namespace DEngine.Configuration.Section;
 
 /// <summary>
-/// Carries a section of the application's configuration into the options. A key is a property (<c>Cluster:NodeId</c>) or a field of the file
-/// (<c>cluster:node_id</c>). Ranges are not checked here, because a later <c>Configure</c> call may replace a placeholder.
+/// Binds a section of the application's configuration to the options. A key is either a property name (<c>Cluster:NodeId</c>) or a field name from the TOML
+/// file (<c>cluster:node_id</c>). Ranges are not checked here, because a later <c>Configure</c> call may replace a placeholder.
 /// </summary>
 internal sealed class SectionReader
 {
@@ -22,10 +22,12 @@ internal sealed class SectionReader
 
     private SectionReader(SectionSources sources, SectionReport report) => (_sources, _report) = (sources, report);
 
-    /// <summary>Never throws for what is in the section: its mistakes stay with the options until they are checked.</summary>
+    /// <summary>
+    /// Reads the section into the options. Invalid content never causes an exception here: the errors are stored with the options until those are validated.
+    /// </summary>
     /// <param name="configuration">The section.</param>
-    /// <param name="application">The whole configuration that it is part of, if that is known.</param>
-    /// <param name="options">Keep what the section does not mention.</param>
+    /// <param name="application">The whole configuration that contains the section, or null if it is unknown.</param>
+    /// <param name="options">The options to update. Settings that the section does not mention keep their values.</param>
     public static void Read(IConfiguration configuration, IConfiguration? application, DEngineOptions options)
     {
         options.Section ??= new SectionReport((configuration as IConfigurationSection)?.Path);
@@ -40,7 +42,10 @@ internal sealed class SectionReader
         options.Section.Remember(options);
     }
 
-    /// <summary>Sorts the keys at and below <paramref name="section"/> by field; <paramref name="key"/> is its path from where the fields begin.</summary>
+    /// <summary>
+    /// Groups the keys at and below <paramref name="section"/> by field. <paramref name="key"/> is the section's path, relative to the root of
+    /// <paramref name="fields"/>.
+    /// </summary>
     private void Collect<T>(IReadOnlyList<ConfigurationField<T>> fields, IConfigurationSection section, string key, Settings settings)
     {
         string plain = OptionNames.Plain(key);
@@ -85,7 +90,7 @@ internal sealed class SectionReader
             }
             else if (field.Path == FieldPaths.FlushPolicy)
             {
-                // The static property: .NET's binder knows its name and sets nothing.
+                // Immediate is a static property. .NET's binder recognizes its name but sets nothing, so it is ignored here too.
                 if (!child.Key.Equals(nameof(FlushPolicy.Immediate), StringComparison.OrdinalIgnoreCase))
                     Collect(ConfigurationSchema.BatchFields, child, child.Key, _batch);
             }
@@ -138,7 +143,10 @@ internal sealed class SectionReader
         }
     }
 
-    /// <summary>As with .NET's binder, the members are appended, whatever their keys. In a list that was given as one text, a key is a position.</summary>
+    /// <summary>
+    /// Appends the section's members whatever their keys are, as .NET's binder does. If the list was given as a single string, a key that is an index into the
+    /// list changes the member at that position.
+    /// </summary>
     private void BindMembers(ClusterOptions cluster, MemberSources sources)
     {
         if (_members.Count == 0) return;
@@ -167,7 +175,9 @@ internal sealed class SectionReader
             Bind(ConfigurationSchema.BatchFields, current, persistence.FlushPolicy.Batch ??= new BatchFlush(), $"{FieldPaths.FlushPolicy}.");
     }
 
-    /// <summary>A field that a later source gives as one text replaces the parts that earlier sources gave.</summary>
+    /// <summary>
+    /// Returns the parts of a field that still apply. If a later source gives the whole field as a single string, it replaces the parts from earlier sources.
+    /// </summary>
     private List<KeyValuePair<string, SectionSetting>> NotOverridden(Settings parts, string path) =>
         [.. parts.Where(part => !_fields.TryGetValue(path, out SectionSetting? whole) || part.Value.Rank >= whole.Rank)];
 }

@@ -6,8 +6,11 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Configuration.Section;
 
-/// <summary>What reading a configuration section left for the check of the options: its mistakes, and the user's name of each field.</summary>
-/// <param name="sectionPath">Such as <c>DEngine</c>; null for a whole configuration.</param>
+/// <summary>
+/// Holds what validation of the options needs to know about a configuration section: the errors found while reading it, and the name that the user wrote for
+/// each field.
+/// </summary>
+/// <param name="sectionPath">The section's path, such as <c>DEngine</c>, or null if a whole configuration was read.</param>
 internal sealed partial class SectionReport(string? sectionPath)
 {
     private const string MemberAsJson = """{ "Id": 1, "Address": "127.0.0.1:9081" }""";
@@ -37,13 +40,13 @@ internal sealed partial class SectionReport(string? sectionPath)
 
     public BindingScope ScopeOf(string path) => new(_unreadable, source: "", hasLines: false, path);
 
-    /// <summary>Notes the values after the section, so that it is not blamed for what code sets later.</summary>
+    /// <summary>Records the values after the section has been read, so that errors in values that code sets later are not attributed to the section.</summary>
     public void Remember(DEngineOptions options)
     {
         foreach (ConfigurationField<DEngineOptions> field in ConfigurationSchema.Fields) _values[field.Path] = field.Show(options);
     }
 
-    /// <summary>The section's own mistakes and those of the check, in the user's spelling.</summary>
+    /// <summary>Combines the section's own errors with those from validation, and names the fields as the user spelled them.</summary>
     public IReadOnlyList<ConfigurationMistake> Merge(IEnumerable<ConfigurationMistake> checks, DEngineOptions options) =>
     [
         .. _misnamed,
@@ -79,7 +82,7 @@ internal sealed partial class SectionReport(string? sectionPath)
         return sectionPath is null ? key : $"{sectionPath}:{key}";
     }
 
-    /// <summary>The field that was given as one TOML text and contains this path, if any.</summary>
+    /// <summary>Returns the field that was given as a single TOML string and contains this path, or null if there is none.</summary>
     private string? TextAround(string path) =>
         Array.Find([FieldPaths.InitialCluster, FieldPaths.FlushPolicy], whole => _names.ContainsKey(whole) && IsAtOrIn(path, whole));
 

@@ -12,7 +12,7 @@ internal sealed class SectionSources(ConfigurationLayers layers)
 {
     private readonly DictionaryEntry[] _variables = [.. Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()];
 
-    /// <summary>The section's value and name. A section of sections has the source of its first value.</summary>
+    /// <summary>Returns the section's name, value and rank. A section that contains only other sections takes the source of its first value.</summary>
     public SectionSetting Describe(IConfigurationSection section)
     {
         IConfigurationSection leaf = section;
@@ -34,7 +34,7 @@ internal sealed class SectionSources(ConfigurationLayers layers)
 
     private static string AsVariable(string path) => path.Replace(":", "__", StringComparison.Ordinal);
 
-    /// <summary>A merged path may have its letters' case from any source that shares a part of it.</summary>
+    /// <summary>Returns the path as the given layer spells it. A merged path may take its casing from any source that shares a part of it.</summary>
     private string Spell(string path, int layer)
     {
         string? spelled = null;

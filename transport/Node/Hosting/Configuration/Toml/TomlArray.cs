@@ -1,8 +1,10 @@
 namespace DEngine.Configuration.Toml;
 
-/// <summary>Values in order. They may be of different kinds (TOML 1.1).</summary>
-/// <param name="position">Where it begins; for an array of tables, its first header.</param>
-/// <param name="isArrayOfTables">Made by <c>[[headers]]</c>: further headers may append to it. One in brackets is complete in itself.</param>
+/// <summary>A TOML array. Its items may be of different types (TOML 1.1).</summary>
+/// <param name="position">The position at which the array begins. For an array of tables, this is its first header.</param>
+/// <param name="isArrayOfTables">
+/// Whether the array was created by table headers in double brackets, so that further headers may append to it. An inline array cannot be extended.
+/// </param>
 internal sealed class TomlArray(TomlPosition position, bool isArrayOfTables) : TomlValue(position)
 {
     private readonly List<TomlValue> _items = [];

@@ -1,4 +1,4 @@
 namespace DEngine.Configuration.Toml;
 
-/// <summary>One place where a text is not TOML 1.1: what stands there, and what may stand there. The position is null where the parser gives none.</summary>
+/// <summary>A place where a text is not valid TOML 1.1, with what was found and what is allowed there. The position is null if the parser gives none.</summary>
 internal sealed record TomlError(TomlPosition? Position, string Found, string Allowed);

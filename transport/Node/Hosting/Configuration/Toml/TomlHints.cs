@@ -2,12 +2,12 @@ using System.Text.RegularExpressions;
 
 namespace DEngine.Configuration.Toml;
 
-/// <summary>Names the usual slips in plain words. Tomlyn's messages speak of tokens.</summary>
+/// <summary>Explains common syntax errors in plain words, because Tomlyn's messages are phrased in terms of tokens.</summary>
 internal static partial class TomlHints
 {
     /// <param name="line">The line of the error.</param>
-    /// <param name="openArrayLine">Where an array begins that is still open at the error; null: none is.</param>
-    /// <returns>A clause to append to the message, or nothing.</returns>
+    /// <param name="openArrayLine">The line on which an array begins that is still open at the error, or null if no array is open.</param>
+    /// <returns>A clause to append to the message, or an empty string if there is no hint.</returns>
     public static string For(string line, int? openArrayLine) =>
         Invisible().Match(line) is { Success: true } found ? $"; the line has the invisible character U+{(int)found.Value[0]:X4}"
         : line.Contains('\r', StringComparison.Ordinal) ? "; lines must end in LF or CRLF, not in CR alone"
@@ -38,7 +38,7 @@ internal static partial class TomlHints
     [GeneratedRegex(@"^[^#=]*=\s*\d+ ?[a-zA-Z]+\s*(?:#|$)")]
     private static partial Regex NumberWithUnit();
 
-    /// <summary>A word, a path, an address or typographic quotes after an equals sign.</summary>
+    /// <summary>Matches an unquoted word, path or address, or a typographic quote, after an equals sign.</summary>
     [GeneratedRegex(@"^[^#]*?=[ \t]*(?!(?:true|false)\b)(?:[\p{L}./“”‘’]|[\d.]+:)", RegexOptions.IgnoreCase)]
     private static partial Regex UnquotedText();
 }

@@ -9,18 +9,21 @@ using Tomlyn.Syntax;
 namespace DEngine.Configuration.Toml;
 
 /// <summary>
-/// Turns Tomlyn's syntax tree into tables whose keys and values know their lines. Only Tomlyn's first error is reported, because the others mostly follow
-/// from it. Statements that no error touches are still read, so that their mistakes are reported too.
+/// Converts Tomlyn's syntax tree into tables whose keys and values record their positions. Only Tomlyn's first error is reported, because the others mostly
+/// follow from it. Statements without syntax errors are still read, so that configuration errors in them are reported too.
 /// </summary>
 internal sealed partial class TomlReader
 {
-    /// <summary>With Tomlyn's limit on brackets, this bounds the depth of the tree, and so the stack. No field's name has a third as many.</summary>
+    /// <summary>
+    /// The maximum number of parts in a dotted key. Together with Tomlyn's limit on nested brackets, it bounds the depth of the tree, and therefore stack use.
+    /// No field's path has even a third as many parts.
+    /// </summary>
     private const int KeyPartsMax = 16;
 
     private const int ErrorsMax = 100;
     private const int MessageCharactersMax = 160;
 
-    /// <summary>Tomlyn refuses U+FFFD, which TOML allows and editors leave in comments. It is given a noncharacter instead.</summary>
+    /// <summary>Tomlyn rejects U+FFFD, which TOML allows and editors leave in comments, so it is replaced with a noncharacter before parsing.</summary>
     private const char Replacement = '\uFFFD', StandIn = '\uFDD0';
 
     private readonly string _text;
@@ -72,11 +75,12 @@ internal sealed partial class TomlReader
 
     public static TomlDocument Read(string text)
     {
-        // Tomlyn misreads a line continuation with blanks or CR behind it, and throws for a backslash at the very end.
+        // Tomlyn misreads a line continuation that is followed by blanks or CR, and throws if the text ends with a backslash.
         text = ContinuedLine().Replace(text.Replace("\r\n", "\n", StringComparison.Ordinal), "\\\n") + (text.EndsWith('\n') ? "" : "\n");
         try
         {
-            // Tomlyn's validation quotes a whole table for each repetition of it: gigabytes for a hostile file. TomlTableBuilder finds repetitions instead.
+            // Tomlyn's validation quotes a whole table for each duplicate of it, which takes gigabytes for a malicious file. TomlTableBuilder detects
+            // duplicates instead.
             return new TomlReader(text).ReadDocument(SyntaxParser.Parse(text.Replace(Replacement, StandIn), validate: false));
         }
         catch (TomlException)
@@ -85,7 +89,9 @@ internal sealed partial class TomlReader
         }
     }
 
-    /// <summary>Reads a lone value, as overrides give it: <c>[{ id = 1, address = "…" }]</c>. Null when it is not one.</summary>
+    /// <summary>
+    /// Reads a single value as an override gives it, such as <c>[{ id = 1, address = "…" }]</c>. Returns null if the text is not exactly one valid value.
+    /// </summary>
     public static TomlValue? ReadValue(string text) => Read($"value = {text}") is { Errors: [], Root.Entries: [var only] } ? only.Value : null;
 
     private static TomlDocument Unreadable(TomlError error) => new(new TomlTableBuilder([]).Root, [error], IsIncomplete: true);
@@ -125,7 +131,7 @@ internal sealed partial class TomlReader
                 continue;
             }
 
-            // Behind the first error, what looks like a key may be a piece of a value.
+            // After the first error, what looks like a key may be part of a value.
             if (_isFirstErrorAhead && PositionOf(statement.Span).CompareTo(_firstError) < 0 && ReadKey(statement.Key) is { } path)
                 _tables.Define(table, path, new TomlInvalid(path[^1].Position));
             else

@@ -2,29 +2,31 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace DEngine.Configuration.Toml;
 
-/// <summary>How a table came to be, which decides what may still add to it (TOML 1.1, "Table" and "Inline Table").</summary>
+/// <summary>How a table was created, which determines what may still be added to it (TOML 1.1, "Table" and "Inline Table").</summary>
 internal enum TomlTableOrigin
 {
     /// <summary>The top level of a document.</summary>
     Root,
 
-    /// <summary>Only named on the way to another: <c>a</c> in <c>[a.b]</c>. May be defined once, later.</summary>
+    /// <summary>The table was only named as the parent of another, like <c>a</c> in <c>[a.b]</c>. It may still be defined once, later.</summary>
     Implicit,
 
-    /// <summary>Defined by its own header, or an element of an array of tables. Not to be defined again.</summary>
+    /// <summary>The table was defined by its own header, or is an element of an array of tables. It must not be defined again.</summary>
     Header,
 
-    /// <summary>Made by a dotted key. Dotted keys beside it may add to it; a header may not, but may add tables below it.</summary>
+    /// <summary>
+    /// The table was created by a dotted key. Other dotted keys in the same table may add to it. A header may not, but may add tables below it.
+    /// </summary>
     Dotted,
 
-    /// <summary>Written in braces, complete in itself. Nothing may be added to it or below it.</summary>
+    /// <summary>The table was written in braces. Nothing may be added to it or below it.</summary>
     Inline,
 }
 
-/// <summary>One key of a table, with the place of the key; the value has a place of its own.</summary>
+/// <summary>A key of a table, with its position and its value. The value has its own position.</summary>
 internal sealed record TomlEntry(string Key, TomlPosition KeyPosition, TomlValue Value);
 
-/// <summary>Keys and values, in the order of the text.</summary>
+/// <summary>A TOML table, with its keys and values in the order in which they appear in the text.</summary>
 internal sealed class TomlTable(TomlPosition position, TomlTableOrigin origin) : TomlValue(position)
 {
     private readonly List<TomlEntry> _entries = [];
@@ -38,14 +40,14 @@ internal sealed class TomlTable(TomlPosition position, TomlTableOrigin origin) :
 
     public bool TryGet(string key, [NotNullWhen(true)] out TomlEntry? entry) => _byKey.TryGetValue(key, out entry);
 
-    /// <summary>The key must be new; <see cref="TomlTableBuilder"/> has seen to it.</summary>
+    /// <summary>Adds an entry. The key must be new, which <see cref="TomlTableBuilder"/> ensures.</summary>
     public void Add(TomlEntry entry)
     {
         _byKey.Add(entry.Key, entry);
         _entries.Add(entry);
     }
 
-    /// <summary>An implicit table is defined at last, by its header or by a dotted key.</summary>
+    /// <summary>Marks an implicit table as defined, by its header or by a dotted key.</summary>
     public void Define(TomlTableOrigin origin) => Origin = origin;
 
     public override string ToString() =>

@@ -1,17 +1,17 @@
 namespace DEngine.Configuration.Toml;
 
 /// <summary>
-/// Builds the tree and guards its one rule: nothing is defined twice, and what is complete is not added to. Each error is recorded and
-/// the offending keys go where they do least harm, so that the rest of the text is still checked.
+/// Builds the tree, and enforces that nothing is defined twice and that a complete table or array is not extended. After recording an error, it puts the
+/// offending keys where they do the least harm, so that the rest of the text is still checked.
 /// </summary>
 internal sealed class TomlTableBuilder(List<TomlError> errors)
 {
     public TomlTable Root { get; } = new(new TomlPosition(1, 1), TomlTableOrigin.Root);
 
-    /// <summary>A table that takes the keys below an unusable header and belongs to no document.</summary>
+    /// <summary>Creates a table that is not part of any document, to receive the keys below an invalid header.</summary>
     public static TomlTable Detached(TomlPosition position) => new(position, TomlTableOrigin.Header);
 
-    /// <summary><c>[a.b.c]</c>: the table that the keys below it belong to.</summary>
+    /// <summary>Handles a header such as <c>[a.b.c]</c>, and returns the table to which the keys below it belong.</summary>
     public TomlTable OpenTable(IReadOnlyList<TomlKey> path)
     {
         TomlKey last = path[^1];
@@ -32,7 +32,7 @@ internal sealed class TomlTableBuilder(List<TomlError> errors)
         return mayHoldTheKeys ? (TomlTable)existing.Value : Detached(last.Position);
     }
 
-    /// <summary><c>[[a.b.c]]</c>: a new element of the array of tables.</summary>
+    /// <summary>Handles a header in double brackets, and returns the new element of its array of tables.</summary>
     public TomlTable OpenElement(IReadOnlyList<TomlKey> path)
     {
         TomlKey last = path[^1];
@@ -57,7 +57,7 @@ internal sealed class TomlTableBuilder(List<TomlError> errors)
         return element;
     }
 
-    /// <summary><c>a.b.c = value</c> within a table.</summary>
+    /// <summary>Handles a statement such as <c>a.b.c = value</c> within a table.</summary>
     public void Define(TomlTable table, IReadOnlyList<TomlKey> path, TomlValue value)
     {
         for (int i = 0; i < path.Count - 1; i++)
@@ -68,7 +68,7 @@ internal sealed class TomlTableBuilder(List<TomlError> errors)
                 continue;
             }
 
-            // An implicit table is defined by the first dotted key that passes through it; from then on its own header may not come.
+            // An implicit table is defined by the first dotted key that passes through it. After that, a header for it is an error.
             if (existing.Value is not TomlTable { Origin: TomlTableOrigin.Implicit or TomlTableOrigin.Dotted } next)
             {
                 Redefined(path, i + 1, existing);
@@ -85,7 +85,10 @@ internal sealed class TomlTableBuilder(List<TomlError> errors)
             table.Add(new TomlEntry(last.Name, last.Position, value));
     }
 
-    /// <summary>Goes through all but the last part of a header, by way of the newest element of arrays of tables. Null after an error.</summary>
+    /// <summary>
+    /// Follows all parts of a header but the last, using the newest element of any array of tables on the way. Returns the parent table, or null after
+    /// recording an error.
+    /// </summary>
     private TomlTable? WalkHeader(IReadOnlyList<TomlKey> path)
     {
         TomlTable table = Root;

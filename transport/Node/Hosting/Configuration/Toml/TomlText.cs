@@ -3,12 +3,14 @@ using System.Text;
 
 namespace DEngine.Configuration.Toml;
 
-/// <summary>How values are shown in messages.</summary>
+/// <summary>Formats values for display in messages.</summary>
 internal static class TomlText
 {
     private const int ShownCharactersMax = 80;
 
-    /// <summary>The text as a basic string, control characters escaped and long text cut, so that a message stays one line.</summary>
+    /// <summary>
+    /// Formats the text as a TOML basic string. Control characters are escaped and long text is truncated, so that a message stays on one line.
+    /// </summary>
     public static string Quote(string text)
     {
         StringBuilder quoted = new("\"");
@@ -28,7 +30,7 @@ internal static class TomlText
         return quoted.Append('"').ToString();
     }
 
-    /// <summary>A token as it stands in the text: cut when long, control characters made visible.</summary>
+    /// <summary>Formats a token as it appears in the text, truncated if it is long. If it contains control characters, it is quoted and escaped.</summary>
     public static string Bare(string text, int charactersMax = ShownCharactersMax)
     {
         string shown = Shorten(text, charactersMax);

@@ -2,12 +2,12 @@ using System.Globalization;
 
 namespace DEngine.Configuration.Toml;
 
-/// <summary>A value with the place where it begins. <c>ToString</c> gives it as TOML, for messages.</summary>
+/// <summary>A TOML value, with the position at which it begins. <c>ToString</c> formats it as TOML, for messages.</summary>
 internal abstract class TomlValue(TomlPosition position)
 {
     public TomlPosition Position { get; } = position;
 
-    /// <summary>The kind in words, for messages: "a string".</summary>
+    /// <summary>The value's type in words, such as "a string", for messages.</summary>
     public abstract string KindName { get; }
 }
 
@@ -29,7 +29,7 @@ internal sealed class TomlInteger(TomlPosition position, long value) : TomlValue
     public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);
 }
 
-/// <summary>A value of a kind that no field takes. It is only ever shown, as it was written.</summary>
+/// <summary>A value of a type that no field accepts. It is only used in messages, where it is shown as it was written.</summary>
 internal sealed class TomlUnusedKind(TomlPosition position, string kindName, string written) : TomlValue(position)
 {
     public override string KindName => kindName;
@@ -47,7 +47,8 @@ internal sealed class TomlBoolean(TomlPosition position, bool value) : TomlValue
 }
 
 /// <summary>
-/// Stands where a value was meant but could not be read. Its error is already in <see cref="TomlDocument.Errors"/>: code that meets it reports nothing more.
+/// A placeholder for a value that could not be read. Its error is already in <see cref="TomlDocument.Errors"/>, so code that encounters it does not report
+/// another.
 /// </summary>
 internal sealed class TomlInvalid(TomlPosition position) : TomlValue(position)
 {

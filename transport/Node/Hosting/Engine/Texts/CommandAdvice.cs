@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine.Texts;
 
-/// <summary>Names the methods that stand for <c>dengine</c> commands, at a node without the HTTP API that those commands need.</summary>
+/// <summary>Adds the names of the methods that replace <c>dengine</c> commands to messages, for a node without the HTTP API that those commands need.</summary>
 internal static class CommandAdvice
 {
     private const string Opening = "This node has no HTTP API";
@@ -31,7 +31,7 @@ internal static class CommandAdvice
         return calls.Length == 0 ? message : $"{message.TrimEnd('.')}. {Opening} (AddDEngineHttpApi), so call {string.Join(" and ", calls)}.";
     }
 
-    /// <summary>The same loggers, with the advice added to each line's text.</summary>
+    /// <summary>Wraps the loggers so that the advice is added to the text of each message.</summary>
     public static ILoggerFactory AddTo(ILoggerFactory loggers) => new Loggers(loggers);
 
     private sealed class Loggers(ILoggerFactory loggers) : ILoggerFactory

@@ -4,7 +4,7 @@ using DEngine.Protocol.Members;
 
 namespace DEngine.Engine.Texts;
 
-/// <summary>What the debug log says of an event; null: nothing.</summary>
+/// <summary>Describes a node event for the debug log. The description is null for an event that is not logged there.</summary>
 internal static class DebugText
 {
     public static string? Of(NodeEvent happened) => happened switch

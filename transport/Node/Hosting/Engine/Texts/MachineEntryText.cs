@@ -5,13 +5,15 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Engine.Texts;
 
-/// <summary>What a command in the log asks of one of the application's state machines. It is read without the application's code.</summary>
-/// <param name="Summary">The kind of the command, and the state machine. The name of a handler or the key of a call in it is the application's text.</param>
-/// <param name="Json">Empty: the command has none.</param>
+/// <summary>
+/// Describes a command in the log that is addressed to one of the application's state machines. The command is decoded without the application's code.
+/// </summary>
+/// <param name="Summary">The kind of command, and its state machine. A handler name or a call key in the summary is text from the application.</param>
+/// <param name="Json">The command's JSON, or empty if it has none.</param>
 internal readonly record struct MachineEntryText(string Summary, ReadOnlyMemory<byte> Json = default)
 {
-    /// <summary>Null: it is a command for the store.</summary>
-    /// <param name="command">Without its session.</param>
+    /// <summary>Describes a command, or returns null if it is a command for the store.</summary>
+    /// <param name="command">The command, without its session information.</param>
     public static MachineEntryText? Of(ReadOnlySpan<byte> command)
     {
         var classified = ClassifiedCommand.Of(command);
@@ -41,7 +43,7 @@ internal readonly record struct MachineEntryText(string Summary, ReadOnlyMemory<
         };
     }
 
-    /// <summary>A JSON state machine puts the checksum of the JSON behind it.</summary>
+    /// <summary>Returns whether the body is a command of a JSON state machine, which appends a checksum to the JSON.</summary>
     private static bool IsOfJsonMachine(ReadOnlySpan<byte> body) =>
         body.Length > sizeof(uint) && BinaryPrimitives.ReadUInt32LittleEndian(body[^sizeof(uint)..]) == Crc32C.Compute(body[..^sizeof(uint)]);
 }

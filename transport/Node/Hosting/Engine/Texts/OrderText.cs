@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Engine.Texts;
 
-/// <summary>What people are told about an order that is not done: why, and what to do.</summary>
+/// <summary>The messages that explain why an admin request has not completed, and what to do.</summary>
 internal static class OrderText
 {
     private const string Recover = "If a majority of the voters is permanently lost, see `dengine recover`.";

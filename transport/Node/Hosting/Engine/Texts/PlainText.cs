@@ -3,10 +3,13 @@ using System.Text;
 
 namespace DEngine.Engine.Texts;
 
-/// <summary>Keeps users' text from acting on the terminal or the viewer that shows it.</summary>
+/// <summary>Escapes user-supplied text so that it cannot control the terminal or viewer that displays it.</summary>
 internal static class PlainText
 {
-    /// <summary>For a log. Line ends become <c>" | "</c>, and whatever else moves the cursor, reorders text or is invisible is written like <c>\u001b</c>.</summary>
+    /// <summary>
+    /// Escapes text for a log. Line endings become <c>" | "</c>. Other characters that move the cursor, reorder text or are invisible are escaped like
+    /// <c>\u001b</c>.
+    /// </summary>
     public static string OneLine(string text)
     {
         if (!text.AsSpan().ContainsAnyExceptInRange(' ', '~')) return text;

@@ -2,7 +2,7 @@ using System.Collections.ObjectModel;
 
 namespace DEngine.Engine.Texts;
 
-/// <summary>A list that shows its items in the text of a record, where other lists show the name of their type.</summary>
+/// <summary>A list that shows its items when a record is converted to a string, where other lists show only their type name.</summary>
 internal sealed class PrintableList<T>(IEnumerable<T> items) : ReadOnlyCollection<T>([.. items])
 {
     public override string ToString() => $"[{string.Join(", ", this)}]";

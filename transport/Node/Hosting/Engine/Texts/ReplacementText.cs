@@ -4,10 +4,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Engine.Texts;
 
-/// <summary>What people are told about the replacement of a member.</summary>
+/// <summary>The messages about the replacement of a member.</summary>
 internal static class ReplacementText
 {
-    /// <summary>The command line waits on for as long as the leader says this.</summary>
+    /// <summary>The CLI keeps waiting for as long as the leader responds with this text.</summary>
     public const string MakesProgress = "it has to catch up, and is making progress";
 
     private const string NewMachine =
@@ -18,7 +18,7 @@ internal static class ReplacementText
     public static string NotLeaderAnyMore(uint self, uint node) =>
         $"Node {self} is no longer the leader. Retry, and the new leader will resume the replacement of node {node}.";
 
-    /// <summary>Why it is refused, and what to do.</summary>
+    /// <summary>Returns a message that explains why the replacement was rejected, and what to do.</summary>
     public static string Of(in ReplacementStep refused, uint self, uint node) => refused.Reason switch
     {
         ReplacementReason.NotLeader => $"Node {self} is not the leader. Send the request to the leader.",
@@ -36,7 +36,7 @@ internal static class ReplacementText
         _ => throw new InvariantViolationException($"{refused.Reason} is no refusal"),
     };
 
-    /// <summary>What it waits for.</summary>
+    /// <summary>Describes what the replacement is waiting for.</summary>
     public static string WaitOf(ReplacementReason reason) => reason switch
     {
         ReplacementReason.IsBusy => "another membership change or a leader change is in progress",

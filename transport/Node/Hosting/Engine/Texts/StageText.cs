@@ -5,7 +5,7 @@ using DEngine.Runtime.EventLoop;
 
 namespace DEngine.Engine.Texts;
 
-/// <summary>Words the stage and the progress of a start and of catching up, for probes, refusals, the live page and the log.</summary>
+/// <summary>Describes the stage and progress of a startup or a catch-up, for probes, rejections, the web UI and the log.</summary>
 internal static class StageText
 {
     private const double MiB = 1 << 20;
@@ -22,7 +22,7 @@ internal static class StageText
         _ => throw new InvariantViolationException($"unknown stage {stage}"),
     };
 
-    /// <returns>A sentence; null: the stage is <see cref="LagStage.None"/>.</returns>
+    /// <returns>A sentence, or null if the stage is <see cref="LagStage.None"/>.</returns>
     public static string? OfLag(LagStage stage, LoopCounters counters) => stage switch
     {
         LagStage.None => null,
@@ -38,7 +38,9 @@ internal static class StageText
         _ => throw new InvariantViolationException($"unknown stage {stage}"),
     };
 
-    /// <summary>The size of a snapshot that was set aside is not known beforehand.</summary>
+    /// <summary>
+    /// Formats progress in MiB. The total is omitted once it is exceeded, because the size of a snapshot that was set aside is not known in advance.
+    /// </summary>
     private static string Share(long done, long total) =>
         done > total ? FormattableString.Invariant($"{done / MiB:0.0} MiB") : FormattableString.Invariant($"{done / MiB:0.0} of {total / MiB:0.0} MiB");
 }

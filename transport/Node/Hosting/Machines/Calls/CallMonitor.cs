@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Calls;
 
-/// <summary>What the log and the metrics say about one type of call on this node. Any thread.</summary>
+/// <summary>Produces the log messages and the metrics for one type of external call on this node. Thread-safe.</summary>
 internal sealed partial class CallMonitor(string machine, string message, uint node, ILogger log)
 {
     private static readonly TimeSpan WarningPause = TimeSpan.FromMinutes(1);
@@ -17,13 +17,13 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
     private long _failures;
     private long _late;
 
-    /// <summary>Attempts since the node's start.</summary>
+    /// <summary>The number of failed attempts since the node started.</summary>
     public long Failures => Interlocked.Read(ref _failures);
 
-    /// <summary>Outcomes that have come after their call had ended, since the node's start.</summary>
+    /// <summary>The number of outcomes that arrived after their call had ended, since the node started.</summary>
     public long Late => Interlocked.Read(ref _late);
 
-    /// <param name="call">Is stuck.</param>
+    /// <param name="call">The call that keeps failing.</param>
     /// <param name="exceptionType">The name of the exception that its last attempt threw.</param>
     public string ProblemOfFailing(PendingCall call, string exceptionType) =>
         $"The external call {message} {Show(call.Id.Key)} of \"{machine}\" keeps failing with {exceptionType}. Other calls continue, "
@@ -38,8 +38,8 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
         + $"are occupied. To free the slot, restart the process of node {node}. "
         + "To prevent this, pass the cancellation token to everything that the handler awaits.";
 
-    /// <param name="tried">Has an outcome that the log does not take.</param>
-    /// <param name="reason">Why not.</param>
+    /// <param name="tried">The call whose outcome cannot be written to the log.</param>
+    /// <param name="reason">The reason why the outcome cannot be written.</param>
     /// <param name="isFull">See <see cref="CallQueue.IsFull"/>.</param>
     public string ProblemOfRefused(TriedCall tried, string reason, bool isFull)
     {
@@ -70,7 +70,10 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
         Stuck(log, failure: null, node, problem);
     }
 
-    /// <summary>Each is logged, because it may be the only trace of something that has happened after the service gave it up.</summary>
+    /// <summary>
+    /// Counts and logs an outcome that arrived after its call had ended. Every such outcome is logged, because it may be the only trace of an effect that
+    /// happened after the service gave up on the call.
+    /// </summary>
     public void OnLate(TriedCall tried)
     {
         Interlocked.Increment(ref _late);
@@ -88,7 +91,9 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
         }
     }
 
-    /// <summary>A key is a caller's text. It is shown whole, because an operator has to look it up in the other system.</summary>
+    /// <summary>
+    /// Quotes and escapes a key, which is text from a caller. The key is never truncated, because an operator has to look it up in the other system.
+    /// </summary>
     private static string Show(string key) => $"\"{string.Concat(key.Select(static sign => sign is >= ' ' and <= '~' || char.IsLetter(sign) ? $"{sign}" : $"\\u{(int)sign:x4}"))}\"";
 
     [LoggerMessage(725, LogLevel.Warning,

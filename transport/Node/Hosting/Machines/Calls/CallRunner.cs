@@ -8,14 +8,15 @@ using DEngine.Threads;
 namespace DEngine.Calls;
 
 /// <summary>
-/// Makes the calls of one type while this node has a tenure. A <see cref="CallQueue"/> decides (U12); this class makes the attempts, and writes their outcomes
-/// into the log. Calls that wait cost no work: it sleeps until a call is made, an attempt ends, or the first pause is over.
+/// Makes the external calls of one type while this node has a tenure. A <see cref="CallQueue"/> decides what to do next (U12). This class makes the attempts,
+/// and writes their outcomes to the log. Waiting calls cost no work, because the runner sleeps until a call is made, an attempt ends, or the earliest retry
+/// delay expires.
 /// </summary>
 internal sealed class CallRunner : IHandlerRunner
 {
     private const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.SuppressThrowing;
 
-    /// <summary>So often an attempt looks whether its call has been given up, and the runner whether a halt is over.</summary>
+    /// <summary>The interval at which an attempt checks whether its call has been given up, and the runner checks whether a halt has ended.</summary>
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
@@ -26,7 +27,7 @@ internal sealed class CallRunner : IHandlerRunner
     private readonly CallBinding _handler;
     private readonly CallType _type;
 
-    /// <summary>Attempts and offers that are under way.</summary>
+    /// <summary>The number of attempts and outcome writes that are in progress.</summary>
     private int _tasks;
 
     /// <exception cref="InvalidOperationException">The service would never make such a call.</exception>
@@ -45,7 +46,7 @@ internal sealed class CallRunner : IHandlerRunner
 
     public CallMonitor Monitor { get; }
 
-    /// <summary>Why a call is stuck, and what to do; null: none is.</summary>
+    /// <summary>The reason why a call is stuck and what to do about it, or null if no call is stuck.</summary>
     public string? Problem
     {
         get
@@ -84,13 +85,15 @@ internal sealed class CallRunner : IHandlerRunner
             }
         }
 
-        // A leader that has lost its majority gets no answer, and must not count as hung for that.
+        // A leader that has lost its majority gets no response to its writes, and must not count as hung because of that.
         giveUp.CancelAfter(_leaderServices.StopTimeout / 2);
         while (Volatile.Read(ref _tasks) > 0) await _changed.WaitAsync().ConfigureAwait(false);
         lock (_gate) queue.Close();
     }
 
-    /// <returns>The time until the next repeat or offer; null: the runner is woken before that.</returns>
+    /// <returns>
+    /// The time until the next retry of a call or of an outcome write, or null if no timer is needed, because the runner will be woken up first.
+    /// </returns>
     private TimeSpan? BeginWork(CallQueue queue, HandlerRun run, CancellationToken giveUp)
     {
         lock (_gate)
@@ -172,12 +175,15 @@ internal sealed class CallRunner : IHandlerRunner
         };
     }
 
-    /// <summary>Offers an outcome to the log once. The entry is not fenced: it names its call, so the next leader may take it too, and need not make the call again.</summary>
-    /// <param name="queue">Gets the result.</param>
-    /// <param name="tried">Has an outcome.</param>
-    /// <param name="whyUnstorable">The reason, if the handler's answer cannot be stored.</param>
-    /// <param name="run">Of the tenure.</param>
-    /// <param name="giveUp">Ends the waiting for the log.</param>
+    /// <summary>
+    /// Tries once to write an outcome to the log. The entry is not fenced: it identifies its call, so the next leader may accept it too, and need not make the
+    /// call again.
+    /// </summary>
+    /// <param name="queue">The queue that is notified of the result.</param>
+    /// <param name="tried">The call, which has an outcome.</param>
+    /// <param name="whyUnstorable">The reason why the handler's response cannot be stored, if that is the case.</param>
+    /// <param name="run">The context of the current tenure.</param>
+    /// <param name="giveUp">Cancels the wait for the log.</param>
     private async Task RecordAsync(CallQueue queue, TriedCall tried, string? whyUnstorable, HandlerRun run, CancellationToken giveUp)
     {
         (bool isLate, string? refusal) = !queue.IsPending(tried) ? (true, null)
@@ -190,7 +196,7 @@ internal sealed class CallRunner : IHandlerRunner
             return;
         }
 
-        // A first refusal may be a moment of overload, which needs no operator.
+        // A first rejection may be due to a brief overload, which needs no operator, so it is not logged.
         if (tried.IsRefused && !run.Tenure.IsCancellationRequested) Monitor.OnRefused(tried, refusal, queue.IsFull);
         lock (_gate) queue.OnRefused(tried, refusal, _clock.Now);
     }
@@ -208,9 +214,9 @@ internal sealed class CallRunner : IHandlerRunner
         }
     }
 
-    /// <summary>What has come of an attempt.</summary>
-    /// <param name="HasOutcome">The handler has answered, or has said that the call has failed for good.</param>
-    /// <param name="Outcome">Null: there is none, or the answer cannot be stored.</param>
-    /// <param name="Failure">Why there is no <paramref name="Outcome"/>.</param>
+    /// <summary>The result of an attempt.</summary>
+    /// <param name="HasOutcome">Whether the handler has returned a response, or has reported that the call failed permanently.</param>
+    /// <param name="Outcome">The outcome to record, or null if there is none or the response cannot be stored.</param>
+    /// <param name="Failure">The reason why there is no <paramref name="Outcome"/>.</param>
     private readonly record struct Reply(bool HasOutcome, ServiceCommand.EndCall? Outcome, Exception? Failure);
 }

@@ -5,10 +5,12 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Calls;
 
-/// <summary>An operator's orders about a pending call, and about timers and results that have failed: see docs/guides/calls.md. Any thread.</summary>
+/// <summary>
+/// Executes the admin requests about a pending external call, and about timers and call results that have failed. See docs/guides/calls.md. Thread-safe.
+/// </summary>
 internal sealed class KeptOrders(ServiceOrders orders)
 {
-    /// <summary>So many orders are on their way at once.</summary>
+    /// <summary>The maximum number of entries that are proposed concurrently.</summary>
     private const int Batch = 64;
 
     public async Task<bool> GiveUpCallAsync(Administrator? by, string name, string key, CancellationToken cancellationToken)

@@ -4,21 +4,21 @@ using DEngine.StateMachines;
 
 namespace DEngine.Calls;
 
-/// <summary>This program's handlers of one service's calls. Any thread.</summary>
+/// <summary>The handlers that this node's application has for one service's external calls. Thread-safe.</summary>
 internal sealed class MachineCalls(NodeContext context, LeaderServices leaderServices, HostedMachine machine, CallHandlers? handlers)
 {
     public IReadOnlyList<CallRunner> Runners { get; } = [.. (handlers?.All ?? []).Select(handler => new CallRunner(context, leaderServices, machine, handler))];
 
-    /// <summary>The types that the service has added, and those that only pending calls still have.</summary>
+    /// <summary>The names of the call types that the service declares, and of those that only pending calls still use.</summary>
     public IEnumerable<string> Messages => Service.Messages.All.OfType<CallType>().Select(static type => type.Name)
         .Union(Service.Published.PendingCalls.OldestOfEach().Select(static call => call.Message));
 
     private ServiceCore Service => machine.Service!;
 
-    /// <summary>Null: this program lacks the handler.</summary>
+    /// <summary>Returns the runner for a call type, or null if this node's application has no handler for it.</summary>
     public CallRunner? RunnerOf(string message) => Runners.FirstOrDefault(runner => runner.Message == message);
 
-    /// <summary>Why a call of a type is stuck while this node leads, and what to do; null: none is.</summary>
+    /// <summary>Returns why a call of this type is stuck while this node leads, and what to do about it, or null if none is stuck.</summary>
     public string? ProblemOf(string message) => RunnerOf(message) is { } runner ? runner.Problem : Service.Published.PendingCalls.CountOf(message) > 0 ? Lacks(message) : null;
 
     public string Lacks(string message) =>

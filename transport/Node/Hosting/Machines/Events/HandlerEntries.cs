@@ -6,12 +6,12 @@ namespace DEngine.Events;
 internal static class HandlerEntries
 {
     /// <summary>Writes one of the engine's own entries for a service into the log.</summary>
-    /// <param name="service">Of the node.</param>
-    /// <param name="name">Of the state machine.</param>
-    /// <param name="command">What to write.</param>
+    /// <param name="service">The node's request service.</param>
+    /// <param name="name">The name of the state machine.</param>
+    /// <param name="command">The command to write.</param>
     /// <param name="term">See <see cref="RequestContext.Fence"/>.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <exception cref="DEngineException">It has not taken effect, or may not have.</exception>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="DEngineException">The command has not taken effect, or its outcome is unknown.</exception>
     public static async Task<ServiceReply> SendAsync(StoreService service, string name, ServiceCommand command, long term, CancellationToken cancellationToken)
     {
         var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = name };

@@ -5,7 +5,10 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Events;
 
-/// <summary>What the log, the health check and the metrics say about one handler on this node. Its runner writes, and any thread reads.</summary>
+/// <summary>
+/// Produces the log messages, health check data and metrics for one event handler on this node. Only the handler's runner writes to it, and any thread may read
+/// it.
+/// </summary>
 internal sealed partial class HandlerMonitor(string machine, HandlerId id, uint node, ILogger log)
 {
     private static readonly TimeSpan WarningPause = TimeSpan.FromMinutes(1);
@@ -17,16 +20,16 @@ internal sealed partial class HandlerMonitor(string machine, HandlerId id, uint 
     private TimeSpan _quietUntil;
     private long _failures;
 
-    /// <summary>Since the node's start.</summary>
+    /// <summary>The number of failures since the node started.</summary>
     public long Failures => Interlocked.Read(ref _failures);
 
-    /// <summary>Null: there is none, or the log says that the handler is past that event.</summary>
+    /// <summary>Returns the last failure, or null if there is none or the log records that the handler is past that event.</summary>
     public HandlerFailure? LastFailureAt(HandlerPosition recorded) => _lastFailure is { } failure && failure.Position.Number > recorded.Handled ? failure : null;
 
-    /// <summary>Why the handler is stuck, and what to do; null: it is not, or the log says that it is past that event.</summary>
+    /// <summary>Returns why the handler is stuck and what to do about it, or null if it is not stuck or the log records that it is past that event.</summary>
     public string? ProblemAt(HandlerPosition recorded) => _problem is { } problem && problem.Position.Number > recorded.Handled ? problem.Text : null;
 
-    /// <summary>The handler is at this event; null: it has none left.</summary>
+    /// <summary>Records the event that the handler is working on, or null if it has none left.</summary>
     public void OnCurrent(EventPosition? position)
     {
         if (position == _current) return;

@@ -5,7 +5,7 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Events;
 
-/// <summary>An operator's orders about an event handler that is stuck: see docs/guides/services.md. Any thread.</summary>
+/// <summary>Executes the admin requests about a stuck event handler. See docs/guides/services.md. Thread-safe.</summary>
 internal sealed class HandlerOrders(NodeContext context, ServiceOrders orders)
 {
     /// <summary>How long a skip waits for the log to record the events that were handled just before the stuck one.</summary>

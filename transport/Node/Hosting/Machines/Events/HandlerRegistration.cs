@@ -4,11 +4,11 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Events;
 
-/// <summary>Gives one event to the application's code.</summary>
+/// <summary>Passes one event to the application's code.</summary>
 /// <param name="happened">The event.</param>
-/// <param name="context">Of this delivery.</param>
-/// <param name="term">In which this node leads. It fences the clients that the handler injects.</param>
-/// <param name="cancellationToken">For the handler.</param>
+/// <param name="context">The context of this delivery.</param>
+/// <param name="term">The term in which this node leads. It fences the clients that the handler injects.</param>
+/// <param name="cancellationToken">The token that is passed to the handler.</param>
 internal delegate Task HandlerCall<in TEvent>(TEvent happened, EventContext context, long term, CancellationToken cancellationToken);
 
 /// <summary>A handler that the application has added. Several engines may share it.</summary>
@@ -16,7 +16,9 @@ internal abstract class HandlerRegistration(HandlerId id)
 {
     public HandlerId Id => id;
 
-    /// <summary>Makes the call that reads an event as the state machine has written it. Call it before the node starts.</summary>
+    /// <summary>
+    /// Creates the delegate that deserializes a stored event in the state machine's format, and passes it to the handler. Call it before the node starts.
+    /// </summary>
     /// <exception cref="InvalidOperationException">The state machine would never emit an event under that name.</exception>
     public abstract HandlerCall<StoredEvent> Bind(ServiceCore service);
 }

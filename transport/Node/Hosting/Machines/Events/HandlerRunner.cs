@@ -8,8 +8,9 @@ using DEngine.Threads;
 namespace DEngine.Events;
 
 /// <summary>
-/// Runs one handler while this node has a tenure. A <see cref="HandlerCursor"/> decides (U11); this class makes the calls, and writes their progress into the log
-/// beside them. The cursor outlives a tenure, so a node that leads again repeats nothing that it has handled.
+/// Runs one event handler while this node has a tenure. A <see cref="HandlerCursor"/> decides what to do next (U11). This class invokes the handler, and
+/// concurrently writes its progress to the log. The cursor outlives a tenure, so a node that becomes the leader again does not redeliver events that it has
+/// already handled.
 /// </summary>
 internal sealed class HandlerRunner : IHandlerRunner
 {
@@ -49,7 +50,7 @@ internal sealed class HandlerRunner : IHandlerRunner
         await handling.ConfigureAwait(Quietly);
         _progressed.Set();
 
-        // A leader that has lost its majority gets no answer, and must not count as hung for that.
+        // A leader that has lost its majority gets no response to its writes, and must not count as hung because of that.
         giveUp.CancelAfter(StopTimeout / 2);
         await Task.WhenAll(handling, recording).ConfigureAwait(false);
     }
@@ -101,7 +102,7 @@ internal sealed class HandlerRunner : IHandlerRunner
         }
     }
 
-    /// <returns>Whether the call has ended. False: its event has been skipped, or the next leader has handled it.</returns>
+    /// <returns>True if the invocation has ended. False if its event has been skipped, or the next leader has handled it.</returns>
     private async Task<bool> WaitWhileCurrentAsync(Task call, StoredEvent stored)
     {
         for (TimeSpan stuckAt = _clock.Now + _stuckAfter; !call.IsCompleted;)
@@ -120,7 +121,10 @@ internal sealed class HandlerRunner : IHandlerRunner
         return true;
     }
 
-    /// <summary>Has one entry on its way at a time. It covers all events that were handled when it left, so a fast handler needs far fewer entries than events.</summary>
+    /// <summary>
+    /// Writes the handler's progress to the log, with one entry in flight at a time. An entry covers all events that had been handled when it was sent, so a
+    /// fast handler needs far fewer entries than events.
+    /// </summary>
     private async Task RecordAsync(StoreService service, Task handling, long term, CancellationToken giveUp)
     {
         for (bool isLast = false; !isLast;)

@@ -6,10 +6,12 @@ using DEngine.StateMachines;
 
 namespace DEngine.Events;
 
-/// <summary>This program's handlers of one state machine, beside those that the log has. Any thread.</summary>
+/// <summary>The handlers that this node's application has for one state machine, together with those that the log records. Thread-safe.</summary>
 internal sealed class MachineHandlers
 {
-    /// <summary>Tells the state machine which handlers this node enters into the log when it leads. The node has not started yet.</summary>
+    /// <summary>
+    /// Creates the runners, and tells the state machine which handlers this node registers in the log when it leads. Call it before the node starts.
+    /// </summary>
     public MachineHandlers(NodeContext context, LeaderServices leaderServices, HostedMachine machine, StoredEventOptions options)
     {
         (Name, Service) = (machine.Name, machine.Service!);
@@ -27,7 +29,7 @@ internal sealed class MachineHandlers
 
     public MachineCalls Calls { get; }
 
-    /// <summary>What has thrown and waits for an operator; null: nothing.</summary>
+    /// <summary>Describes the timers and call results that threw an exception and are waiting for an operator, or null if there are none.</summary>
     public string? ProblemOfFailed => Service.Published is var data && data.FailedTimers.Count + data.FailedResults.Count > 0
         ? $"\"{Name}\" has failed commands: {data.FailedTimers.Count} from timers, and {data.FailedResults.Count} from external call results. "
             + $"`dengine machine show {Name}` lists them. If the code has a bug, fix it in a new version of the service, and keep the old behavior for older "
@@ -36,13 +38,13 @@ internal sealed class MachineHandlers
             + "Or drop the commands (DropFailedAsync)."
         : null;
 
-    /// <summary>The handlers that the log has.</summary>
+    /// <summary>The handlers that are recorded in the log.</summary>
     public IReadOnlyList<HandlerPosition> Recorded => Service.Published.Events.Handlers;
 
-    /// <summary>Null: this program lacks the handler.</summary>
+    /// <summary>Returns a handler's monitor, or null if this node's application does not have that handler.</summary>
     public HandlerMonitor? MonitorOf(HandlerId id) => Runners.FirstOrDefault(runner => runner.Id == id)?.Monitor;
 
-    /// <summary>Why a handler is stuck while this node leads, and what to do; null: it is not.</summary>
+    /// <summary>Returns why a handler is stuck while this node leads, and what to do about it, or null if it is not stuck.</summary>
     public string? ProblemOf(HandlerPosition handler) => MonitorOf(handler.Id) is { } monitor ? monitor.ProblemAt(handler)
         : $"Events of \"{Name}\" are being kept for the event handler {handler.Id}, which is not registered on the leader. "
             + "Deploy a release that has this handler. If it was removed permanently, update every node, "

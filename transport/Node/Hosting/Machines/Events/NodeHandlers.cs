@@ -9,7 +9,10 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Events;
 
-/// <summary>All handlers of one node, of events and of calls. Together they are one leader service, so they start, end and hold up a hand-over as those do. Any thread.</summary>
+/// <summary>
+/// All event handlers and call handlers of one node. Together they form one leader service, so they start, stop and delay a leadership transfer like any other
+/// leader service. Thread-safe.
+/// </summary>
 internal sealed partial class NodeHandlers
 {
     private readonly NodeContext _context;
@@ -36,38 +39,40 @@ internal sealed partial class NodeHandlers
     /// <summary>The state machines that can have timers and stored events.</summary>
     public IReadOnlyList<MachineHandlers> Machines { get; }
 
-    /// <summary>Handlers run only on the leader.</summary>
+    /// <summary>Whether this node is the leader. Handlers run only on the leader.</summary>
     public bool IsLeading => _board.Current.Leader?.NodeId == _context.NodeId;
 
-    /// <summary>What it means that this node's handlers are held, and how to end that; null: they are not.</summary>
+    /// <summary>A message that says that this node's handlers are paused and how to resume them, or null if they are not paused.</summary>
     public string? Hold => !_context.Options.Handlers.Hold ? null
         : $"Timers, event handlers, external calls and leader services are paused on node {_context.NodeId}, and their work stays pending. "
             + $"To resume them, remove {FieldPaths.HoldHandlers} and restart the node.";
 
-    /// <summary>One text for each event handler that is stuck. Only the leader has any.</summary>
+    /// <summary>One message for each stuck event handler. Only the leader reports any.</summary>
     public IEnumerable<string> StuckEvents => AtLeader(static machine => machine.Recorded.Select(machine.ProblemOf));
 
-    /// <summary>The same for each type of call.</summary>
+    /// <summary>One message for each type of external call that is stuck. Only the leader reports any.</summary>
     public IEnumerable<string> StuckCalls => AtLeader(static machine => machine.Calls.Messages.Select(machine.Calls.ProblemOf));
 
-    /// <summary>All that waits for an operator. A follower has only its hold.</summary>
+    /// <summary>All problems that are waiting for an operator. A follower reports only that its handlers are paused.</summary>
     public IEnumerable<string> Problems =>
         StuckEvents.Concat(StuckCalls).Concat(AtLeader(static machine => [machine.ProblemOfFailed])).Append(Hold).OfType<string>();
 
     public MachineHandlers? Find(string name) => Machines.FirstOrDefault(machine => machine.Name == name);
 
-    /// <summary>This node's last failure of a handler, such as <c>Mailer:Sold</c>; null: there is none, or the handler is past that event.</summary>
+    /// <summary>
+    /// Returns the last failure on this node of a handler such as <c>Mailer:Sold</c>, or null if there is none or the handler is past that event.
+    /// </summary>
     public HandlerFailure? LastFailureOf(string name, string handler) =>
         Find(name) is { } machine && machine.Service.Published.Events.Find(handler) is { } known ? machine.MonitorOf(known.Id)?.LastFailureAt(known) : null;
 
-    /// <summary>Why a handler is stuck, and what to do; null: it is not, or this node does not lead.</summary>
+    /// <summary>Returns why a handler is stuck and what to do about it, or null if it is not stuck or this node is not the leader.</summary>
     public string? ProblemOf(string name, string handler) =>
         IsLeading && Find(name) is { } machine && machine.Service.Published.Events.Find(handler) is { } known ? machine.ProblemOf(known) : null;
 
-    /// <summary>Everything that this starts ends when the node stops.</summary>
+    /// <summary>Starts the handlers, unless they are paused. Everything that this method starts ends when the node stops.</summary>
     /// <param name="service">Writes the handlers' progress.</param>
-    /// <param name="tenures">Say when the handlers may run.</param>
-    /// <param name="onFatal">Gets a fault of the engine's own code.</param>
+    /// <param name="tenures">Determines when the handlers may run.</param>
+    /// <param name="onFatal">Receives any fatal error in the engine's own code.</param>
     public void Start(StoreService service, LeaderTenures tenures, Action<Exception> onFatal)
     {
         if (Machines.Count > 0) _ = VitalTask.RunAsync(() => LogMissingAsync(service), onFatal);
@@ -88,7 +93,10 @@ internal sealed partial class NodeHandlers
 
     private IEnumerable<string> AtLeader(Func<MachineHandlers, IEnumerable<string?>> problemsOf) => IsLeading ? Machines.SelectMany(problemsOf).OfType<string>() : [];
 
-    /// <summary>Only a leader adds handlers to the log, so one look at the start of each term finds all that its program lacks.</summary>
+    /// <summary>
+    /// Logs the handlers that this node's application lacks whenever the node becomes the leader. Only a leader adds handlers to the log, so one check at the
+    /// start of each term finds all of them.
+    /// </summary>
     private async Task LogMissingAsync(StoreService service)
     {
         await foreach (LeaderChange change in _board.Leaders.ConfigureAwait(false))

@@ -7,10 +7,12 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Events;
 
-/// <summary>The two steps of an operator's order to a service: a look at what the log has, and entries that change it. Any thread.</summary>
+/// <summary>
+/// Provides the two steps of an admin request to a service: reading its replicated state, and writing the entries that change it. Thread-safe.
+/// </summary>
 internal sealed class ServiceOrders(StoreService service, LoopCalls loop, NodeHandlers handlers)
 {
-    /// <summary>With all that was committed when this was called.</summary>
+    /// <summary>Reads the service's state, including everything that was committed when this method was called.</summary>
     public async Task<ServiceData> ReadAsync(Administrator? by, string name, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(name);
@@ -23,13 +25,13 @@ internal sealed class ServiceOrders(StoreService service, LoopCalls loop, NodeHa
         static (ServiceData?, string?) Read(Replica? replica) => (replica?.Code?.Service?.Applied, replica?.Outage);
     }
 
-    /// <exception cref="DEngineException">One has not taken effect, or may not have.</exception>
+    /// <exception cref="DEngineException">An entry has not taken effect, or its outcome is unknown.</exception>
     public async Task<ServiceReply[]> SendAsync(string name, IEnumerable<ServiceCommand> entries, CancellationToken cancellationToken)
     {
         ServiceReply[] replies = await Task.WhenAll(entries.Select(entry => HandlerEntries.SendAsync(service, name, entry, term: 0, cancellationToken))).ConfigureAwait(false);
         if (Array.FindIndex(replies, static reply => reply.Status == ServiceStatus.Deferred) is >= 0 and var halted) throw new UnknownOutcomeException(replies[halted].Text);
 
-        // So that the caller's next request at this node meets the effect.
+        // Catch up, so that the caller's next request to this node sees the effect.
         await ((Task)service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return replies;
     }

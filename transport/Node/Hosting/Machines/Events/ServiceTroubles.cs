@@ -1,10 +1,10 @@
 namespace DEngine.Events;
 
-/// <summary>Counts what waits for an operator in all services of a node.</summary>
-/// <param name="StuckHandlers">Of events and of calls. Only the leader knows of any.</param>
-/// <param name="FailedTimers">Timers that have thrown.</param>
-/// <param name="FailedCallResults">Results of calls on which a service has thrown.</param>
-/// <param name="IsHeld">This node leads, and holds its handlers back.</param>
+/// <summary>Counts the problems that are waiting for an operator, in all services of a node.</summary>
+/// <param name="StuckHandlers">The number of stuck event handlers and call handlers. Only the leader reports any.</param>
+/// <param name="FailedTimers">The number of timers that threw an exception.</param>
+/// <param name="FailedCallResults">The number of external call results on which a service threw an exception.</param>
+/// <param name="IsHeld">Whether this node is the leader and its handlers are paused.</param>
 internal sealed record ServiceTroubles(int StuckHandlers, int FailedTimers, int FailedCallResults, bool IsHeld)
 {
     public static ServiceTroubles Of(NodeHandlers handlers) => new(

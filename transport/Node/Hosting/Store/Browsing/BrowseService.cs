@@ -8,19 +8,22 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Store.Browsing;
 
-/// <summary>Lists for the live page, which show each caller what it may read.</summary>
+/// <summary>Produces the lists for the web UI, which show each caller only what it may read.</summary>
 internal readonly struct BrowseService(StoreService service)
 {
     private const string Operation = "browse";
 
-    /// <summary>Any user may ask for a list that walks all leases. However many do, that takes one thread of the pool from the process.</summary>
+    /// <summary>
+    /// Allows one listing at a time. Any user may request a list that scans all leases, and however many do, they occupy only one of the process's thread pool
+    /// threads.
+    /// </summary>
     private static readonly SemaphoreSlim Listing = new(1);
 
-    /// <summary>An eventual read where the configuration allows one, so that keys can be looked at while there is no leader.</summary>
-    /// <param name="caller">Sees what it may read.</param>
-    /// <param name="key">Refuse the caller unless it may read this one; null: any user may ask.</param>
-    /// <param name="list">Must not keep the browser.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <summary>Produces a list. It uses an eventual read if the configuration allows that, so that keys can be browsed while there is no leader.</summary>
+    /// <param name="caller">The caller, who sees only what it may read.</param>
+    /// <param name="key">A key that the caller must be allowed to read, or null if any user may make the request.</param>
+    /// <param name="list">Builds the list. It must not keep a reference to the browser.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<T> BrowseAsync<T>(Caller caller, byte[]? key, Func<StoreBrowser, T> list, CancellationToken cancellationToken)
     {
         IStore store = service.Store ?? throw RequestErrors.NoStore();
@@ -31,7 +34,7 @@ internal readonly struct BrowseService(StoreService service)
         await Listing.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            // The rights are taken after the state, so that they are never the older of the two.
+            // Permissions are read after the state, so that they are never older than the state.
             return store.Read(this, (root, browsing) =>
             {
                 (Rights rights, KeyInterval[] readable) = browsing.RightsOf(caller);

@@ -1,21 +1,21 @@
 namespace DEngine.Store.Browsing;
 
-/// <summary>A part of a list.</summary>
-/// <param name="Rows">In the list's order.</param>
-/// <param name="Next">The first row of the next part; null: there is none.</param>
+/// <summary>One page of a list.</summary>
+/// <param name="Rows">The rows, in the list's order.</param>
+/// <param name="Next">The first row of the next page, or null if this is the last page.</param>
 internal sealed record Listing<TRow>(IReadOnlyList<TRow> Rows, TRow? Next)
     where TRow : class;
 
-/// <summary>Keys from a start up to an end. An empty end is no bound.</summary>
+/// <summary>A range of keys. An empty end means that there is no upper bound.</summary>
 internal sealed record KeyInterval(ReadOnlyMemory<byte> Start, ReadOnlyMemory<byte> End);
 
-/// <summary>A key, or without a version a folder: the keys that begin with it.</summary>
+/// <summary>A key or, if there is no version, a folder, which stands for the keys that begin with it.</summary>
 internal sealed record KeyRow(ReadOnlyMemory<byte> Key, VersionRow? Current);
 
-/// <summary>One change of a key. A deletion has version 0. The value may be only the beginning of its bytes.</summary>
+/// <summary>One change of a key. A deletion has version 0. The value may be truncated.</summary>
 internal sealed record VersionRow(long Revision, long Version, string? Lease, long Bytes, ReadOnlyMemory<byte> Value);
 
-/// <summary>A lease with its first keys. The id is text, because JavaScript's numbers are too short for it.</summary>
+/// <summary>A lease with its first keys. The ID is a string, because JavaScript's numbers cannot represent it exactly.</summary>
 internal sealed record LeaseRow(string Id, double TtlSecs, double GrantedTtlSecs, int KeyCount, IReadOnlyList<byte[]> Keys);
 
 /// <summary>A lock or an election, with the key of its holder.</summary>

@@ -6,8 +6,11 @@ using DEngine.Core.StateMachine.KeyValue;
 namespace DEngine.Store.Browsing;
 
 /// <summary>One caller's key in the queue of a lock.</summary>
-/// <param name="Name">Of the lock.</param>
-/// <param name="HoldersMax">How many may hold it at once; null: the caller only reads, beside any number of readers.</param>
+/// <param name="Name">The lock's name.</param>
+/// <param name="HoldersMax">
+/// The number of callers that may hold the lock at the same time, or null if this caller is a reader, which can share the lock with any number of other
+/// readers.
+/// </param>
 /// <param name="Record">The key.</param>
 internal sealed partial record LockPlace(ReadOnlyMemory<byte> Name, int? HoldersMax, Row Record)
 {
@@ -22,7 +25,7 @@ internal sealed partial record LockPlace(ReadOnlyMemory<byte> Name, int? Holders
             ? new(stem[..ticket.Index], ticket.Groups[1].Success ? int.Parse(ticket.Groups[1].ValueSpan, CultureInfo.InvariantCulture) : null, record)
             : new(stem, 1, record);
 
-    /// <param name="queue">The oldest first.</param>
+    /// <param name="queue">The lock's queue, oldest first.</param>
     public static int WaitingIn(LockPlace[] queue) =>
         queue[0].HoldersMax is { } max ? queue.Skip(max).Count() : queue.SkipWhile(static place => place.HoldersMax is null).Count();
 }

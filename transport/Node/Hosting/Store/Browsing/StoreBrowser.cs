@@ -4,10 +4,13 @@ using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Store.Browsing;
 
-/// <summary>Lists one published state for a person. A list leaves out what the caller may not read, and is short however large the store and its values are.</summary>
+/// <summary>
+/// Lists the contents of one published state for the web UI. A list omits what the caller may not read, and is short however large the store and its values
+/// are.
+/// </summary>
 /// <param name="root">The state.</param>
-/// <param name="rights">The caller's.</param>
-/// <param name="intervals">The keys that those let it read, in order of their starts. They may overlap.</param>
+/// <param name="rights">The caller's permissions.</param>
+/// <param name="intervals">The key ranges that the permissions allow the caller to read, ordered by their starts. They may overlap.</param>
 internal sealed class StoreBrowser(PublishedRoot root, Rights rights, KeyInterval[] intervals)
 {
     private const int RowsMax = 50;
@@ -18,10 +21,10 @@ internal sealed class StoreBrowser(PublishedRoot root, Rights rights, KeyInterva
 
     private static readonly Comparer<ReadOnlyMemory<byte>> KeyOrder = Comparer<ReadOnlyMemory<byte>>.Create(static (left, right) => left.Span.SequenceCompareTo(right.Span));
 
-    /// <summary>The keys with a prefix. Those with a slash behind the prefix are gathered in folders.</summary>
+    /// <summary>Lists the keys with a prefix. Keys that have a slash after the prefix are grouped into folders.</summary>
     public Listing<KeyRow> Keys(byte[] prefix, byte[] from) => Cut(KeysAndFolders(prefix, from), RowsMax);
 
-    /// <summary>The changes of a key that history keeps, from a revision backwards.</summary>
+    /// <summary>Lists the changes of a key that are still in the history, from a revision backward.</summary>
     public Listing<VersionRow> History(byte[] key, long from) =>
         Cut(VersionsOf(key).SkipWhile(record => record.ModifyRevision > from).Select(record => Describe(record, ValueBytes)), VersionsMax);
 
@@ -36,7 +39,10 @@ internal sealed class StoreBrowser(PublishedRoot root, Rights rights, KeyInterva
         }), RowsMax);
     }
 
-    /// <summary>The store knows no locks, so they are found by the form of their keys (<see cref="LockQueue"/>). That walks all leases.</summary>
+    /// <summary>
+    /// Lists the locks. The store has no concept of a lock, so they are recognized by the form of their keys (<see cref="LockQueue"/>), which requires scanning
+    /// all leases.
+    /// </summary>
     public Listing<LockRow> Locks(byte[] from)
     {
         SortedList<ReadOnlyMemory<byte>, List<LockPlace>> first = new(KeyOrder);
@@ -91,7 +97,7 @@ internal sealed class StoreBrowser(PublishedRoot root, Rights rights, KeyInterva
         {
             yield return record;
 
-            // What a compaction has given up may still be linked for a while.
+            // Versions that a compaction has discarded may still be linked for a while.
             if (record.ModifyRevision <= root.Header.CompactRevision) break;
         }
     }
@@ -105,7 +111,7 @@ internal sealed class StoreBrowser(PublishedRoot root, Rights rights, KeyInterva
             {
                 if (!rights.MayRead(key.AsSpan()) || TreeReader.Find(root.Tree, key) is not { } record) continue;
 
-                // Only the whole queue tells which key holds the lock.
+                // The caller must be allowed to read the whole queue, because only the whole queue shows which key holds the lock.
                 var place = LockPlace.Of(key.AsMemory(..^ending.Length), record);
                 if (rights.MayRead(new LockQueue(place.Name.Span).Keys)) yield return place;
             }
@@ -114,7 +120,7 @@ internal sealed class StoreBrowser(PublishedRoot root, Rights rights, KeyInterva
 
     private IEnumerable<byte[]> ReadableKeysOf(LeaseRecord lease) => lease.Keys.Where(key => rights.MayRead(key.AsSpan()));
 
-    /// <summary>A long value may lie on the disk, and is not loaded for a preview.</summary>
+    /// <summary>Returns the row for a key, with a preview of its value. A long value may be on disk, and is not loaded for a preview.</summary>
     private KeyRow RowOf(Row record) => new(record.Key.ToArray(), Describe(record, record.ValueLength > ValueBytes ? 0 : PreviewBytes));
 
     private VersionRow Describe(Row record, int bytesMax)

@@ -3,8 +3,8 @@ using DEngine.Platform;
 namespace DEngine.Store;
 
 /// <summary>
-/// The groups of intervals, as a treap in order of start and end. Each node knows the highest end below it, so a search for a key leaves out the subtrees that
-/// end before the key. Priorities are random: the depth is logarithmic whichever intervals callers choose. One thread at a time.
+/// Stores the watch groups by their intervals, as a treap ordered by start and end. Each node records the highest end in its subtree, so a search for a key
+/// skips the subtrees that end before the key. Priorities are random, so the expected depth is logarithmic whichever intervals callers choose. Not thread-safe.
 /// </summary>
 internal sealed class IntervalTree
 {
@@ -19,7 +19,7 @@ internal sealed class IntervalTree
         return node?.Group;
     }
 
-    /// <summary>The tree must not have a group of the same interval.</summary>
+    /// <summary>Adds a group. The tree must not already have a group for the same interval.</summary>
     public void Add(WatchGroup group)
     {
         (Node? below, Node? above) = Split(_root, group.Keys);
@@ -45,7 +45,7 @@ internal sealed class IntervalTree
         }
     }
 
-    /// <summary>The nodes below and above an interval. The node of that interval is in neither.</summary>
+    /// <summary>Splits a tree into the nodes that sort before and after an interval. The node of that interval is in neither part.</summary>
     private static (Node? Below, Node? Above) Split(Node? node, KeyRange keys)
     {
         if (node is null) return default;
@@ -64,7 +64,7 @@ internal sealed class IntervalTree
     private static int Compare(KeyRange one, KeyRange other) =>
         one.Start.Span.SequenceCompareTo(other.Start.Span) is not 0 and var order ? order : one.End.Span.SequenceCompareTo(other.End.Span);
 
-    /// <summary>An empty end is no bound.</summary>
+    /// <summary>Returns whether a key is before the end of an interval. An empty end means that there is no upper bound.</summary>
     private static bool IsBefore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> end) => end.IsEmpty || key.SequenceCompareTo(end) < 0;
 
     private sealed class Node(WatchGroup group)

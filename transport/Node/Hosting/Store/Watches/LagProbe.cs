@@ -4,11 +4,12 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Store;
 
 /// <summary>
-/// Finds out whether a node keeps up with its cluster, by asking for leave to read again and again. That is given only when a leader has named its commit
-/// index and this node has applied it, so one question covers every reason to lag. Only time in which it was asking counts: a late look says nothing of the node.
+/// Determines whether a node keeps up with its cluster, by repeatedly asking for a read to be confirmed. A read is confirmed only when a leader has reported
+/// its commit index and this node has applied it, so one probe covers every cause of lag. Only the time during which it was probing counts, because a late
+/// check says nothing about the node.
 /// </summary>
-/// <param name="interval">Between questions while all is well.</param>
-/// <param name="patience">For so long a node may be unconfirmed.</param>
+/// <param name="interval">The interval between probes while they succeed.</param>
+/// <param name="patience">How long the node may go unconfirmed before it counts as behind.</param>
 /// <param name="ask">Submits a read.</param>
 internal sealed class LagProbe(TimeSpan interval, TimeSpan patience, Func<IReadReceiver, PostResult> ask) : IReadReceiver
 {
@@ -27,14 +28,17 @@ internal sealed class LagProbe(TimeSpan interval, TimeSpan patience, Func<IReadR
 
     public TimeSpan Patience => patience;
 
-    /// <summary>As of the last look. Any thread.</summary>
+    /// <summary>Whether the node was behind at the last check. Thread-safe.</summary>
     public bool IsBehind => HasBeenBehindSince(TimeSpan.MinValue);
 
-    /// <summary>Whether the node has used up its patience after this time. Any thread.</summary>
+    /// <summary>Returns whether the node is behind, and a whole <see cref="Patience"/> period has passed since <paramref name="time"/>. Thread-safe.</summary>
     public bool HasBeenBehindSince(TimeSpan time) => Volatile.Read(ref _behindSinceTicks) > time.Ticks;
 
-    /// <summary>Takes the last answer, and asks again if that is due. One thread at a time, more often than the interval if it can.</summary>
-    /// <returns>What became of the question; null: none was due.</returns>
+    /// <summary>
+    /// Evaluates the last response, and sends a new probe if it is time for one. Call it from one thread at a time and, if possible, more often than the
+    /// interval.
+    /// </summary>
+    /// <returns>The result of submitting the probe, or null if none was sent.</returns>
     public PostResult? Look(TimeSpan now)
     {
         (Answer answer, TimeSpan passed) = (_answer, now - _lookedAt);
@@ -48,6 +52,6 @@ internal sealed class LagProbe(TimeSpan interval, TimeSpan patience, Func<IReadR
         return posted;
     }
 
-    /// <summary>On the loop, so the answer does not wait for the pool.</summary>
+    /// <summary>Records the result. Called on the event loop, so the result does not wait for the thread pool.</summary>
     void IReadReceiver.OnReadResult(ReadStatus status) => _answer = status == ReadStatus.Ready ? Answer.Confirmed : Answer.Refused;
 }

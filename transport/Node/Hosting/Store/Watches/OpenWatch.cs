@@ -5,7 +5,9 @@ using DEngine.Threads;
 
 namespace DEngine.Store;
 
-/// <summary>What the dispatcher and the reader of one watch share. It holds revisions and no event, so its size does not depend on the reader's speed.</summary>
+/// <summary>
+/// The state that the dispatcher and the reader of one watch share. It holds only revisions and no events, so its size does not depend on the reader's speed.
+/// </summary>
 internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan openedAt)
 {
     /// <summary>The application that embeds the node counts as one connection.</summary>
@@ -14,7 +16,7 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     private readonly Lock _gate = new();
     private readonly AsyncSignal<RealThreads> _signal = new();
 
-    /// <summary>Every change from <see cref="_nextRevision"/> on that matches, as far as the dispatcher has walked, lies in this span.</summary>
+    /// <summary>A span that contains every matching change from <see cref="_nextRevision"/> on, as far as the dispatcher has walked.</summary>
     private RevisionSpan _found;
     private long _nextRevision = request.Options.FromRevision;
     private long _progressAtTicks = long.MaxValue;
@@ -28,43 +30,43 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
 
     public TimeSpan OpenedAt => openedAt;
 
-    /// <summary>Equal for the watches of one connection.</summary>
+    /// <summary>Identifies the connection. It is equal for all watches of one connection.</summary>
     public object Connection { get; init; } = EmbeddedConnection;
 
-    /// <summary>Where its caller is, for the log.</summary>
+    /// <summary>The caller's address, for the log.</summary>
     public string Origin { get; init; } = "";
 
-    /// <summary>The same for all watches of a connection.</summary>
+    /// <summary>Whether the watch may be evicted in favor of another. It is the same for all watches of a connection.</summary>
     public bool MayGiveWay { get; init; } = true;
 
-    /// <summary>As of the moment when the watch was opened.</summary>
+    /// <summary>The owner at the time when the watch was opened.</summary>
     public Owner Owner { get; init; }
 
-    /// <summary>Its place has gone to another connection's watch, and it is told of no further change.</summary>
+    /// <summary>Whether the watch's slot has been given to another connection's watch. An evicted watch is not notified of further changes.</summary>
     public bool IsEvicted
     {
         get => _isEvicted;
         set => _isEvicted = value;
     }
 
-    /// <summary>The branch of history that the watch reads; 0 before its first read. The reader only.</summary>
+    /// <summary>The branch of the history that the watch reads, or 0 before its first read. Only the reader uses it.</summary>
     public ulong Branch { get; set; }
 
-    /// <summary>When the watch is owed a progress batch, unless it delivers something before.</summary>
+    /// <summary>The time at which the watch must get a progress batch, unless it delivers something earlier.</summary>
     public TimeSpan ProgressAt
     {
         get => new(Volatile.Read(ref _progressAtTicks));
         set => Volatile.Write(ref _progressAtTicks, value.Ticks);
     }
 
-    /// <summary>Of the last batch that a watch with progress has delivered: where its caller would resume.</summary>
+    /// <summary>The revision of the last batch that a watch with progress notifications has delivered. Its caller would resume from there.</summary>
     public long ToldRevision
     {
         get => Volatile.Read(ref _toldRevision);
         set => Volatile.Write(ref _toldRevision, value);
     }
 
-    /// <summary>Never runs the reader on the calling thread.</summary>
+    /// <summary>Wakes the reader. The reader never runs on the calling thread.</summary>
     public void Wake() => _signal.Set();
 
     public ValueTask WaitAsync() => _signal.WaitAsync();
@@ -80,7 +82,7 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     /// <summary>Whether progress has been requested since the last call.</summary>
     public bool TakeProgressRequest() => Interlocked.Exchange(ref _isProgressRequested, false);
 
-    /// <summary>The dispatcher has found changes that match, or may match. Spans arrive in ascending order.</summary>
+    /// <summary>Records that the dispatcher has found changes that match, or may match. Spans arrive in ascending order.</summary>
     public void OnFound(RevisionSpan found)
     {
         lock (_gate)
@@ -92,9 +94,9 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
         Wake();
     }
 
-    /// <summary>Moves the cursor over the changes that do not match, so that their compaction does not end the watch.</summary>
-    /// <param name="cursor">Of this watch.</param>
-    /// <param name="walkedRevision"><see cref="OnFound"/> has been called for everything up to here.</param>
+    /// <summary>Advances the cursor past the changes that do not match, so that their compaction does not end the watch.</summary>
+    /// <param name="cursor">This watch's cursor.</param>
+    /// <param name="walkedRevision">The revision up to which <see cref="OnFound"/> has been called for all changes.</param>
     public void Skip(WatchCursor cursor, long walkedRevision)
     {
         lock (_gate)

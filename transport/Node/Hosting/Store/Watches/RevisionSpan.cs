@@ -1,6 +1,6 @@
 namespace DEngine.Store;
 
-/// <summary>The first and the last revision of some changes. The default is no change.</summary>
+/// <summary>The first and the last revision of a set of changes. The default value is the empty span.</summary>
 internal readonly record struct RevisionSpan(long First, long Last)
 {
     public bool IsEmpty => Last == 0;

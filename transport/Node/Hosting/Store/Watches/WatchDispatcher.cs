@@ -7,11 +7,13 @@ using DEngine.Threads;
 namespace DEngine.Store;
 
 /// <summary>
-/// Hands changes from the loop to watches. The loop signals that the store has changed; one task walks the new changes once, and wakes the watches that match;
-/// each of those reads its events from history on its own task. Any thread.
+/// Passes changes from the event loop to watches. The loop signals that the store has changed. One task then walks the new changes once, and wakes the watches
+/// that match. Each of those reads its events from the history on its own task. Thread-safe.
 /// </summary>
-/// <param name="store">Its <see cref="IStore.OnChanged"/> has to be <see cref="OnChanged"/>.</param>
-/// <param name="onUse">Told under the gate when the first watch opens (true) and the last one closes (false), until <see cref="Stop"/>.</param>
+/// <param name="store">The store. Its <see cref="IStore.OnChanged"/> must be set to <see cref="OnChanged"/>.</param>
+/// <param name="onUse">
+/// Called under the lock with true when the first watch opens, and with false when the last one closes, until <see cref="Stop"/> is called.
+/// </param>
 internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse)
     where TThreads : struct, IThreads
 {
@@ -25,10 +27,13 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
     private volatile int _count;
     private volatile bool _isStopped;
 
-    /// <summary>Every open watch has been told of the changes up to here. Written behind the telling, so a reader may skip by it without the gate.</summary>
+    /// <summary>
+    /// The revision up to which every open watch has been notified of changes. It is written after the notifications, so a reader can use it to skip ahead
+    /// without taking the lock.
+    /// </summary>
     private long _walkedRevision;
 
-    /// <summary>A state that has not been walked. It keeps changes that a compaction drops before the walk gets to run.</summary>
+    /// <summary>A state that has not been walked yet. It retains the changes that a compaction discards before the walk runs.</summary>
     private PublishedRoot? _unwalked;
 
     /// <summary>Set when <see cref="Walk()"/> has work.</summary>
@@ -36,7 +41,7 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
 
     public int Count => _count;
 
-    /// <summary>The newest state, for its numbers and the keys of its changes only: values need a view.</summary>
+    /// <summary>The newest state. Use it only for its counters and the keys of its changes, because reading values requires a read view.</summary>
     public PublishedRoot Newest
     {
         get
@@ -46,8 +51,8 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
         }
     }
 
-    /// <returns>False: so many are open already, and none gives way.</returns>
-    /// <exception cref="NotReadyException">It has been stopped.</exception>
+    /// <returns>False if the limit is reached and no watch can be evicted.</returns>
+    /// <exception cref="NotReadyException">The dispatcher has been stopped.</exception>
     public bool TryOpen(OpenWatch watch, int countMax)
     {
         using Gate<TThreads>.Held held = _gate.Hold();
@@ -68,12 +73,12 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
         _count = _watches.Count;
         if (_count == 1) Resume();
 
-        // The walk does not go back: the watch looks through earlier changes itself.
+        // The dispatcher never walks backward, so the watch has to search earlier changes itself.
         watch.OnFound(new RevisionSpan(1, _walkedRevision));
         return true;
     }
 
-    /// <summary>May be called again. What the watch reads afterwards is incomplete, and must not be delivered.</summary>
+    /// <summary>Closes a watch. It can be called more than once. Anything that the watch reads afterwards is incomplete, and must not be delivered.</summary>
     public void Close(OpenWatch watch)
     {
         using (_gate.Hold())
@@ -89,7 +94,7 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
         watch.Wake();
     }
 
-    /// <summary>Adds the next batches of a watch. Its reader's task.</summary>
+    /// <summary>Adds a watch's next batches to <paramref name="output"/>. Called on the task of the watch's reader.</summary>
     /// <returns>Whether there is more to read. If not, the watch is woken when there is.</returns>
     /// <exception cref="DEngineException">The watch has ended.</exception>
     /// <exception cref="StoreReleasedException">Nothing was read, and the watch may try again.</exception>
@@ -106,17 +111,17 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
                 return isBehind;
             }
 
-            // The walk may only be late in finding that nothing which was compacted matches.
+            // The dispatcher may simply not have determined yet that none of the compacted changes match.
             Walk();
             Skip(watch, cursor);
             if (status != StoreStatus.Compacted || cursor.NextRevision < compactRevision) throw StoreErrors.Of(status, compactRevision);
         }
     }
 
-    /// <summary>The loop's thread.</summary>
+    /// <summary>Signals that the store has changed. Called on the event loop.</summary>
     public void OnChanged()
     {
-        // With the fence in Resume: either the loop sees the first watch, or that watch sees this state.
+        // Together with the barrier in Resume, this ensures that either the loop sees the first watch, or that watch sees this state.
         Interlocked.MemoryBarrier();
         TThreads.Step();
         if (_count == 0 || _isStopped) return;
@@ -131,27 +136,27 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
         Signal.Set();
     }
 
-    /// <summary>Tells the watches of the changes since the last walk.</summary>
+    /// <summary>Notifies the watches of the changes since the last walk.</summary>
     public void Walk()
     {
         using Gate<TThreads>.Held held = _gate.Hold();
         if (_isStopped) return;
 
-        // In this order: the other way round, a state could be left behind that has what the newest has lost.
+        // Read the newest state first. In the opposite order, a state could stay unwalked although it has changes that the newest state has lost.
         PublishedRoot newest = Newest;
         TThreads.Step();
         if (Interlocked.Exchange(ref _unwalked, null) is { } unwalked) Walk(unwalked);
         Walk(newest);
     }
 
-    /// <summary>Shows the open watches under the gate, during which the store is open; not after <see cref="Stop"/>.</summary>
+    /// <summary>Passes the open watches to a callback under the lock, during which the store stays open. Does nothing after <see cref="Stop"/>.</summary>
     public void Visit(Action<IReadOnlyCollection<OpenWatch>> visit)
     {
         using Gate<TThreads>.Held held = _gate.Hold();
         if (!_isStopped) visit(_watches);
     }
 
-    /// <summary>Wakes every watch and the walking task, and opens no more. The store must still be open.</summary>
+    /// <summary>Wakes every watch and the walking task, and prevents new watches from being opened. The store must still be open.</summary>
     public void Stop()
     {
         using (_gate.Hold())
@@ -191,7 +196,7 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
         watch.Skip(cursor, walkedRevision);
     }
 
-    /// <summary>The first watch has been opened. Without watches the loop signals nothing.</summary>
+    /// <summary>Resumes dispatching when the first watch has been opened. While there are no watches, the event loop signals nothing.</summary>
     private void Resume()
     {
         Interlocked.MemoryBarrier();
@@ -203,7 +208,7 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
     {
         if (_count == 0 || root.IsReleased || root.AppliedIndex <= _walkedRevision) return;
 
-        // A snapshot or a compaction has taken changes that were never walked. Any watch may have matched them.
+        // A snapshot or a compaction has removed changes that were never walked. Any watch may have matched them.
         long keptRevision = Math.Min(root.Header.CompactRevision, root.Changes.FirstRevision);
         if (keptRevision > _walkedRevision + 1)
         {

@@ -1,6 +1,9 @@
 namespace DEngine.Store;
 
-/// <summary>The watches of one key or interval. A walk notes its changes here, and tells each watch once at its end, however many changes match.</summary>
+/// <summary>
+/// The watches of one key or interval. A walk records the matching changes here. At the end of the walk, each watch is notified once, however many changes
+/// match.
+/// </summary>
 internal sealed class WatchGroup(KeyRange keys)
 {
     private RevisionSpan _puts;

@@ -8,13 +8,13 @@ using DEngine.Threads;
 
 namespace DEngine.Store;
 
-/// <summary>Decides whether this node may go on serving a watch, by what the loop has published. Any thread.</summary>
+/// <summary>Decides whether this node may continue to serve a watch, based on what the event loop has published. Thread-safe.</summary>
 internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, MonotonicClock clock, TimeSpan electionTimeoutMax)
 {
-    /// <summary>Longer than a change of leader takes.</summary>
+    /// <summary>The number of election timeouts for which the node may go unconfirmed. This is longer than a leader change takes.</summary>
     public const int UnconfirmedTimeoutsMax = 3;
 
-    /// <summary>A lease is proof enough, and spares the leader a round.</summary>
+    /// <summary>Probes with lease reads, because a lease is sufficient proof and saves the leader a confirmation round.</summary>
     private readonly LagProbe _lag = new(
         electionTimeoutMax / 2, electionTimeoutMax * UnconfirmedTimeoutsMax, probe => loop.TrySubmitRead(probe, ReadConsistency.Lease));
 
@@ -24,7 +24,10 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
 
     public bool IsStopped => _isStopped;
 
-    /// <summary>The state is in doubt, or may be older than one that the node showed before its start.</summary>
+    /// <summary>
+    /// Whether the state must not be served, because it has an unresolved digest mismatch, or may be older than a state that the node served before its
+    /// startup.
+    /// </summary>
     public bool IsHidden => !loop.Admits(ReadConsistency.Eventual);
 
     /// <summary>Whether <see cref="ThrowIfEnded"/> ends every watch.</summary>
@@ -33,10 +36,10 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
     /// <summary>Whether <see cref="ThrowIfEnded"/> ends the remote watches that are old enough.</summary>
     public bool IsBehind => _lag.IsBehind;
 
-    /// <summary>Another one after each accepted loss; 0 until the cluster is formed.</summary>
+    /// <summary>The current branch, which changes with each accepted data loss. It is 0 until the cluster is formed.</summary>
     public ulong Branch => loop.Counters.Members.History.Branch;
 
-    /// <summary>Changes with users and roles. Each watch then checks its caller again.</summary>
+    /// <summary>A revision that changes whenever users or roles change. Each watch then authorizes its caller again.</summary>
     public long AccessRevision => loop.Access.Published.Revision;
 
     public AccessState Rights => loop.Access.Published;
@@ -50,7 +53,7 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
         if (WhyRefused is { } reason) throw new NotReadyException(reason);
     }
 
-    /// <summary>Before each read of a watch, on its reader's task.</summary>
+    /// <summary>Throws if the watch must end. Called before each read of a watch, on its reader's task.</summary>
     public void ThrowIfEnded(OpenWatch watch)
     {
         if (watch.Branch == 0) watch.Branch = Branch;
@@ -65,10 +68,12 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
             $"This node has not caught up with a leader for {_lag.Patience.TotalSeconds:0.#} s, and may miss changes. Resume the watch on another node. {why}");
     }
 
-    /// <summary>Whether a watch has waited long enough at a node that is behind, and its caller can go elsewhere or has asked to be told.</summary>
+    /// <summary>
+    /// Returns whether a watch has waited long enough on a node that is behind, and its caller can use another node or has asked to be notified.
+    /// </summary>
     public bool IsOutdated(OpenWatch watch) => (watch.IsRemote || watch.Request.Options.EndWhenStale) && _lag.HasBeenBehindSince(watch.OpenedAt);
 
-    /// <summary>At each tick of the hub.</summary>
+    /// <summary>Checks whether the node is behind. Called on each tick of the hub.</summary>
     public void Probe()
     {
         if (_lag.Look(Now) == PostResult.Closed) Stop();

@@ -8,13 +8,19 @@ using DEngine.Threads;
 
 namespace DEngine.Store;
 
-/// <summary>The open watches of a node, and the task of the pool that dispatches changes to them and looks after their progress and their ends. Any thread.</summary>
+/// <summary>
+/// Holds a node's open watches, and runs the thread pool task that dispatches changes to them, and wakes them when they need a progress notification or must
+/// end. Thread-safe.
+/// </summary>
 internal sealed class WatchHub : IDisposable
 {
-    /// <summary>While there are watches, the dispatcher looks this often for those that are owed progress or have to end.</summary>
+    /// <summary>While there are watches, the dispatcher checks at this interval for those that need a progress notification or must end.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Watches that get early progress in one tick. It bounds what idle watches cost a store that compacts all the time.</summary>
+    /// <summary>
+    /// The maximum number of watches that get an early progress notification in one tick. It limits the cost of idle watches for a store that compacts
+    /// constantly.
+    /// </summary>
     private const int EarlyProgressMax = 25;
 
     private readonly WatchDispatcher<RealThreads> _dispatcher;
@@ -41,13 +47,15 @@ internal sealed class WatchHub : IDisposable
 
     public int Count => _dispatcher.Count;
 
-    /// <summary>One tick shorter than the setting, because progress is sent at the next tick.</summary>
+    /// <summary>The interval between progress notifications. It is one tick shorter than the setting, because progress is sent on the next tick.</summary>
     public TimeSpan ProgressInterval { get; }
 
     /// <inheritdoc cref="WatchDispatcher{TThreads}.Newest"/>
     public PublishedRoot Newest => _dispatcher.Newest;
 
-    /// <exception cref="OverloadedException">The node has as many watches as it may, and no other owner or connection has clearly more than the caller's.</exception>
+    /// <exception cref="OverloadedException">
+    /// The node has reached its watch limit, and no other owner or connection has clearly more watches than the caller's.
+    /// </exception>
     public OpenWatch Open(WatchRequest request, in RequestContext context)
     {
         Guard.ThrowIfRefused();
@@ -75,7 +83,7 @@ internal sealed class WatchHub : IDisposable
         Guard.ThrowIfEnded(watch);
         bool isBehind = _dispatcher.Read(watch, cursor, output);
 
-        // After the read, because a read beside the eviction may have skipped changes.
+        // Check for eviction after the read, because a read that is concurrent with the eviction may have skipped changes.
         return !watch.IsEvicted ? isBehind : throw new OverloadedException(
             $"This watch was canceled to make room for another client's watch: the node has reached its limit of {_countMax} open watches, and this caller has "
             + "the most. Resume from the last revision on another node, use fewer watches, or increase raft.watch.max_watcher_count.");
@@ -89,7 +97,7 @@ internal sealed class WatchHub : IDisposable
         _timer.Dispose();
     }
 
-    /// <summary>A copy, so that neither a report nor the application's logger runs under the dispatcher's gate.</summary>
+    /// <summary>Returns a copy of the open watches, so that neither a report nor the application's logger runs under the dispatcher's lock.</summary>
     public OpenWatch[] List()
     {
         OpenWatch[] open = [];
@@ -118,7 +126,7 @@ internal sealed class WatchHub : IDisposable
         Dispose();
     }
 
-    /// <summary>Only wakes. Each watch finds out on its own task why.</summary>
+    /// <summary>Wakes the watches that need attention. Each watch determines the reason on its own task.</summary>
     private void Tick(IReadOnlyCollection<OpenWatch> watches)
     {
         KeepAheadOfCompaction(watches);
@@ -136,8 +144,9 @@ internal sealed class WatchHub : IDisposable
     }
 
     /// <summary>
-    /// A remote caller resumes where it was last told to be. Under heavy writes history is shorter than the interval of progress, so an idle watch gets progress
-    /// as soon as that place is in the older half of history.
+    /// Sends early progress notifications to idle remote watches. A remote caller resumes from the last revision that was reported to it. Under heavy writes,
+    /// the history covers less time than the progress interval, so an idle watch gets a notification as soon as that revision is in the older half of the
+    /// history.
     /// </summary>
     private void KeepAheadOfCompaction(IReadOnlyCollection<OpenWatch> watches)
     {

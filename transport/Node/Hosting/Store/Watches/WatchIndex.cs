@@ -4,12 +4,13 @@ using DEngine.Core.StateMachine.KeyValue;
 namespace DEngine.Store;
 
 /// <summary>
-/// Finds the watches that changes match. Each watched range is filed under the hash of the prefix that all its keys share: "a/" for the prefix "a/", "k" for
-/// the keys from "k1" to "k5". A changed key looks up only its own prefixes, so it rarely touches a range that does not contain it. One thread at a time.
+/// Finds the watches that match a change. Each watched range is stored under the hash of the prefix that all its keys share: "a/" for the prefix "a/", and "k"
+/// for the keys from "k1" to "k5". Only a changed key's own prefixes are looked up, so the lookup rarely touches a range that does not contain the key. Not
+/// thread-safe.
 /// </summary>
 internal sealed class WatchIndex
 {
-    /// <summary>Bounds the hashing for one key. Ranges that share a longer prefix are told apart by their tree.</summary>
+    /// <summary>Limits the hashing work for one key. Ranges that share a longer prefix are distinguished by their tree.</summary>
     private const int PrefixBytesMax = 256;
 
     /// <summary>The trees compare whole keys, so prefixes with the same hash may share one.</summary>
@@ -45,7 +46,7 @@ internal sealed class WatchIndex
         if (tree.IsEmpty) _treesByPrefixHash.Remove(hash);
     }
 
-    /// <summary>Tells each watch which of the changes from a revision on it matches.</summary>
+    /// <summary>Notifies each watch of the changes that it matches, starting at a revision.</summary>
     public void Dispatch(ChangeList changes, long fromRevision)
     {
         for (int position = changes.PositionOf(fromRevision); position < changes.Count; position++)
@@ -87,7 +88,7 @@ internal sealed class WatchIndex
         ReadOnlySpan<byte> start = interval.Start.Span, end = interval.End.Span;
         int length = start.CommonPrefixLength(end);
 
-        // The end is left out, so all keys from "ab" up to "ac" begin with "ab".
+        // The end is exclusive, so all keys from "ab" up to "ac" begin with "ab".
         if (length < start.Length && length == end.Length - 1 && end[length] == start[length] + 1) length++;
         return start[..Math.Min(length, PrefixBytesMax)];
     }

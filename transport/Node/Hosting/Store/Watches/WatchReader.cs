@@ -11,18 +11,18 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Store;
 
-/// <summary>Runs a watch on its reader's task: checks the caller, finds the start, and delivers what the hub has found.</summary>
-/// <param name="watches">Null: the node has no store.</param>
-/// <param name="memory">Lends remote watches what they have read and not delivered.</param>
+/// <summary>Runs a watch on its reader's task: authorizes the caller, determines the starting point, and delivers what the hub has found.</summary>
+/// <param name="watches">The watch hub, or null if the node has no store.</param>
+/// <param name="memory">The memory budget for events that remote watches have read but not yet delivered.</param>
 internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
 {
     /// <summary>How often a watch tries to read while the node has released its store to install a snapshot.</summary>
     private static readonly TimeSpan ReleasedStoreInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// A refusal comes from the first <c>MoveNextAsync</c>. With progress, that call gives the position before the first event at once, also for a revision that
-    /// the store has not reached. A remote caller can go to another node, so its watch ends when this one falls behind. Any other watch waits however long it takes,
-    /// unless it has <see cref="KeyWatchOptions.EndWhenStale"/>.
+    /// Runs a watch. A rejection is thrown by the first <c>MoveNextAsync</c>. If progress is requested, that call immediately returns the position before the
+    /// first event, even for a revision that the store has not reached. A remote caller can switch to another node, so its watch ends when this node falls
+    /// behind. Any other watch waits indefinitely, unless it has <see cref="KeyWatchOptions.EndWhenStale"/>.
     /// </summary>
     public async IAsyncEnumerable<WatchBatch> WatchAsync(
         StoreService service, RequestContext context, WatchRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -30,14 +30,15 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
         WatchHub hub = watches ?? throw RequestErrors.NoStore();
         StoreRequest shown = StoreRequest.Showing(request.Keys, "watch");
 
-        // Before the permission check, which may wait for the leader. A node without usable state has no revision to start after, and must catch up.
+        // Take the starting point before the permission check, which may wait for the leader. A node without usable state has no revision to start after, and
+        // must catch up.
         bool startsLocally = request.Options is { FromRevision: 0, StartsLocally: true } && !hub.Guard.IsHidden && hub.Newest.Header.HasHistory;
         Start? arrival = startsLocally ? Start.At(hub.Newest) : null;
         OpenWatch watch = await OpenAsync(service, hub, context, request, shown, cancellationToken).ConfigureAwait(false);
         AnswerLoan? loan = request.Options.LeavesLongUnread ? new(memory) : null;
         try
         {
-            // A cancellation frees the watch's place even if its reader never comes back.
+            // A cancellation frees the watch's slot even if its reader never resumes.
             using CancellationTokenRegistration closing = cancellationToken.UnsafeRegister(_ => hub.Close(watch), null);
             Start start = arrival ?? await BeginAsync(service, hub, watch, cancellationToken).ConfigureAwait(false);
             if (request.Options.FromRevision == 0) request = request.Behind(new WatchBatch(start.AppliedIndex, []));
@@ -75,7 +76,7 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
                 request.Options.Probe?.OnCaughtUp(cursor.NextRevision - 1);
                 await watch.WaitAsync().ConfigureAwait(false);
 
-                // Only here, for an end within a revision would pass a part of it off as the whole.
+                // End quietly only here, because ending in the middle of a revision would make a part of it look like the whole.
                 if (request.Options.EndsQuietly && cancellationToken.IsCancellationRequested) yield break;
             }
         }
@@ -102,7 +103,7 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
     private static long WeightOf(List<WatchBatch> batches) =>
         batches.Sum(static batch => batch.Events.Count > 0 || batch.Unread is not null ? (long)WatchWindow.WeightOf(batch) : 0);
 
-    /// <summary>A native or embedded watch counts as one request, when it is taken on or refused.</summary>
+    /// <summary>Authorizes and opens a watch. A native or embedded watch counts as one request, when it is accepted or rejected.</summary>
     private static async ValueTask<OpenWatch> OpenAsync(
         StoreService service, WatchHub hub, RequestContext context, WatchRequest request, StoreRequest shown, CancellationToken cancellationToken)
     {
@@ -129,10 +130,12 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
     {
         bool isFromNow = watch.Request.Options.FromRevision == 0;
 
-        // Never eventual, whatever the default of reads is: a node that lags would deliver what was acknowledged before.
+        // Never use eventual consistency here, whatever the default for reads is, because a lagging node would deliver changes that were acknowledged before
+        // the watch began.
         if (isFromNow) _ = await service.ConfirmAsync(service.Reads.Strong, cancellationToken).ConfigureAwait(false);
 
-        // A node that has just started hides its state. A remote caller with a revision is better off elsewhere, and the first read tells it so.
+        // A node that has just started hides its state. A remote caller that specified a revision is better served by another node, and the first read tells it
+        // so.
         while (hub.Guard.IsHidden && (isFromNow || !watch.IsRemote))
         {
             hub.Guard.ThrowIfRefused();

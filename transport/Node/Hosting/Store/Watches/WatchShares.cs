@@ -2,10 +2,10 @@ using DEngine.Network.Limits;
 
 namespace DEngine.Store;
 
-/// <summary>The open watches of each owner and connection, and the rule for which watch gives way when the node has no free place. One thread at a time.</summary>
+/// <summary>Tracks the open watches of each owner and connection, and decides which watch to evict when the node has no free slot. Not thread-safe.</summary>
 internal sealed class WatchShares
 {
-    /// <summary>Administrators may open so many watches beyond the node's limit.</summary>
+    /// <summary>The number of watches that administrators may open beyond the node's limit.</summary>
     public const int Reserve = 16;
 
     private readonly Shares<Owner, OpenWatch> _byOwner = new();
@@ -27,10 +27,10 @@ internal sealed class WatchShares
     }
 
     /// <summary>
-    /// The owner that has most gives the newest watch of its largest connection. If no owner gives way, the same rule holds among the newcomer's own
-    /// connections, so one leaking process does not stop the others of its user.
+    /// Chooses the newest watch on the largest connection of the owner that has the most watches. If no other owner has to give up a watch, the same rule
+    /// applies among the new watch's owner's connections, so that one leaking process does not block the other processes of its user.
     /// </summary>
-    /// <returns>Null: the newcomer is refused.</returns>
+    /// <returns>The watch to evict, or null if the new watch must be rejected.</returns>
     public OpenWatch? FindWatchToEvict(OpenWatch newcomer) => _byOwner.FindToEvict(newcomer.Owner) is { } ofLargest
         ? _byConnection[ofLargest.Owner].NewestOfLargest
         : _byConnection.GetValueOrDefault(newcomer.Owner)?.FindToEvict(newcomer.Connection);

@@ -1,12 +1,15 @@
 namespace DEngine.Archive;
 
-/// <summary>The content of an encrypted file. It gives no byte before that byte's segment has proved genuine, and ends only where the file was ended.</summary>
-/// <param name="source">Stands behind the header. This disposes of it.</param>
-/// <param name="cipher">This disposes of it.</param>
-/// <param name="damage">Makes the error that names the file.</param>
+/// <summary>
+/// A stream that decrypts a file. It returns no byte until that byte's segment has been authenticated, and it ends only at the segment that was written as the
+/// last one.
+/// </summary>
+/// <param name="source">The encrypted stream, positioned after the header. This object takes ownership of it.</param>
+/// <param name="cipher">The file's cipher. This object takes ownership of it.</param>
+/// <param name="damage">Creates the exception for a corrupted file, which names the file.</param>
 internal sealed class DecryptedDownload(Stream source, FileCipher cipher, Func<Exception> damage) : ForwardStream(source)
 {
-    /// <summary>A segment, and the first byte of the next one, which shows that this is not the last.</summary>
+    /// <summary>Holds one segment and the first byte of the next one, which shows that the segment is not the last.</summary>
     private readonly byte[] _buffer = new byte[FileCipher.SegmentBytes + FileCipher.TagBytes + 1];
     private Memory<byte> _unread;
     private int _bytesAhead;

@@ -6,22 +6,24 @@ namespace DEngine.Archive;
 /// Encrypts what is written to an archive, and decrypts what is read. A file that is not encrypted is read as it is. Names stay as they are, and a listing
 /// shows the stored sizes, which exceed those of the content.
 /// </summary>
-/// <param name="archive">This disposes of it.</param>
-/// <param name="keys">Null: files are written in the clear, and the key that an encrypted one needs is named.</param>
-/// <param name="keySource">Where this user names a key file, such as "backup.encryption_key_path".</param>
+/// <param name="archive">The underlying archive. This object takes ownership of it.</param>
+/// <param name="keys">
+/// The keys, or null to write files unencrypted. Without keys, reading an encrypted file fails with an error that names the required key.
+/// </param>
+/// <param name="keySource">The setting or option with which the user specifies a key file, such as "backup.encryption_key_path".</param>
 internal sealed class EncryptedArchive(IArchive archive, KeyFile? keys, string keySource) : IArchive
 {
     public string Location => archive.Location;
 
     public bool HasKeys => keys is not null;
 
-    /// <summary>Told the name of each file that is read although there are keys and it is not encrypted.</summary>
+    /// <summary>Receives the name of each unencrypted file that is read although keys are configured.</summary>
     public Action<string>? OnClearFile { get; init; }
 
     public IEnumerable<ArchiveItem> List(string prefix) => archive.List(prefix);
 
-    /// <remarks>This method and its stream throw <see cref="InvalidDataException"/> for a file that is not as it was written.</remarks>
-    /// <exception cref="MissingKeyException">The file needs another key.</exception>
+    /// <remarks>This method and its stream throw <see cref="InvalidDataException"/> for a file that has been modified or corrupted.</remarks>
+    /// <exception cref="MissingKeyException">The file needs a key that was not provided.</exception>
     public Stream Open(string name)
     {
         Stream source = archive.Open(name);
@@ -46,9 +48,11 @@ internal sealed class EncryptedArchive(IArchive archive, KeyFile? keys, string k
         }
     }
 
-    /// <summary>Reads the headers of files. Files that are gone or damaged are left out, because no key would help there.</summary>
-    /// <returns>Each file that needs another key, with that key's id; and why a read was denied, or null if none was.</returns>
-    /// <exception cref="IOException">A read has failed for another reason than a missing right, so a later call can tell more.</exception>
+    /// <summary>
+    /// Reads the headers of files to check that their keys are available. Missing or corrupted files are skipped, because no key would help with them.
+    /// </summary>
+    /// <returns>Each file whose key is missing, with that key's ID, and the reason why a read was denied, or null if none was.</returns>
+    /// <exception cref="IOException">A read failed for a reason other than a missing permission, so a later call may succeed.</exception>
     public (IReadOnlyList<(string Name, string KeyId)> Locked, string? ReadFailure) TryKeysOn(IEnumerable<string> names)
     {
         (List<(string, string)> locked, string? readFailure) = ([], null);
@@ -90,7 +94,7 @@ internal sealed class EncryptedArchive(IArchive archive, KeyFile? keys, string k
                 $"{name} in {Location} is encrypted with the key {id}, {lack}. Specify a key file that contains it, using {keySource}.", id);
     }
 
-    /// <summary>Gives the bytes again that have shown the file to be clear, and then the rest.</summary>
+    /// <summary>A stream over an unencrypted file. It first returns the bytes that were already read to check for a header, and then the rest.</summary>
     private sealed class ClearDownload(Memory<byte> start, Stream rest) : ForwardStream(rest)
     {
         private Memory<byte> _start = start;

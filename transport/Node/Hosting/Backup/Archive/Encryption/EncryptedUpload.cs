@@ -23,7 +23,7 @@ internal sealed class EncryptedUpload : IArchiveUpload
     {
         while (!bytes.IsEmpty)
         {
-            // A full segment waits for the next byte, which shows that it is not the last.
+            // A full segment is sent only when the next byte arrives, which shows that it is not the last.
             if (_contentBytes == FileCipher.SegmentBytes) Send(isLast: false);
             int count = Math.Min(bytes.Length, FileCipher.SegmentBytes - _contentBytes);
             bytes.Span[..count].CopyTo(_buffer.AsSpan(FileCipher.HeaderBytes + _contentBytes));
@@ -34,7 +34,7 @@ internal sealed class EncryptedUpload : IArchiveUpload
 
     public void Complete()
     {
-        // A gap's file stays empty: its name is all that it says.
+        // The file for a gap stays empty, because all of its information is in its name.
         if (_contentBytes > 0) Send(isLast: true);
         _upload.Complete();
     }

@@ -12,10 +12,10 @@ internal sealed class FileCipher : IDisposable
 {
     public const int HeaderBytes = ChecksumAt + sizeof(uint);
 
-    /// <summary>The content of each segment but the last, which may have less.</summary>
+    /// <summary>The number of content bytes in each segment. The last segment may have fewer.</summary>
     public const int SegmentBytes = 64 << 10;
 
-    /// <summary>Follow the content of each segment.</summary>
+    /// <summary>The size of the authentication tag that follows each segment's content.</summary>
     public const int TagBytes = 16;
 
     private const int KeyIdAt = 8, SaltAt = KeyIdAt + ArchiveKey.IdBytes, ChecksumAt = SaltAt + 32;
@@ -24,14 +24,14 @@ internal sealed class FileCipher : IDisposable
     private readonly byte[] _nonce = new byte[12];
     private ulong _segments;
 
-    /// <param name="key">The one that the header names.</param>
-    /// <param name="header">Of the file.</param>
-    /// <param name="name">Of the file, with its folder.</param>
+    /// <param name="key">The key that the header names.</param>
+    /// <param name="header">The file's header.</param>
+    /// <param name="name">The file's name, including its folder.</param>
     public FileCipher(ArchiveKey key, ReadOnlySpan<byte> header, string name) => _aes = new AesGcm(key.Derive(header[SaltAt..ChecksumAt], name), TagBytes);
 
     public static ReadOnlySpan<byte> Magic => "ENGAENC1"u8;
 
-    /// <summary>Each header has a new salt, so no two files share a key, even if two leaders write the same name.</summary>
+    /// <summary>Writes a file header with a new random salt, so that no two files share a key, even if two leaders write the same name.</summary>
     public static void WriteHeader(ArchiveKey key, Span<byte> header)
     {
         Magic.CopyTo(header);
@@ -40,7 +40,7 @@ internal sealed class FileCipher : IDisposable
         BinaryPrimitives.WriteUInt32LittleEndian(header[ChecksumAt..], Crc32C.Compute(header[..ChecksumAt]));
     }
 
-    /// <returns>Null: the header is damaged. Its checksum only tells that from a missing key.</returns>
+    /// <returns>The key ID, or null if the header is corrupted. The header's checksum serves only to distinguish corruption from a missing key.</returns>
     public static string? KeyIdIn(ReadOnlySpan<byte> header) =>
         header.Length == HeaderBytes && Crc32C.Compute(header[..ChecksumAt]) == BinaryPrimitives.ReadUInt32LittleEndian(header[ChecksumAt..])
             ? Convert.ToHexStringLower(header[KeyIdAt..SaltAt])
@@ -50,7 +50,7 @@ internal sealed class FileCipher : IDisposable
     public void Encrypt(Span<byte> segment, bool isLast) => _aes.Encrypt(NextNonce(isLast), segment[..^TagBytes], segment[..^TagBytes], segment[^TagBytes..]);
 
     /// <summary>Decrypts the content of the next segment in place.</summary>
-    /// <returns>False: it is not what was written at this place of a file of this name.</returns>
+    /// <returns>False if the segment is not the one that was written at this position in a file with this name.</returns>
     public bool TryDecrypt(Span<byte> segment, bool isLast)
     {
         if (segment.Length < TagBytes) return false;

@@ -6,8 +6,8 @@ using DEngine.Storage.Disk;
 namespace DEngine.Archive;
 
 /// <summary>
-/// The keys of an archive, as the operator keeps them: one in a line, with comments behind '#'. Every failure is an <see cref="IOException"/>, whose message
-/// repeats nothing of the file's content.
+/// The operator's file of archive keys, with one key per line and comments after '#'. Every failure is an <see cref="IOException"/>, whose message never quotes
+/// the file's content.
 /// </summary>
 internal sealed class KeyFile
 {
@@ -21,13 +21,13 @@ internal sealed class KeyFile
     /// <summary>The file's full path.</summary>
     public string Location { get; }
 
-    /// <summary>At least one, oldest first.</summary>
+    /// <summary>The keys, oldest first. There is at least one.</summary>
     public IReadOnlyList<ArchiveKey> Keys { get; }
 
-    /// <summary>The one that encrypts.</summary>
+    /// <summary>The key that is used for encryption.</summary>
     public ArchiveKey Newest => Keys[^1];
 
-    /// <param name="path">May name a pipe, which is read once.</param>
+    /// <param name="path">The path of the key file. It may be a pipe, which is read only once.</param>
     public static KeyFile Read(string path) => Use(path, static fullPath =>
     {
         using var file = new FileStream(fullPath, FileMode.Open, FileAccess.Read, FileShare.Read);
@@ -37,7 +37,7 @@ internal sealed class KeyFile
                 $"The key file {fullPath} contains no keys. Replace it with the correct file. To create the first key, run 'dengine backup key FILE'.");
     });
 
-    /// <summary>Appends a new key, or makes the file with one. No byte that the file has is written again, so no failure can lose a key.</summary>
+    /// <summary>Appends a new key to the file, and creates the file if necessary. Existing bytes are never rewritten, so a failure cannot lose a key.</summary>
     public static KeyFile Add(string path) => Use(path, static fullPath =>
     {
         FileStreamOptions options = new() { Mode = FileMode.OpenOrCreate, Access = FileAccess.ReadWrite, Share = FileShare.None, BufferSize = 0 };
@@ -54,7 +54,7 @@ internal sealed class KeyFile
         return new KeyFile(fullPath, keys);
     });
 
-    /// <summary>Whether a path names an ordinary file with a key in it, however sound the rest is. A pipe is not read.</summary>
+    /// <summary>Returns whether a path is a regular file that contains a key, even if the rest of the file is invalid. A pipe is not read.</summary>
     public static bool IsAt(string path)
     {
         try
@@ -97,7 +97,7 @@ internal sealed class KeyFile
         }
     }
 
-    /// <summary>An editor may have saved the file with a byte order mark, or as UTF-16.</summary>
+    /// <summary>Reads the file and detects its encoding, because an editor may have saved it with a byte order mark, or as UTF-16.</summary>
     private static (string Text, Encoding Encoding) ReadText(FileStream file)
     {
         using var reader = new StreamReader(file, leaveOpen: true);
@@ -112,7 +112,7 @@ internal sealed class KeyFile
         List<ArchiveKey> keys = [];
         foreach ((int index, string line) in text.ReplaceLineEndings("\n").Split('\n').Index())
         {
-            // Files that were joined have a byte order mark in the middle.
+            // Concatenated files may have a byte order mark in the middle.
             string content = line.Split('#')[0].Replace('\uFEFF', ' ').Trim();
             if (content.Length == 0) continue;
             keys.Add(ArchiveKey.TryParse(content)
@@ -134,7 +134,7 @@ internal sealed class KeyFile
         }
         catch (IOException)
         {
-            // Half a line would make the whole file unusable.
+            // Undo the append, because a partial line would make the whole file unusable.
             Cleanup.Try(() => file.SetLength(length));
             throw;
         }

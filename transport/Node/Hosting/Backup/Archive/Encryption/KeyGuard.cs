@@ -7,39 +7,45 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.Archive;
 
 /// <summary>
-/// Compares a node's keys with the keys that the last state of its lineage needs, before the node writes there. If a key is missing, only a leader with
+/// Checks, before a node writes to the archive, that it has the keys which the latest state of its lineage needs. If a key is missing, only a leader that has
 /// another key may write, and that leader takes a full backup. Both threads of the <see cref="Archiver"/> call the guard, and its methods block.
 /// </summary>
 internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILogger log)
 {
     private volatile string? _refusal;
 
-    /// <summary>The last term in which this node has looked at its lineage as the leader.</summary>
+    /// <summary>The last term in which this node, as the leader, checked the keys of its lineage.</summary>
     private long _lookedTerm;
 
-    /// <summary>A node that does not lead writes runs only while it stops, and has no time to list the archive before each run.</summary>
+    /// <summary>
+    /// Whether the keys have been checked for the runs that a non-leader writes. Such a node writes runs only while it stops, and has no time to list the
+    /// archive before each run.
+    /// </summary>
     private volatile bool _hasLookedForLastRuns;
     private int _hasWarned;
 
-    /// <summary>Why this node writes nothing; null: it may write. A refusal lasts, because both a key and a new place take a restart.</summary>
+    /// <summary>
+    /// The reason why this node must not write to the archive, or null if it may. Once set, it never clears, because changing the key or the location requires
+    /// a restart.
+    /// </summary>
     public string? Refusal => _refusal;
 
-    /// <summary>Call it before each job that changes the archive.</summary>
-    /// <exception cref="IOException">This node must not do the job, or the archive is away.</exception>
+    /// <summary>Checks that this node may run a job. Call it before each job that modifies the archive.</summary>
+    /// <exception cref="IOException">This node must not run the job, or the archive is unreachable.</exception>
     public void Admit(ArchiveJob job)
     {
-        // Merges and deletions follow a listing of the same term, which has been reviewed.
+        // Merges and deletions need no key check, because they follow a listing of the same term, which has been reviewed.
         ArchiveHistory? history = (job as ArchiveJob.Advance)?.History ?? (job as ArchiveJob.Full)?.History;
         bool hasLooked = job.IsByLeader ? job.Begun.Term == Volatile.Read(ref _lookedTerm) : job is ArchiveJob.Advance && _hasLookedForLastRuns;
         if (_refusal is null && history is { } target && !hasLooked) Look(job, target);
         if (_refusal is { } refusal) throw new IOException(refusal);
     }
 
-    /// <summary>Marks the lineages of a leader's listing whose last state this node cannot decrypt.</summary>
-    /// <exception cref="IOException">The archive is away.</exception>
+    /// <summary>Marks the lineages in a leader's listing whose latest state this node cannot decrypt.</summary>
+    /// <exception cref="IOException">The archive is unreachable.</exception>
     public void Review(ArchiveJob.Survey survey)
     {
-        // A leader that was told no tip chooses its lineage after the listing, so every lineage is checked then.
+        // A leader that has not received a tip chooses its lineage after the listing, so in that case every lineage is checked.
         ArchiveHistory? present = FindPresent(survey, survey.Tip?.History)?.Tip.History;
         SurveyedHistory[] histories = [.. survey.Histories];
         foreach ((int index, SurveyedHistory listed) in survey.Histories.Index())
@@ -49,7 +55,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
             histories[index] = listed with { LacksKey = true };
             if (!isPresent) continue;
 
-            // Retention goes by names, and could delete the last backup that this node's keys open (B4).
+            // Skip retention, which decides by file names, and could delete the last backup that this node's keys can decrypt (B4).
             survey.Expired = null;
             if (archive.HasKeys) NeedsOtherKey(log, node, archive.Location, missing, FieldPaths.BackupKey);
             else Refuse(missing);
@@ -58,7 +64,10 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
         survey.Histories = histories;
     }
 
-    /// <summary>The node's own lineage. If that has no content yet, the cluster's latest lineage counts, so a new lineage is no way around the key.</summary>
+    /// <summary>
+    /// Returns the node's own lineage. If that has no content yet, returns the cluster's latest lineage, so that starting a new lineage does not bypass the key
+    /// check.
+    /// </summary>
     private static SurveyedHistory? FindPresent(ArchiveJob.Survey survey, ArchiveHistory? own)
     {
         SurveyedHistory[] filled = [.. survey.Histories.Where(static listed => listed.Samples.Count > 0)];
@@ -77,7 +86,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
             }
             else if (!job.IsByLeader)
             {
-                // The leader would not notice the file, and would go on calling the last state restorable.
+                // The leader would not notice the file, and would keep reporting the latest state as restorable.
                 throw new IOException(
                     $"The archive is encrypted with the key {missing}, which this node does not have. "
                     + $"Set {FieldPaths.BackupKey} on every node to a file that contains all keys, or send the request to the leader.");
@@ -88,7 +97,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
         else if (job is ArchiveJob.Advance) _hasLookedForLastRuns = true;
     }
 
-    /// <returns>The ids, as a message names them; null: no key is known to be missing.</returns>
+    /// <returns>The IDs of the missing keys, formatted for a message, or null if no key is known to be missing.</returns>
     private string? FindMissingKeys(SurveyedHistory listed)
     {
         (IReadOnlyList<(string Name, string KeyId)> locked, string? readFailure) = archive.TryKeysOn(listed.Samples);

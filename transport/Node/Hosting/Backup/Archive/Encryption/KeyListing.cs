@@ -2,20 +2,23 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Archive;
 
-/// <summary>Finds the listed revisions that a key file cannot restore. It reads only the headers of a few files, so a range's start may be too late.</summary>
+/// <summary>
+/// Finds the listed revisions that cannot be restored with a key file. It reads only the headers of a few files, so an affected range may begin earlier than
+/// reported.
+/// </summary>
 internal static class KeyListing
 {
-    /// <summary>Blocks.</summary>
-    /// <param name="archive">With the keys to try.</param>
-    /// <param name="history">Null: all.</param>
-    /// <param name="warn">Told if a file cannot be read.</param>
+    /// <summary>Returns a finding for each range of revisions whose key is missing. This method blocks.</summary>
+    /// <param name="archive">The archive, with the keys to try.</param>
+    /// <param name="history">The lineage to check, or null for all.</param>
+    /// <param name="warn">Receives a warning if a file cannot be read.</param>
     public static List<ArchiveFinding> Read(EncryptedArchive archive, string? history, Action<string> warn)
     {
         (List<ArchiveFinding> findings, string? firstFailure) = ([], null);
         var catalog = ArchiveCatalog.ReadHistory(archive, history);
         foreach (ArchiveSpan span in catalog.Spans.Where(span => history is null || PointFinder.IsNamed(span.History, history)))
         {
-            // A restore begins at the last full backup before its point, so a missing key costs the revisions up to the next full backup.
+            // A restore starts from the last full backup before its point, so a missing key affects the revisions up to the next full backup.
             foreach ((int index, ArchiveFile full) in span.Fulls.Index())
             {
                 long lastIndex = index + 1 < span.Fulls.Count ? span.Fulls[index + 1].Last.Index - 1 : span.Last.Index;

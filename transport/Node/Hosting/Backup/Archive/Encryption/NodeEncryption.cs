@@ -8,24 +8,30 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Archive;
 
-/// <summary>What <c>backup.encryption_key_path</c> means for a node: in the check of its configuration, and at its start.</summary>
+/// <summary>Handles <c>backup.encryption_key_path</c> for a node, both when its configuration is validated and at startup.</summary>
 internal static partial class NodeEncryption
 {
-    /// <summary>The level from which a leader writes the archive. Release 0.4 cannot read encrypted files, and with a key nothing is written in the clear.</summary>
+    /// <summary>
+    /// Returns the feature level that a leader requires before it writes the archive. A key raises it, because release 0.4 cannot read encrypted files, and a
+    /// node with a key never writes unencrypted ones.
+    /// </summary>
     public static FeatureLevel LevelOf(BackupOptions options) => options.EncryptionKeyPath is null ? FeatureLevel.Fourth : FeatureLevel.Fifth;
 
     public static void Check(BackupOptions options, ConfigurationLedger ledger, ReadingPurpose purpose)
     {
         if (options.EncryptionKeyPath is not { } path || !ledger.AreUsable(FieldPaths.BackupKey)) return;
 
-        // Whatever shows the settings would show the key.
+        // Reject a key in place of a path, because anything that displays the settings would reveal it.
         if (ArchiveKey.IsIn(path)) ledger.ReportAcross(FieldPaths.BackupKey, "a key", $"the path of {KeyFile.Allowed}");
         else if (options.To is null) ledger.Notice($"{FieldPaths.BackupKey}: has no effect without {FieldPaths.BackupTo}; it encrypts only the archive");
         else if (purpose != ReadingPurpose.Offline) CheckFile(path, ledger);
     }
 
-    /// <param name="options">Of the node.</param>
-    /// <param name="members">As the node's directory has them. A new node learns the level later, and its writer then waits for <see cref="LevelOf"/>.</param>
+    /// <param name="options">The node's backup options.</param>
+    /// <param name="members">
+    /// The membership that is stored in the node's directory. A new node learns the feature level later, and its archive writer then waits for
+    /// <see cref="LevelOf"/>.
+    /// </param>
     /// <exception cref="ConfigurationException">The cluster's level is too low for a key.</exception>
     public static void ThrowIfTooEarly(BackupOptions options, Membership? members)
     {

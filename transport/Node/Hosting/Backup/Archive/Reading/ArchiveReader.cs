@@ -2,15 +2,15 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Archive;
 
-/// <summary>What stands between a reader and the place of an archive: keys, and patience with an outage.</summary>
-/// <param name="place">Stays the caller's.</param>
-/// <param name="keys">Null: the reader has none.</param>
+/// <summary>Gives a reader access to an archive, with decryption and with retries during an outage.</summary>
+/// <param name="place">The underlying archive. The caller keeps ownership of it.</param>
+/// <param name="keys">The decryption keys, or null if the reader has none.</param>
 /// <param name="warn">See <see cref="BackupArchive.OnWarning"/>.</param>
 internal sealed class ArchiveReader(IArchive place, KeyFile? keys, Action<string>? warn)
 {
     private int _hasMetClearFile;
 
-    /// <summary>The files for one piece of work. They need no disposal.</summary>
+    /// <summary>Returns the archive's files for one operation. The result does not need to be disposed.</summary>
     public EncryptedArchive FilesUntil(CancellationToken cancellationToken) =>
         new(new PatientArchive(place, warn, cancellationToken), keys, "--archive-key FILE, or EncryptionKeyPath in C#") { OnClearFile = WarnOnce };
 

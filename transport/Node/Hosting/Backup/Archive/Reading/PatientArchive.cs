@@ -3,23 +3,23 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Archive;
 
-/// <summary>An <see cref="IOException"/> of an archive that knows whether waiting can help.</summary>
+/// <summary>An <see cref="IOException"/> from an archive that indicates whether a later retry can succeed.</summary>
 internal interface IArchiveFailure
 {
-    /// <summary>The place is the right one, and is away or busy. A download that has failed in this way goes on with its next read.</summary>
+    /// <summary>Whether the location is correct, but is unreachable or busy. A download that failed in this way resumes with its next read.</summary>
     bool IsOutage { get; }
 
-    /// <summary>The place knows this user, and forbids the call.</summary>
+    /// <summary>Whether the archive authenticated the user, but denied the call.</summary>
     bool IsDenied => false;
 }
 
 /// <summary>
-/// Repeats a reader's calls during an outage, because a failure would throw away all that the reader has done. A node does not use it: its writer has to report
-/// a failure soon, and tries again by itself.
+/// Retries a reader's calls during an outage, because a failure would discard all of the reader's work. A node does not use it, because its archive writer must
+/// report a failure promptly, and retries by itself.
 /// </summary>
-/// <param name="archive">Stays the caller's.</param>
-/// <param name="warn">Told why the reader waits, when that begins and then at intervals.</param>
-/// <param name="cancellationToken">Ends a wait.</param>
+/// <param name="archive">The underlying archive. The caller keeps ownership of it.</param>
+/// <param name="warn">Receives the reason why the reader is waiting, when the wait begins and then periodically.</param>
+/// <param name="cancellationToken">A token that cancels a wait.</param>
 internal sealed class PatientArchive(IArchive archive, Action<string>? warn, CancellationToken cancellationToken) : IArchive
 {
     private const long WarningIntervalMs = 30_000;
@@ -30,7 +30,7 @@ internal sealed class PatientArchive(IArchive archive, Action<string>? warn, Can
 
     public string Location => archive.Location;
 
-    /// <summary>How long one call may go on failing.</summary>
+    /// <summary>How long one call is retried before it fails.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(10);
 
     public IEnumerable<ArchiveItem> List(string prefix) => Outlast(() => archive.List(prefix).ToList());
@@ -67,12 +67,12 @@ internal sealed class PatientArchive(IArchive archive, Action<string>? warn, Can
         if (waited >= Patience)
             throw new IOException($"The archive {Location} has been unavailable for {waited.TotalMinutes:0} minutes. {failure.Message}", failure);
 
-        // Many threads wait at once, and one of them tells.
+        // Many threads may be waiting concurrently, so only one of them reports the warning.
         long nowMs = Environment.TickCount64, warnAtMs = Volatile.Read(ref _warnAtMs);
         if (nowMs >= warnAtMs && Interlocked.CompareExchange(ref _warnAtMs, nowMs + WarningIntervalMs, warnAtMs) == warnAtMs)
             warn?.Invoke($"waiting up to {Math.Ceiling((Patience - waited).TotalMinutes)} more minutes for the archive {Location}: {failure.Message}");
 
-        // The pauses grow with the outage.
+        // The pauses get longer as the outage continues.
         Task.Delay(TimeSpan.FromTicks(Math.Clamp(waited.Ticks / 4, PauseMin.Ticks, PauseMax.Ticks)), cancellationToken).GetAwaiter().GetResult();
     }
 

@@ -3,16 +3,16 @@ using DEngine.Storage.Archive;
 namespace DEngine.Archive;
 
 /// <summary>
-/// Fetches files in parallel before one thread opens them, because a small file in S3 costs a round trip and little else. A file's failure is thrown when that
-/// file is opened, so one that the reader does not reach fails nothing.
+/// Prefetches files in parallel for a single thread that opens them, because the cost of a small file in S3 is mostly the round trip. A failed fetch throws
+/// only when that file is opened, so a file that the reader never reaches causes no error.
 /// </summary>
-/// <param name="archive">Stays the caller's.</param>
-/// <param name="order">The files that the reader will open, from any of them on. Other files are read directly.</param>
+/// <param name="archive">The underlying archive. The caller keeps ownership of it.</param>
+/// <param name="order">The files in the order in which the reader will open them, starting at any of them. Other files are read directly.</param>
 internal sealed class ReadAheadArchive(IArchive archive, IReadOnlyList<ArchiveFile> order) : IArchive
 {
     public const int ThreadsMax = 32;
 
-    /// <summary>More than there are threads, so that one slow answer does not stop the others.</summary>
+    /// <summary>The maximum number of files to prefetch. It exceeds the number of threads, so that one slow response does not stall the others.</summary>
     private const int FilesMax = 8 * ThreadsMax;
 
     private readonly Dictionary<string, int> _places =
@@ -23,14 +23,14 @@ internal sealed class ReadAheadArchive(IArchive archive, IReadOnlyList<ArchiveFi
     private int _nextPlace;
     private int _opened;
 
-    /// <summary>The fetches that no thread has begun. Its lock also guards the end.</summary>
+    /// <summary>The fetches that no thread has started. Its lock also guards <see cref="_isDisposed"/>.</summary>
     private readonly Queue<Fetch> _waiting = new();
     private int _threads;
     private bool _isDisposed;
 
     public string Location => archive.Location;
 
-    /// <summary>The most that is fetched and not opened yet. A larger file is read directly.</summary>
+    /// <summary>The maximum total size of the files that are prefetched but not yet opened. A larger file is read directly.</summary>
     public long BytesMax { get; init; } = 32 << 20;
 
     public IEnumerable<ArchiveItem> List(string prefix) => archive.List(prefix);
@@ -45,7 +45,7 @@ internal sealed class ReadAheadArchive(IArchive archive, IReadOnlyList<ArchiveFi
             if (first.Place == place) fetched = first;
         }
 
-        // The distance grows with what has been read, so a reader that needs few files fetches few in vain.
+        // The read-ahead distance grows with the number of opened files, so a reader that needs few files wastes few fetches.
         int filesMax = Math.Min(FilesMax, 4 * ++_opened);
         for (_nextPlace = Math.Max(_nextPlace, place + 1); _nextPlace < order.Count && _ahead.Count < filesMax && order[_nextPlace].Bytes <= BytesMax - _bytesAhead;)
             Begin(new Fetch(_nextPlace++));
@@ -56,7 +56,7 @@ internal sealed class ReadAheadArchive(IArchive archive, IReadOnlyList<ArchiveFi
 
     public void Delete(IReadOnlyList<string> names) => throw new NotSupportedException();
 
-    /// <summary>It does not wait for the fetches that are under way, because the archive may hang.</summary>
+    /// <summary>Stops prefetching. It does not wait for fetches in progress, because the archive may hang.</summary>
     public void Dispose()
     {
         lock (_waiting)
@@ -76,7 +76,7 @@ internal sealed class ReadAheadArchive(IArchive archive, IReadOnlyList<ArchiveFi
             Monitor.Pulse(_waiting);
         }
 
-        // Calls block, so the pool's threads would not do.
+        // Use dedicated threads instead of the thread pool, because the calls block.
         if (_threads >= Math.Min(ThreadsMax, _ahead.Count)) return;
         _threads++;
         new Thread(Work) { Name = "dengine-fetch", IsBackground = true }.Start();
@@ -98,13 +98,13 @@ internal sealed class ReadAheadArchive(IArchive archive, IReadOnlyList<ArchiveFi
             {
                 fetch.Content.TrySetException(failure);
 
-                // The reader may end before this file, and an application would then be told of an unobserved exception.
+                // Observe the exception. The reader may stop before this file, and the application would then be notified of an unobserved task exception.
                 _ = fetch.Content.Task.Exception;
             }
         }
     }
 
-    /// <returns>Null: the reader has ended.</returns>
+    /// <returns>The next fetch, or null if the reader has finished.</returns>
     private Fetch? Take()
     {
         lock (_waiting)

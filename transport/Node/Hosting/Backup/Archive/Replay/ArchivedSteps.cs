@@ -4,12 +4,12 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Archive.Replay;
 
-/// <summary>What an entry has asked of a state machine, and whether an operator has later left it out.</summary>
+/// <summary>The step that a log entry required of a state machine, and whether an operator later skipped it.</summary>
 internal readonly record struct ArchivedStep(MachineStep Step, bool IsSkipped);
 
 /// <summary>
 /// Reads one state machine's saved state and its later steps from an archive. It replays the log without any of the application's code, so the steps are those
-/// that the cluster's replicas have got: without repeats and refused commands, and with their callers and versions.
+/// that the cluster's replicas received. They exclude duplicates and rejected commands, and include their callers and versions.
 /// </summary>
 internal sealed class ArchivedSteps
 {
@@ -21,10 +21,10 @@ internal sealed class ArchivedSteps
     private readonly Queue<MachineStep> _waiting = new();
     private readonly HashSet<long> _skipped = [];
 
-    /// <param name="scratch">Has no code, and has loaded nothing yet.</param>
-    /// <param name="full">The backup to begin with.</param>
-    /// <param name="end">Of the steps.</param>
-    /// <param name="name">Of the state machine.</param>
+    /// <param name="scratch">A replay that has no application code, and has not loaded anything yet.</param>
+    /// <param name="full">The full backup to start from.</param>
+    /// <param name="end">The point at which the steps end.</param>
+    /// <param name="name">The name of the state machine.</param>
     public ArchivedSteps(ScratchReplay scratch, ArchiveFile full, FoundPoint end, string name)
     {
         (_scratch, _end, _name) = (scratch, end, name);
@@ -39,17 +39,18 @@ internal sealed class ArchivedSteps
 
     public long LastIndex => _end.Index;
 
-    /// <summary>What the log has said so far of the state machine, which may be further than the steps have been given.</summary>
+    /// <summary>What the log has recorded about the state machine so far, which may be ahead of the steps that have been returned.</summary>
     public MachineRecord Record => _scratch.Machines.Registry.RecordOf(_name);
 
-    /// <summary>Call it once.</summary>
+    /// <summary>Enumerates the steps. Call it only once.</summary>
     /// <exception cref="ArgumentException">No entry has named the state machine.</exception>
     public IEnumerable<ArchivedStep> Read()
     {
         ArchiveReplay replay = _scratch.Replay;
         while (true)
         {
-            // The order to skip a command comes later in the log, and is refused once a majority has agreed beyond that command.
+            // Read ahead, because the admin request to skip a command comes later in the log. Such a request is rejected once a majority has agreed on results
+            // past that command.
             TakeJournals();
             bool isAtEnd = replay.Applier.AppliedIndex == _end.Span.Last.Index;
             while (_waiting.TryPeek(out MachineStep step) && (isAtEnd || step.Index < Record.Comparison.AgreedIndex))
@@ -64,7 +65,10 @@ internal sealed class ArchivedSteps
             $"The archive has no commands for a state machine named \"{_name}\". It has commands for: {string.Join(", ", used.DefaultIfEmpty("none"))}.");
     }
 
-    /// <summary>The journals of the other state machines are emptied too, because they would grow with the archive.</summary>
+    /// <summary>
+    /// Takes the state machine's new steps from its journal. The journals of the other state machines are emptied too, because they would grow with the
+    /// archive.
+    /// </summary>
     private void TakeJournals()
     {
         foreach (Replica replica in _scratch.Machines.Replicas)

@@ -5,12 +5,12 @@ using DEngine.Core.StateMachine.Replicas;
 namespace DEngine.Archive.Replay;
 
 /// <summary>
-/// Gives each archived step to today's code and to the release before. Replies, timers and events are compared after every step. States are compared at intervals
-/// that grow with their size, so that the work stays in proportion to the steps, and a difference is then found by bisection.
+/// Applies each archived step to both the current code and the previous release. Replies, timers and events are compared after every step. States are compared
+/// at intervals that grow with their size, so that the work stays proportional to the number of steps. A difference is then located by bisection.
 /// </summary>
 internal sealed class ReleaseComparison : IDisposable
 {
-    /// <summary>Each step pays for saving so many bytes of the state.</summary>
+    /// <summary>The number of state bytes per step that may be spent on comparisons. A larger state is compared after proportionally more steps.</summary>
     private const int StateBytesPerStep = 1024;
 
     private const int ShownBytes = 400;
@@ -21,11 +21,11 @@ internal sealed class ReleaseComparison : IDisposable
     private readonly ArchivedSteps _steps;
     private readonly ReplayedCode _today;
 
-    /// <summary>The steps since the states were last the same.</summary>
+    /// <summary>The steps since the states were last found to be equal.</summary>
     private readonly List<ArchivedStep> _uncompared = [];
     private (MachineImage Today, MachineImage Old) _same;
 
-    /// <summary>Null: there is none, or the cluster's version has passed it.</summary>
+    /// <summary>The previous release, or null if there is none or the cluster has moved to a version that it does not support.</summary>
     private ReplayedCode? _old;
     private long _commands;
     private long _commandsAtHash;
@@ -34,7 +34,7 @@ internal sealed class ReleaseComparison : IDisposable
     private long _repliesCheckedIndex;
     private long _stateCheckedIndex;
 
-    /// <summary>The first command since the last recorded check whose handler has thrown. It may have thrown in the cluster too.</summary>
+    /// <summary>The first command since the last recorded check whose handler threw an exception. It may have thrown in the cluster too.</summary>
     private (long Index, Exception Thrown)? _suspect;
 
     public ReleaseComparison(string name, Func<IStateMachine> create, Func<IStateMachine>? createOld, ArchivedSteps steps)
@@ -62,7 +62,7 @@ internal sealed class ReleaseComparison : IDisposable
         };
     }
 
-    /// <summary>Today's instance is the caller's.</summary>
+    /// <summary>Disposes of the previous release's instance. The instance of the current code belongs to the caller.</summary>
     public void Dispose() => DropOld();
 
     private static ReplayDifference At(ReplayedCode today, ReplayDifferenceKind kind, (string Today, string Before) results) => new()
@@ -76,7 +76,7 @@ internal sealed class ReleaseComparison : IDisposable
         Exception = today.Thrown,
     };
 
-    /// <summary>Of the last step, but for the states.</summary>
+    /// <summary>Compares the outcomes of the last step, but not the states.</summary>
     private static ReplayDifference? CompareOutcomes(ReplayedCode today, ReplayedCode? old)
     {
         if (today.Halt is not null || old?.Halt is not null)
@@ -109,7 +109,7 @@ internal sealed class ReleaseComparison : IDisposable
     {
         int from = Math.Max(0, today.CommonPrefixLength(before) - (ShownBytes / 2));
 
-        // The excerpt must not begin within a character.
+        // The excerpt must not begin in the middle of a character.
         while (from > 0 && (today[from] & 0xC0) == 0x80) from--;
         return (Excerpt(today, from), Excerpt(before, from));
     }
@@ -153,14 +153,14 @@ internal sealed class ReleaseComparison : IDisposable
         if (!step.IsSkipped) _commands += step.Step.CommandCount;
         if (_today.Thrown is { } thrown) _suspect ??= (step.Step.Index, thrown);
 
-        // Another outcome is often the consequence of another state.
+        // A different outcome is often caused by an earlier difference in the state, so look for that first.
         if (CompareOutcomes(_today, _old) is { } difference) return Bisect() ?? difference;
         if (_old is null) return null;
         _uncompared.Add(step);
         return step.Step.Kind != StepKind.Begin && (long)_uncompared.Count * StateBytesPerStep >= _today.Bytes ? CompareStates() : null;
     }
 
-    /// <summary>Holds today's code against what a majority of the cluster has recorded.</summary>
+    /// <summary>Checks the current code against what a majority of the cluster recorded.</summary>
     private ReplayDifference? TakeCheck(MachineStep step)
     {
         if (step is { Kind: StepKind.Check, Subject: not 0 })
@@ -177,7 +177,10 @@ internal sealed class ReleaseComparison : IDisposable
         return null;
     }
 
-    /// <summary>A state may have been wrong for some time before it gave a wrong reply, so only a check of the state shows that all was well.</summary>
+    /// <summary>
+    /// Describes a recorded check that failed. A state may have been wrong for some time before it produced a wrong reply, so the range starts after the last
+    /// successful check of the state.
+    /// </summary>
     private ReplayDifference DescribeFailedCheck(in MachineStep agreed)
     {
         long first = Math.Max(_steps.Saved.Index, _stateCheckedIndex) + 1;
@@ -202,7 +205,7 @@ internal sealed class ReleaseComparison : IDisposable
         if (_old is null || _uncompared.Count == 0) return null;
         if (CompareStates(_today, _old, out (MachineImage, MachineImage) saved) is { } difference)
         {
-            // Bisection begins with saved states, so it cannot repeat what depends on anything else.
+            // Bisection starts from saved states, so it cannot reproduce a difference that depends on anything else.
             return _uncompared.Count == 1 ? difference : Bisect() ?? difference with { FirstRevision = _uncompared[0].Step.Index, Command = null };
         }
 
@@ -211,7 +214,10 @@ internal sealed class ReleaseComparison : IDisposable
         return null;
     }
 
-    /// <summary>A release may save the same state in another form. So today's code reads what the old code has saved, and that must be its own state.</summary>
+    /// <summary>
+    /// Compares the states of the two releases. A release may save the same state in a different format. So if the saved bytes differ, the current code reads
+    /// what the old code saved, and the result must equal its own state.
+    /// </summary>
     private ReplayDifference? CompareStates(ReplayedCode today, ReplayedCode old, out (MachineImage Today, MachineImage Old) saved)
     {
         saved = default;
@@ -224,7 +230,7 @@ internal sealed class ReleaseComparison : IDisposable
         return isSame ? null : At(today, ReplayDifferenceKind.State, Excerpts(today.DescribeState(), reread.DescribeState()));
     }
 
-    /// <returns>Null: the states are the same after all steps that have not been compared.</returns>
+    /// <returns>The first difference, or null if the states are equal after all uncompared steps.</returns>
     private ReplayDifference? Bisect()
     {
         if (_old is null || _uncompared.Count == 0 || CompareAfter(_uncompared.Count) is not { } first) return null;

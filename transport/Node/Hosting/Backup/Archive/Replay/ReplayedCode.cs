@@ -21,9 +21,9 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
     private ServiceData _dataBefore = ServiceData.Blank;
     private MachineStep _step;
 
-    /// <param name="name">Of the state machine.</param>
-    /// <param name="machine">Empty.</param>
-    /// <param name="saved">The state to begin with. If the code cannot read it, <see cref="Halt"/> says so.</param>
+    /// <param name="name">The name of the state machine.</param>
+    /// <param name="machine">An empty instance of the state machine.</param>
+    /// <param name="saved">The state to start from. If the code cannot read it, <see cref="Halt"/> gives the reason.</param>
     public ReplayedCode(string name, IStateMachine machine, MachineImage saved)
     {
         _set = new StateMachineSet(store: null, _code = new NamedStateMachine(name, machine, this));
@@ -44,22 +44,22 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
     /// <inheritdoc cref="NamedStateMachine.Shape"/>
     public uint Shape => _code.Shape;
 
-    /// <summary>Of the state, when it was last saved, hashed or read.</summary>
+    /// <summary>The size of the state when it was last saved, hashed or read.</summary>
     public long Bytes => _code.Bytes;
 
-    /// <summary>Of the last step.</summary>
+    /// <summary>The log index of the last step.</summary>
     public long Index { get; private set; }
 
-    /// <summary>Why a node would not go on with this code; null: it would.</summary>
+    /// <summary>The reason why a node would halt with this code, or null if it would continue.</summary>
     public string? Halt { get => field ?? _replica.Fault?.Cause; private set; }
 
-    /// <summary>What the last step has thrown, whether that halts the state machine or only fails the command.</summary>
+    /// <summary>The exception that the last step threw, whether it halts the state machine or only fails the command.</summary>
     public Exception? Thrown { get; private set; }
 
-    /// <summary>The last step, for people; null: it was the engine's own.</summary>
+    /// <summary>A human-readable description of the last step, or null if the step was the engine's own.</summary>
     public StateMachineCommand? Command => RecentLog.Of(_replica).Commands is [.., var last] && last.Index == Index ? last : null;
 
-    /// <summary>What came of the last step. Of an exception only the type counts, as between nodes.</summary>
+    /// <summary>The outcome of the last step. For an exception, only its type is included, as in comparisons between nodes.</summary>
     public ReadOnlyMemory<byte> Answer => Halt is { } halt ? Encoding.UTF8.GetBytes($"halts: {halt}")
         : Thrown is { } thrown ? Encoding.UTF8.GetBytes($"throws {thrown.GetType().Name}")
         : _step is { Kind: StepKind.Service, IsBatch: false } && ServiceReply.TryRead(_reply.WrittenMemory) is { } reply
@@ -71,7 +71,7 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
         _step.IsBatch && Halt is null && NamedStateMachine.TryReadReply(_reply.WrittenMemory, out ReadOnlyMemory<byte> all)
             ? BatchReplies.Split(all, _step.CommandCount) : [];
 
-    /// <summary>Covers all timers that were set or cancelled, all calls and all stored events.</summary>
+    /// <summary>A digest of all timers that were set or cancelled, all calls and all stored events.</summary>
     public ulong DataDigest => Data.Digest;
 
     private ServiceData Data => _code.Service?.Applied ?? ServiceData.Blank;
@@ -84,7 +84,7 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
         if (!archived.IsSkipped) _replica.Take(step, _reply);
         else if (step.Kind == StepKind.Service) _code.Service?.Skip(step.Context, step.Bytes);
 
-        // The first command follows its initial state within one entry.
+        // Do not publish after the Begin step, because the first command follows its initial state within the same entry.
         if (step.Kind != StepKind.Begin) _set.Publish(Index);
         _replica.OnSnapshot(Index - 1);
         if (step.Kind == StepKind.Check && _replica.IsRunning) HashState();
@@ -105,14 +105,14 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
         static ByteExcerpt Excerpt(ReadOnlySpan<byte> bytes, int lengthMax) => new(bytes[..Math.Min(bytes.Length, lengthMax)].ToArray(), bytes.Length);
     }
 
-    /// <summary>Halts if this code gives a stored member another default than the cluster's.</summary>
+    /// <summary>Halts if this code has a different default value for a stored member than the cluster's code.</summary>
     public void CheckDefaults(MachineCode ofCluster)
     {
         _replica.Record.Code = ofCluster;
         if (Halt is null) _ = _replica.HaltsForChangedDefault(Index);
     }
 
-    /// <returns>Null: the code cannot save its state, and has halted.</returns>
+    /// <returns>The saved state, or null if the code cannot save its state, in which case it has halted.</returns>
     public MachineImage? Save()
     {
         using var job = new MachineJob.Read(_code.Capture(), new CopiedImage(new ImageHeader(Index)));
@@ -123,7 +123,7 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
         return null;
     }
 
-    /// <summary>The state as JSON, or as the application's own state machine saves it.</summary>
+    /// <summary>Returns the state as JSON or, for a custom state machine, in the format in which it is saved.</summary>
     public byte[] DescribeState()
     {
         var text = new ArrayBufferWriter<byte>();
@@ -131,11 +131,11 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
         return text.WrittenSpan.ToArray();
     }
 
-    /// <summary>Those that the last step has emitted.</summary>
+    /// <summary>Describes the events that the last step emitted.</summary>
     public string DescribeEvents() =>
         Join(Data.Events.After(_dataBefore.Events.Newest.Number).Select(static stored => $"{stored.Name} {Encoding.UTF8.GetString(stored.Json.Span)}"), "emits no event");
 
-    /// <summary>What the last step has done to timers, and the calls that it has made.</summary>
+    /// <summary>Describes the last step's changes to timers, and the calls that it made.</summary>
     public string DescribeTimers() => Join(
         TimersOf(Data).Except(TimersOf(_dataBefore)).Select(static timer => $"sets \"{timer.Key}\" for {DueOf(timer)}: {timer.Message} {Encoding.UTF8.GetString(timer.Json)}")
             .Concat(TimersOf(_dataBefore).Where(timer => Data.Timers.Find(timer.Key) is null).Select(static timer => $"ends \"{timer.Key}\""))
