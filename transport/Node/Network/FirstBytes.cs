@@ -4,12 +4,12 @@ using DEngine.Connection;
 namespace DEngine.Network;
 
 /// <summary>
-/// Reads from a connection that has no place of its own yet. A flood pushes out thousands of those a second, and members wait behind them to be accepted. So
-/// their end is no exception, which would cost more than everything else that is done for them.
+/// Reads from a connection that has no slot of its own yet. A flood evicts thousands of such connections per second, while members wait after them to be
+/// accepted. The end of such a connection therefore does not throw an exception, which would cost more than all other work for it.
 /// </summary>
 internal static class FirstBytes
 {
-    /// <returns>Bytes in the buffer; 0: the connection has ended, in whatever way. The deadline ends it.</returns>
+    /// <returns>The number of bytes received, or 0 if the connection has ended for any reason. The connection is shut down when the deadline expires.</returns>
     public static async ValueTask<int> ReceiveAsync(Socket socket, Memory<byte> buffer, SocketFlags flags, CancellationToken deadline)
     {
         using CancellationTokenRegistration closing = deadline.Register(() => End(socket));
@@ -22,7 +22,7 @@ internal static class FirstBytes
         return receive.SocketError == SocketError.Success ? receive.BytesTransferred : 0;
     }
 
-    /// <summary>Disposing of a socket with a receive under way would reset it.</summary>
+    /// <summary>Shuts a socket down. Disposing of it while a receive is in progress would reset the connection.</summary>
     public static void End(Socket socket)
     {
         try
@@ -31,7 +31,7 @@ internal static class FirstBytes
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {
-            // It has ended already.
+            // The connection has already ended.
         }
     }
 }

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace DEngine.Network;
 
-/// <summary>The least of HTTP/2 (RFC 9113) with which a port refuses a connection, without the HTTP server.</summary>
+/// <summary>The minimal subset of HTTP/2 (RFC 9113) that a port needs to reject a connection without the HTTP server.</summary>
 internal static class Http2Refusal
 {
     private const int PrefaceBytes = 24;
@@ -12,14 +12,18 @@ internal static class Http2Refusal
     private const byte EndStream = 1, Acknowledge = 1, EndHeaders = 4;
     private const byte NoError = 0, RefusedStream = 7;
 
-    /// <summary>For a client of gRPC, which then asks another node: empty SETTINGS, then GOAWAY with the reason (section 6.8).</summary>
+    /// <summary>
+    /// Returns the rejection for a gRPC client, which then tries another node: an empty SETTINGS frame, followed by GOAWAY with the reason (section 6.8).
+    /// </summary>
     public static byte[] GoAway(string reason) => [.. Frame(Settings, 0, 0, []), .. GoAwayAfter(0, RefusedStream, Encoding.UTF8.GetBytes(reason))];
 
-    /// <summary>For curl or a browser, which do not show the reason of a GOAWAY: waits for the first request, and answers it with 401.</summary>
-    /// <param name="stream">Has the rest of what the client sends.</param>
-    /// <param name="received">What has been read of it, from the preface on.</param>
-    /// <param name="json">The answer's body, which fits into one frame.</param>
-    /// <param name="deadline">Bounds the frames before and after the request too.</param>
+    /// <summary>
+    /// Waits for the first request, and responds to it with 401. This is for curl and browsers, which do not show the reason in a GOAWAY frame.
+    /// </summary>
+    /// <param name="stream">The stream with the rest of what the client sends.</param>
+    /// <param name="received">The bytes that have already been read from the stream, starting with the preface.</param>
+    /// <param name="json">The response body, which must fit into one frame.</param>
+    /// <param name="deadline">The deadline, which also covers the frames before and after the request.</param>
     public static async Task AnswerUnauthorizedAsync(Stream stream, ReadOnlyMemory<byte> received, byte[] json, CancellationToken deadline)
     {
         await stream.WriteAsync(Frame(Settings, 0, 0, []), deadline).ConfigureAwait(false);
@@ -35,7 +39,8 @@ internal static class Http2Refusal
         byte[] fields = [8, 3, .. "401"u8, 15, 31 - 15, 16, .. "application/json"u8];
         int request = BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(5)) & int.MaxValue;
 
-        // GOAWAY comes first, or the client may begin its next request here. One that is still sending a body is told to stop (RFC 9113, section 8.1).
+        // GOAWAY comes first, or the client might begin its next request on this connection. A client that is still sending a body is told to stop (RFC 9113,
+        // section 8.1).
         byte[] answer =
         [
             .. Frame(Settings, Acknowledge, 0, []), .. GoAwayAfter(request, NoError, []), .. Frame(Headers, EndHeaders, request, fields), .. Frame(Data, EndStream, request, json),
@@ -43,7 +48,7 @@ internal static class Http2Refusal
         ];
         await stream.WriteAsync(answer, deadline).ConfigureAwait(false);
 
-        // The client closes, for .NET's drops an answer that it has not read when the connection ends.
+        // Wait for the client to close the connection, because the .NET client discards a response that it has not read when the connection ends.
         while (await stream.ReadAsync(buffer, deadline).ConfigureAwait(false) > 0) await Task.Yield();
 
         ValueTask ReadAsync(int count)

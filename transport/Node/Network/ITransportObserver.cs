@@ -4,41 +4,48 @@ using DEngine.Protocol.Wire.Greeting;
 
 namespace DEngine.Network;
 
-/// <summary>Told what people want to know about connections. Any thread; must not block. Never called per message.</summary>
+/// <summary>
+/// Receives the connection events that are of interest to operators. It may be called on any thread, and must not block. It is never called per message.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ITransportObserver
 {
-    /// <summary>The way to a peer is open.</summary>
+    /// <summary>Called when a connection to a peer has been established.</summary>
     void OnPeerConnected(NodeId peer, string address);
 
-    /// <summary>The way to a peer is closed; it is dialled again. Once, however often that fails.</summary>
+    /// <summary>
+    /// Called when the connection to a peer is lost, or the peer cannot be reached. The peer is then redialed, and repeated failures are not reported again.
+    /// </summary>
     void OnPeerLost(NodeId peer, string address, string reason);
 
-    /// <summary>One attempt to reach a peer has failed.</summary>
+    /// <summary>Called when an attempt to reach a peer has failed.</summary>
     void OnDialFailed(NodeId peer, string address, string reason)
     {
     }
 
-    /// <summary>A peer answers and does not want this node. Once for each answer that differs from the one before.</summary>
+    /// <summary>Called when a peer responds but rejects this node. It is called once for each response that differs from the previous one.</summary>
     void OnPeerRefuses(NodeId peer, string address, ServerHello answer);
 
-    /// <summary>A connection was closed for what came over it. Once a minute for each source address.</summary>
-    /// <param name="source">The address.</param>
-    /// <param name="reason">What came.</param>
-    /// <param name="more">How many from there were closed since the last call, whatever for.</param>
+    /// <summary>Called when a connection was closed because of what it sent. It is called at most once a minute for each source address.</summary>
+    /// <param name="source">The source address.</param>
+    /// <param name="reason">A description of what the connection sent.</param>
+    /// <param name="more">The number of other connections from that address that were closed since the last call, for any reason.</param>
     void OnConnectionRefused(string source, string reason, int more);
 
     /// <summary>
-    /// A peer has connected, and a connection of the same number, from another data directory or another life of it, is still open: two processes run with that
-    /// number, or the machine of the first is gone without a word. Both stay open. Once a minute for each peer.
+    /// Called when a peer connects while a connection with the same node ID, but from another data directory or another incarnation of it, is still open.
+    /// Either two processes are running with that ID, or the first one's machine went down without closing its connection. Both connections stay open. It is
+    /// called at most once a minute for each peer.
     /// </summary>
-    /// <param name="peer">The number.</param>
+    /// <param name="peer">The node ID.</param>
     /// <param name="source">Where the new connection comes from.</param>
     void OnPeerTwice(NodeId peer, string source);
 
-    /// <summary>A connection was closed by an unexpected exception on this side. The other connections, and the node, go on.</summary>
+    /// <summary>Called when a connection was closed by an unexpected exception on this side. The node and its other connections continue.</summary>
     void OnConnectionFailed(string source, Exception fault);
 
-    /// <summary>New connections cannot be taken at the moment. Once a minute, or until they can again.</summary>
+    /// <summary>
+    /// Called when new connections cannot be accepted at the moment. It is called at most once a minute, or once until they can be accepted again.
+    /// </summary>
     void OnListenerTrouble(string reason);
 }

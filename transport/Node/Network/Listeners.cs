@@ -11,11 +11,13 @@ internal sealed class Listeners(IReadOnlyList<Socket> sockets) : IDisposable
 
     public IReadOnlyList<Socket> Sockets => sockets;
 
-    /// <summary>The system's choice where port 0 was asked for.</summary>
+    /// <summary>The port number. If port 0 was requested, this is the port that the operating system chose.</summary>
     public int Port => ((IPEndPoint)sockets[0].LocalEndPoint!).Port;
 
-    /// <summary>Listens on each address that this machine has; a name may also have addresses of other machines, or of a family that is switched off.</summary>
-    /// <exception cref="SocketException">The port is taken or forbidden at one of them, or none is this machine's.</exception>
+    /// <summary>
+    /// Listens on each of the addresses that belongs to this machine. A name may also resolve to addresses of other machines, or of a disabled address family.
+    /// </summary>
+    /// <exception cref="SocketException">The port is in use or not permitted on one of the addresses, or none of them belongs to this machine.</exception>
     public static Listeners Open(IReadOnlyList<IPAddress> addresses, int port)
     {
         List<Socket> bound = [];
@@ -28,7 +30,7 @@ internal sealed class Listeners(IReadOnlyList<Socket> sockets) : IDisposable
             }
             catch (SocketException error) when (error.SocketErrorCode is SocketError.AddressNotAvailable or SocketError.AddressFamilyNotSupported)
             {
-                // The other addresses may do.
+                // One of the other addresses may work.
             }
             catch
             {
@@ -41,10 +43,10 @@ internal sealed class Listeners(IReadOnlyList<Socket> sockets) : IDisposable
     }
 
     /// <summary>Accepts on all sockets until they are closed.</summary>
-    /// <param name="accept">Runs the <see cref="AcceptLoop"/> of one.</param>
+    /// <param name="accept">Runs the <see cref="AcceptLoop"/> for one socket.</param>
     public Task AcceptAsync(Func<Socket, Task> accept) => Task.WhenAll(sockets.Select(accept));
 
-    /// <summary>Keeps a connection that was accepted before the port serves, with nothing read of it.</summary>
+    /// <summary>Keeps a connection that was accepted before the port started serving. Nothing must have been read from it.</summary>
     public void Keep(Socket connection) => _waiting.Enqueue(connection);
 
     public IEnumerable<Socket> TakeWaiting()

@@ -7,7 +7,8 @@ using DEngine.Threads;
 namespace DEngine.Network;
 
 /// <summary>
-/// The port of metrics and health. The HTTP server gets a connection only when its request has come, so that idle ones keep no health check out.
+/// The port for metrics and health checks. A connection is passed to the HTTP server only once its request has arrived, so that idle connections cannot lock
+/// out a health check.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MonitoringPort : IAsyncDisposable
@@ -21,11 +22,11 @@ public sealed class MonitoringPort : IAsyncDisposable
     private readonly Places _served;
     private readonly Task _accepting;
 
-    /// <summary>Starts accepting.</summary>
-    /// <param name="listener">Bound and listening (<see cref="TcpPort.Listen"/>); the port's from here on.</param>
-    /// <param name="http">Takes a connection over, and closes it after one answer; false when it does not want it.</param>
-    /// <param name="onTrouble">Told why no connection can be accepted at the moment.</param>
-    /// <param name="onFatal">Told of an unexpected exception.</param>
+    /// <summary>Starts accepting connections.</summary>
+    /// <param name="listener">A socket that is bound and listening (<see cref="TcpPort.Listen"/>). The port takes ownership of it.</param>
+    /// <param name="http">Takes over a connection, and closes it after one response. Returns false to decline the connection.</param>
+    /// <param name="onTrouble">Receives the reason why no connection can be accepted at the moment.</param>
+    /// <param name="onFatal">Receives any unexpected exception.</param>
     public MonitoringPort(Socket listener, Func<Socket, bool> http, Action<string> onTrouble, Action<Exception> onFatal)
         : this(new Listeners([listener]), http, onTrouble, onFatal)
     {
@@ -39,7 +40,7 @@ public sealed class MonitoringPort : IAsyncDisposable
         _accepting = listeners.AcceptAsync(listener => VitalTask.RunAsync(() => AcceptLoop.RunAsync(listener, TakeAsync, onTrouble), onFatal));
     }
 
-    /// <summary>Takes no more connections.</summary>
+    /// <summary>Stops accepting connections.</summary>
     public async ValueTask DisposeAsync()
     {
         _listeners.Dispose();

@@ -6,10 +6,10 @@ using DEngine.Network.Limits;
 
 namespace DEngine.Network;
 
-/// <summary>What a port does about HTTP without the HTTP server: tell a health check from other requests, and refuse.</summary>
+/// <summary>The HTTP handling that a port does without the HTTP server: recognizing health checks, and rejecting requests.</summary>
 internal static class PlainHttp
 {
-    /// <summary>A head that has not ended after so many bytes is no health check's.</summary>
+    /// <summary>A request whose headers are longer than this is not treated as a health check.</summary>
     public const int HeadBytesMax = 4096;
 
     public static readonly ReadOnlyMemory<byte> NoApi = Answer("400 Bad Request", ErrorCodes.InvalidRequest,
@@ -26,8 +26,8 @@ internal static class PlainHttp
 
     private static readonly TimeSpan HeadPause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Waits until the head of a request has come, or fills the buffer, and leaves it unread.</summary>
-    /// <returns>Bytes in the buffer; 0: the other side has closed.</returns>
+    /// <summary>Waits until a request's headers have arrived or have filled the buffer, without consuming them.</summary>
+    /// <returns>The number of bytes in the buffer, or 0 if the connection has been closed.</returns>
     public static async ValueTask<int> PeekHeadAsync(Socket socket, Memory<byte> buffer, CancellationToken deadline)
     {
         while (true)
@@ -42,11 +42,15 @@ internal static class PlainHttp
         IsWhole(head) && Encoding.ASCII.GetString(head[..Math.Min(head.Length, 16)]).Split(' ', '?')
             is [var method, var path, ..] && IsHealthCheck(method, path);
 
-    /// <summary><c>/top</c> is among them, because it names the caller that has filled the node.</summary>
+    /// <summary>
+    /// Returns whether a request is a health check. <c>/top</c> counts as one, because it identifies the caller that has used up the node's connections.
+    /// </summary>
     public static bool IsHealthCheck(string method, string? path) =>
         method is "GET" or "HEAD" && path is "/healthz" or "/health" or "/livez" or "/readyz" or "/primary" or "/replica" or "/metrics" or "/cluster" or "/top";
 
-    /// <summary>Reads the request to its end: a socket that is closed with unread bytes is reset, and the answer lost.</summary>
+    /// <summary>
+    /// Sends a response, and then reads the request to its end. Closing a socket with unread bytes would reset the connection, and the response would be lost.
+    /// </summary>
     public static async Task AnswerAsync(Socket socket, ReadOnlyMemory<byte> answer, Memory<byte> buffer, CancellationToken deadline)
     {
         if (socket.SafeHandle.IsClosed) return;
@@ -55,7 +59,7 @@ internal static class PlainHttp
         while (await FirstBytes.ReceiveAsync(socket, buffer, SocketFlags.None, deadline).ConfigureAwait(false) > 0) await Task.Yield();
     }
 
-    /// <summary>Empty lines before the request do not end it.</summary>
+    /// <summary>Returns whether the request's headers are complete. Empty lines before the request do not count as their end.</summary>
     public static bool IsWhole(ReadOnlySpan<byte> head)
     {
         ReadOnlySpan<byte> request = head.TrimStart("\r\n"u8);

@@ -5,15 +5,15 @@ using DEngine.Connection;
 namespace DEngine.Network;
 
 /// <summary>
-/// Answers health checks on a node's port while the node reads its data, so that a supervisor does not end a long start. Other connections wait unread, and
-/// the <see cref="TcpPort"/> gets them from <see cref="Listeners.TakeWaiting"/>.
+/// Responds to health checks on a node's port while the node reads its data, so that a supervisor does not kill a long startup. Other connections wait unread,
+/// and the <see cref="TcpPort"/> later gets them from <see cref="Listeners.TakeWaiting"/>.
 /// </summary>
 internal sealed class StartingPort : IAsyncDisposable
 {
-    /// <summary>The oldest connection is closed beyond that, because the storage needs descriptors too.</summary>
+    /// <summary>Beyond this number of connections, the oldest is closed, because the storage needs file descriptors too.</summary>
     private const int ConnectionsMax = 64;
 
-    /// <summary>A start with little data is over by then, and pays nothing for this class.</summary>
+    /// <summary>The delay before connections are accepted. A startup with little data has finished by then, so this class costs it nothing.</summary>
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(250);
 
     private readonly Listeners _listeners;
@@ -22,8 +22,8 @@ internal sealed class StartingPort : IAsyncDisposable
     private readonly List<(Socket Socket, Task Answering)> _connections = [];
     private readonly Task _accepting;
 
-    /// <param name="listeners">Nothing else accepts on them until this is disposed of.</param>
-    /// <param name="reason">Why the node is not ready: ASCII that needs no escaping in JSON.</param>
+    /// <param name="listeners">The listeners. Nothing else may accept on them until this object is disposed of.</param>
+    /// <param name="reason">Returns why the node is not ready, in ASCII that needs no escaping in JSON.</param>
     public StartingPort(Listeners listeners, Func<string> reason)
     {
         (_listeners, _reason) = (listeners, reason);
@@ -55,7 +55,7 @@ internal sealed class StartingPort : IAsyncDisposable
             }
             catch (Exception error) when (TcpSockets.IsConnectionGone(error))
             {
-                // The node has started, or is out of descriptors for now.
+                // The node has started, or is temporarily out of file descriptors.
             }
         }
     }
@@ -85,7 +85,7 @@ internal sealed class StartingPort : IAsyncDisposable
         }
     }
 
-    /// <summary>Null: the request is no health check.</summary>
+    /// <summary>Returns the response to a health check, or null if the request is not one.</summary>
     private byte[]? AnswerTo(ReadOnlySpan<byte> head)
     {
         if (Encoding.ASCII.GetString(head[..Math.Min(head.Length, 16)]).Split(' ', '?')

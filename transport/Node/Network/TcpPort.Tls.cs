@@ -8,12 +8,14 @@ using DEngine.Tls;
 
 namespace DEngine.Network;
 
-/// <content>Connections that begin with TLS, and those that should have.</content>
+/// <content>Handles connections that begin with TLS, and those that should have.</content>
 public sealed partial class TcpPort
 {
     private const string NeedsTls = "the node requires TLS; set tls.enable_tls on a peer, or use https:// and the CA certificate (cacert) in a client";
 
-    /// <summary>By the kind too, so that one wrong client does not hide a wrong node on the same machine.</summary>
+    /// <summary>
+    /// Throttles the log messages by source and also by kind of fault, so that a misconfigured client does not hide a misconfigured node on the same machine.
+    /// </summary>
     private readonly Throttle<(IPAddress, TlsFault)> _tlsRefused = new(RefusalInterval);
 
     private enum TlsFault
@@ -25,17 +27,17 @@ public sealed partial class TcpPort
         NoMember,
     }
 
-    /// <summary>True when the HTTP server has taken the connection over.</summary>
+    /// <summary>Serves a TLS connection. Returns true if the HTTP server has taken it over.</summary>
     private async Task<bool> ServeTlsAsync(TlsAcceptor acceptor, Socket socket, IPAddress source, bool isForClient, byte[] buffer, CancellationTokenSource deadline)
     {
         TlsConnection? tls = null;
         bool handedOn = false;
         try
         {
-            // A health check's whole head has to fit, and only a connection without a client's place is looked at for one.
+            // The buffer must fit all headers of a health check. Only a connection without a client slot is checked for being one.
             if (!isForClient) buffer = new byte[Math.Max(buffer.Length, PlainHttp.HeadBytesMax)];
 
-            // A connection that cannot stay is told from a health check, and refused, in HTTP/1.1.
+            // A connection that cannot stay open uses HTTP/1.1, in which it can be recognized as a health check, or rejected.
             bool prefersHttp2 = _services.ServesHttp2 && (isForClient || ConnectionLogin.Of(socket)?.MayStay() == true);
             tls = await acceptor.AcceptAsync(socket, buffer, prefersHttp2, deadline.Token).ConfigureAwait(false);
             if (tls is { Certificate: not null, Refusal: null }) ConnectionLogin.Of(socket)?.Prove();
@@ -91,7 +93,7 @@ public sealed partial class TcpPort
         return false;
     }
 
-    /// <summary>Says why in the protocol that the other side speaks.</summary>
+    /// <summary>Rejects an unencrypted connection, and explains why in the protocol that the other side uses.</summary>
     private async Task RefuseClearTextAsync(Socket socket, IPAddress source, byte[] buffer, CancellationToken deadline)
     {
         int count = await FirstBytes.ReceiveAsync(socket, buffer, SocketFlags.None, deadline).ConfigureAwait(false);

@@ -22,8 +22,8 @@ using DEngine.Tls;
 namespace DEngine.Network;
 
 /// <summary>
-/// The one port of a node. Peers, native clients and HTTP all come here; the first byte tells them apart, inside TLS too. What is none of them is
-/// closed, and said so once a minute for each source.
+/// A node's single port, which serves peers, native clients and HTTP. The first byte distinguishes them, also inside TLS. Any other connection is closed, which
+/// is logged at most once a minute for each source.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class TcpPort : IAsyncDisposable
@@ -31,7 +31,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     private const byte TlsHandshake = 0x16;
     private const int EmptyLineBytesMax = 16;
 
-    /// <summary>Between two lines about one source.</summary>
+    /// <summary>The minimum interval between two log messages about the same source.</summary>
     private static readonly TimeSpan RefusalInterval = TimeSpan.FromMinutes(1);
 
     private readonly Listeners _listeners;
@@ -56,9 +56,9 @@ public sealed partial class TcpPort : IAsyncDisposable
     private volatile bool _isStopping;
     private long _beyondLimit;
 
-    /// <param name="listener">Bound and listening (<see cref="Listen"/>); the port's from here on.</param>
-    /// <param name="services">Where connections lead.</param>
-    /// <param name="options">Limits.</param>
+    /// <param name="listener">A socket that is bound and listening (<see cref="Listen"/>). The port takes ownership of it.</param>
+    /// <param name="services">The services to which connections are passed.</param>
+    /// <param name="options">The limits and timeouts.</param>
     public TcpPort(Socket listener, TcpPortServices services, TransportOptions options)
         : this(new Listeners([listener ?? throw new ArgumentNullException(nameof(listener))]), services, options)
     {
@@ -89,16 +89,16 @@ public sealed partial class TcpPort : IAsyncDisposable
         _identity = services.Identity with { VersionMax = Math.Max(services.Identity.VersionMax, version) };
     }
 
-    /// <summary>Accepted connections at the moment, HTTP that was handed on not counted.</summary>
+    /// <summary>Gets the current number of accepted connections, excluding those that were passed to the HTTP server.</summary>
     public int Connections => _connections.Count;
 
-    /// <summary>Connections that count against <see cref="TransportOptions.ConnectionsMax"/> at the moment.</summary>
+    /// <summary>Gets the current number of connections that count against <see cref="TransportOptions.ConnectionsMax"/>.</summary>
     public int ClientConnections => _places.Clients;
 
-    /// <summary>Connections so far that found the clients' places taken.</summary>
+    /// <summary>Gets the total number of connections that arrived while all client slots were in use.</summary>
     public long BeyondLimit => Interlocked.Read(ref _beyondLimit);
 
-    /// <summary>The limit of <see cref="ClientConnections"/> that is in force. It shrinks as the store grows, unless an operator has set it.</summary>
+    /// <summary>The current limit on <see cref="ClientConnections"/>. It shrinks as the store grows, unless an operator has set it.</summary>
     internal int ClientConnectionsMax => !_options.IsConnectionsMaxExplicit && _services.Clients?.Loop?.Heap is { } heap
         ? (int)Math.Min(_options.ConnectionsMax, heap.LimitOf(HeapUse.Connections) / TransportOptions.ConnectionBytes)
         : _options.ConnectionsMax;
@@ -107,8 +107,8 @@ public sealed partial class TcpPort : IAsyncDisposable
     internal IEnumerable<(Owner Owner, string Origin)> ClientOwners =>
         _places.ClientSockets.Select(ConnectionLogin.Of).OfType<ConnectionLogin>().Select(static login => (login.Owner, login.Origin));
 
-    /// <summary>Binds and listens, so that connections wait until the port is started. <c>[::]</c> takes IPv4 too, also on a machine without IPv6.</summary>
-    /// <exception cref="SocketException">The address is taken, or not this machine's.</exception>
+    /// <summary>Binds and listens, so that connections wait until the port is started. <c>[::]</c> also accepts IPv4, even on a machine without IPv6.</summary>
+    /// <exception cref="SocketException">The address is in use, or does not belong to this machine.</exception>
     public static Socket Listen(IPEndPoint address)
     {
         ArgumentNullException.ThrowIfNull(address);
@@ -120,7 +120,8 @@ public sealed partial class TcpPort : IAsyncDisposable
             listener.Bind(address);
             TcpSockets.DeferAccept(listener);
 
-            // As long a queue as the system allows: a member whose attempt is dropped in a flood waits a second for the next.
+            // Use the longest backlog that the system allows, because a member whose connection attempt is dropped during a flood waits a second before it
+            // retries.
             listener.Listen();
             return listener;
         }
@@ -131,7 +132,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts accepting. Once.</summary>
+    /// <summary>Starts accepting connections. Call it only once.</summary>
     public void Start()
     {
         foreach (Socket waiting in _listeners.TakeWaiting()) _ = Begin(waiting);
@@ -139,7 +140,7 @@ public sealed partial class TcpPort : IAsyncDisposable
             listener => VitalTask.RunAsync(() => AcceptLoop.RunAsync(listener, Begin, _services.Observer.OnListenerTrouble), _services.OnFatal));
     }
 
-    /// <summary>Takes no more connections; those that are there go on.</summary>
+    /// <summary>Stops accepting connections. Existing connections stay open.</summary>
     public async Task StopAcceptingAsync()
     {
         _isStopping = true;
@@ -148,7 +149,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         await _accepting.ConfigureAwait(false);
     }
 
-    /// <summary>Closes everything.</summary>
+    /// <summary>Closes the port and its connections.</summary>
     public async ValueTask DisposeAsync()
     {
         await StopAcceptingAsync().ConfigureAwait(false);
@@ -157,7 +158,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         await Task.WhenAll(_connections.Values).ConfigureAwait(false);
     }
 
-    /// <summary>What this node says of its directory from now on, and holds against those that greet it. Any thread.</summary>
+    /// <summary>Sets the directory stamp that this node reports in handshakes from now on, and against which it checks connecting peers. Thread-safe.</summary>
     public void SetDirectory(in DirectoryStamp stamp)
     {
         lock (_peersGate) _identity = _identity with { Directory = stamp };
@@ -165,8 +166,8 @@ public sealed partial class TcpPort : IAsyncDisposable
     }
 
     /// <summary>
-    /// An empty node accepts any peer, and may form a cluster afterwards. A peer of another one then has to greet again, and be refused: a follower sends no
-    /// frame by which this node would hear of that cluster.
+    /// Closes the connections of peers from an unrelated lineage. An empty node accepts any peer, and may form a cluster afterwards. A peer from another
+    /// cluster then has to repeat the handshake and be rejected, because a follower sends no frame from which this node would learn of that cluster.
     /// </summary>
     private void CloseOtherHistories()
     {
@@ -188,7 +189,7 @@ public sealed partial class TcpPort : IAsyncDisposable
 
     private Task Begin(Socket socket)
     {
-        // Asked now: a socket that is closed no longer gives the address at its other end.
+        // Get the address now, because a closed socket no longer reports its remote address.
         IPAddress source = TcpSockets.SourceOf(socket);
         string origin = source.Equals(IPAddress.None) ? "unix" : source.ToString();
         if (_clients?.StoreService is { } service) new ConnectionLogin(socket, origin, service.Access, _places, _deletedUsers!).Begin();
@@ -198,12 +199,12 @@ public sealed partial class TcpPort : IAsyncDisposable
         Task running = RunAsync(socket, source, isForClient, started.Task);
         _connections.TryAdd(socket, running);
 
-        // What has come already is read at once, before further connections can take the place of this one.
+        // Read what has already arrived immediately, before further connections can take this one's slot.
         started.SetResult();
         return Task.CompletedTask;
     }
 
-    /// <summary>One line a minute, from however many sources they come.</summary>
+    /// <summary>Counts a connection that found no free slot. This is logged at most once a minute, however many sources there are.</summary>
     private void OnNoPlace()
     {
         Interlocked.Increment(ref _beyondLimit);
@@ -228,7 +229,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {
-            // Connections come and go.
+            // A closed connection is not an error.
         }
         catch (InvariantViolationException error)
         {
@@ -247,14 +248,15 @@ public sealed partial class TcpPort : IAsyncDisposable
         }
     }
 
-    /// <summary>True when the HTTP server has taken the socket over.</summary>
+    /// <summary>Serves a connection. Returns true if the HTTP server has taken the socket over.</summary>
     private async Task<bool> ServeAsync(Socket socket, IPAddress source, bool isForClient)
     {
         using var deadline = new CancellationTokenSource(isForClient || ConnectionLogin.Of(socket) is { IsStranger: true } ? _options.HelloTimeout : _options.MemberHelloTimeout);
         byte[] buffer = new byte[Handshake.HelloBytesMax];
         if (await PeekFirstByteAsync(socket, buffer.AsMemory(0, 1), deadline.Token).ConfigureAwait(false) is not { } first) return false;
 
-        // For HTTP too: the web server takes what the system has buffered for read, and would wait minutes for a client that reads nothing.
+        // This applies to HTTP too, because the web server counts what the operating system has buffered as read, and would wait for minutes on a client that
+        // reads nothing.
         if (isForClient || first is Handshake.FirstByte or TlsHandshake) TcpSockets.Prepare(socket, _options);
         if (_services.Tls is { } tls && first == TlsHandshake) return await ServeTlsAsync(tls, socket, source, isForClient, buffer, deadline).ConfigureAwait(false);
         if (_services.Tls is { AllowsClearText: false })
@@ -276,7 +278,10 @@ public sealed partial class TcpPort : IAsyncDisposable
         return false;
     }
 
-    /// <summary>Drops empty lines, which may precede an HTTP request (RFC 9112, section 2.2). Null: the connection has ended.</summary>
+    /// <summary>
+    /// Returns the first byte without consuming it, or null if the connection has ended. Skips empty lines, which may precede an HTTP request (RFC 9112,
+    /// section 2.2).
+    /// </summary>
     private static async ValueTask<byte?> PeekFirstByteAsync(Socket socket, Memory<byte> one, CancellationToken deadline)
     {
         for (int dropped = 0; await FirstBytes.ReceiveAsync(socket, one, SocketFlags.Peek, deadline).ConfigureAwait(false) > 0; dropped++)
@@ -373,7 +378,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         {
             if (!isForClient && !TryStay(socket)) return false;
 
-            // An older client can be turned away for certain only in the greeting.
+            // An older client can be rejected reliably only during the handshake.
             if (certificateName is not null) login?.OnRequest(Caller.From(login.Origin, certificateName: certificateName), mayLogIn: version >= Handshake.CausesVersion);
             return login is not { IsRefused: true };
         }
@@ -454,43 +459,48 @@ public sealed partial class TcpPort : IAsyncDisposable
     private static string Sender(ClientHello? hello) => hello is { Role: not ConnectionRole.Client } ? $"node {hello.Sender.Value}" : "a client";
 }
 
-/// <summary>Where the connections of a <see cref="TcpPort"/> lead.</summary>
+/// <summary>The services to which a <see cref="TcpPort"/> passes its connections.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TcpPortServices
 {
-    /// <summary>What this node says of itself.</summary>
+    /// <summary>Gets the identity that this node presents in handshakes.</summary>
     public required HandshakeIdentity Identity { get; init; }
 
-    /// <summary>For native clients, and the loop for peers.</summary>
+    /// <summary>Gets the services for native clients. Their event loop also serves peers.</summary>
     public required ClientServices Clients { get; init; }
 
-    /// <summary>Told what is refused.</summary>
+    /// <summary>Gets the observer that is notified of rejected connections.</summary>
     public required ITransportObserver Observer { get; init; }
 
-    /// <summary>A broken invariant was found on a connection: the process must not go on.</summary>
+    /// <summary>Gets the callback for an invariant violation on a connection, after which the process must not continue.</summary>
     public required Action<Exception> OnFatal { get; init; }
 
-    /// <summary>Whether a node of this number, on this directory, has a member's places. Any thread.</summary>
+    /// <summary>
+    /// Gets a function that returns whether the node with this ID and data directory may use a member's connection slots. It may be called on any thread.
+    /// </summary>
     public Func<NodeId, NodeIdentity, bool> IsMember { get; init; } = static (_, _) => false;
 
-    /// <summary>Told of every peer that connects.</summary>
+    /// <summary>Gets the callback that is invoked for every peer that connects.</summary>
     public required Action<NodeId, DirectoryStamp> OnPeerSeen { get; init; }
 
-    /// <summary>Told of each frame of a peer that sends no receipts. Any thread.</summary>
+    /// <summary>Invoked for each frame from a peer that sends no receipts. It may be called on any thread.</summary>
     internal Action<NodeId, MessageKind>? OnPeerHeard { get; init; }
 
-    /// <summary>Takes over sockets on which HTTP is spoken, nothing read yet; false when it does not want one. Null: HTTP is refused.</summary>
+    /// <summary>
+    /// Gets the callback that takes over HTTP sockets, from which nothing has been read yet. It returns false to decline a socket. If it is null, HTTP is
+    /// rejected.
+    /// </summary>
     public Func<Socket, bool>? HttpConnections { get; init; }
 
-    /// <summary>The same for HTTP inside TLS.</summary>
+    /// <summary>Like <see cref="HttpConnections"/>, but for HTTP over TLS.</summary>
     internal Func<TlsConnection, bool>? HttpsConnections { get; init; }
 
-    /// <summary>Whether those connections may speak HTTP/2.</summary>
+    /// <summary>Whether HTTPS connections may use HTTP/2.</summary>
     internal bool ServesHttp2 { get; init; }
 
-    /// <summary>False: only clients get in.</summary>
+    /// <summary>Whether peers may connect. If false, only clients may.</summary>
     internal bool AdmitsPeers { get; init; } = true;
 
-    /// <summary>Null: the port speaks no TLS.</summary>
+    /// <summary>The TLS acceptor, or null if the port does not use TLS.</summary>
     internal TlsAcceptor? Tls { get; init; }
 }

@@ -1,21 +1,21 @@
 namespace DEngine.Network;
 
 /// <summary>
-/// Lets one line a while through for each key, and counts what it holds back: a port that is scanned must not fill the log, and a fault that comes later
-/// must not stay hidden behind the first one. Any thread.
+/// Allows one log message per interval for each key, and counts the ones that it suppresses. A port scan must not fill the log, and a later fault must not stay
+/// hidden by the first one. Thread-safe.
 /// </summary>
-/// <param name="interval">Between two lines for one key.</param>
-/// <param name="keysMax">Remembered at most; beyond it all are forgotten.</param>
+/// <param name="interval">The minimum time between two messages for the same key.</param>
+/// <param name="keysMax">The maximum number of keys to remember. When it is exceeded, all keys are forgotten.</param>
 internal sealed class Throttle<TKey>(TimeSpan interval, int keysMax = 1024)
     where TKey : notnull
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<TKey, (TimeSpan SaidAt, int HeldBack)> _keys = [];
 
-    /// <summary>Whether this may be said now.</summary>
-    /// <param name="key">The peer or address that it is about.</param>
-    /// <param name="now">On any monotonic clock, always the same.</param>
-    /// <param name="heldBack">How many were not said since the last that was.</param>
+    /// <summary>Returns whether a message may be logged now.</summary>
+    /// <param name="key">The peer or address that the message is about.</param>
+    /// <param name="now">The current time on a monotonic clock, which must be the same clock in every call.</param>
+    /// <param name="heldBack">The number of messages that were suppressed since the last one that was logged.</param>
     public bool IsDue(TKey key, TimeSpan now, out int heldBack)
     {
         lock (_gate)

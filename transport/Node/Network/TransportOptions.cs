@@ -4,58 +4,65 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Network;
 
-/// <summary>Limits and times of a node's sockets.</summary>
+/// <summary>The limits and timeouts of a node's sockets.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransportOptions : ConnectionOptions
 {
-    /// <summary>Most connections of clients at one time, HTTP included; more are closed at once. Members of the cluster have places beside.</summary>
+    /// <summary>Gets the maximum number of concurrent client connections, including HTTP. Cluster members have additional slots.</summary>
     public int ConnectionsMax { get; init; } = 10_000;
 
-    /// <summary>What an idle connection takes of the heap.</summary>
+    /// <summary>The heap memory that an idle connection uses.</summary>
     internal const int ConnectionBytes = 32 << 10;
 
-    /// <summary>An operator has set <see cref="ConnectionsMax"/>, so it applies even under memory pressure.</summary>
+    /// <summary>Whether an operator has set <see cref="ConnectionsMax"/>, in which case it applies even under memory pressure.</summary>
     internal bool IsConnectionsMaxExplicit { get; init; }
 
-    /// <summary>Places beyond these for health checks, and as many for nodes that want to join; 1 and up.</summary>
+    /// <summary>Gets the number of additional slots for health checks. Nodes that want to join get the same number. It must be at least 1.</summary>
     public int SparePlaces { get; init; } = 32;
 
-    /// <summary>Most bytes of long requests and answers that all native clients hold at once; a request on top is answered Overloaded, and an answer is sent from the store.</summary>
+    /// <summary>
+    /// Gets the maximum total size of the long requests and responses that all native clients hold at the same time. Beyond it, a request is rejected as
+    /// Overloaded, and a response is streamed from the store.
+    /// </summary>
     public long ClientBytesMax { get; init; } = 32 << 20;
 
-    /// <summary>A native client that takes longer to send one long request, or to take one long answer, is hung up on.</summary>
+    /// <summary>Gets the time after which a native client that is still sending one long request, or receiving one long response, is disconnected.</summary>
     public TimeSpan LongFrameTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a connection may take to say that it is a member's, when there is no place for clients.</summary>
+    /// <summary>Gets how long a connection may take to identify itself as a member's when no client slot is free.</summary>
     public TimeSpan MemberHelloTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a new connection may take to say what it is.</summary>
+    /// <summary>Gets how long a new connection may take to identify itself.</summary>
     public TimeSpan HelloTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>First wait before a peer is dialled again; doubled each time, with jitter.</summary>
+    /// <summary>Gets the initial delay before a peer is redialed. It doubles with each attempt, with jitter.</summary>
     public TimeSpan RedialMin { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Longest such wait.</summary>
+    /// <summary>Gets the maximum delay before a peer is redialed.</summary>
     public TimeSpan RedialMax { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>A connection to a peer is closed and dialled again when nothing has got through for so long. Several times <see cref="ReceiptInterval"/>.</summary>
+    /// <summary>
+    /// A connection to a peer is closed and redialed if nothing has got through for this long. It should be several times <see cref="ReceiptInterval"/>.
+    /// </summary>
     internal TimeSpan PeerSilenceTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Between two receipts on a connection that a peer has dialled.</summary>
+    /// <summary>The interval between two receipts on a connection that a peer has dialed.</summary>
     internal TimeSpan ReceiptInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Most bytes that wait to be sent to one peer, unless a single frame is larger; what comes on top is dropped and counted.</summary>
+    /// <summary>
+    /// Gets the maximum number of bytes that may wait to be sent to one peer, unless a single frame is larger. Further frames are dropped and counted.
+    /// </summary>
     public int PeerPendingBytesMax { get; init; } = 32 << 20;
 
-    /// <summary>Most frames that wait to be sent to one peer.</summary>
+    /// <summary>Gets the maximum number of frames that may wait to be sent to one peer.</summary>
     public int PeerPendingFramesMax { get; init; } = 4096;
 
-    /// <summary>Requests of one native client that may be unanswered; its next one is not read before.</summary>
+    /// <summary>Gets the maximum number of pending requests from one native client. At this limit, its next request is not read.</summary>
     public int ClientRequestsInFlightMax { get; init; } = 4096;
 
-    /// <summary>Most entries of one scan of a native client, whatever it asks for.</summary>
+    /// <summary>Gets the maximum number of entries in one scan by a native client, whatever limit it requests.</summary>
     public int ScanEntriesMax { get; init; } = 10_000;
 
-    /// <summary>Largest whole frame between peers.</summary>
+    /// <summary>Gets the maximum total size of a frame between peers.</summary>
     public int PeerFrameBytesMax { get; init; } = FrameFormat.PeerFrameBytesMax;
 }

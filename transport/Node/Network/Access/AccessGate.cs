@@ -12,17 +12,20 @@ using DEngine.Threads;
 
 namespace DEngine.Network.Access;
 
-/// <summary>Runs <see cref="Admission"/> for every face: waits where a node has to catch up, checks passwords, and writes the audit log. Any thread.</summary>
+/// <summary>
+/// Runs <see cref="Admission"/> for every front end. It waits where the node has to catch up, verifies passwords, and writes the audit log. Thread-safe.
+/// </summary>
 /// <remarks>
 /// A node that cannot catch up with a leader makes no final rejection, because its users may be outdated or missing. It fails with
-/// <see cref="NotReadyException"/>, and the caller tries another node. Asking for a login is not final, as long as the node has users to check it against.
+/// <see cref="NotReadyException"/>, and the caller tries another node. Asking for credentials is not final, as long as the node has users to check them
+/// against.
 /// </remarks>
-/// <param name="loop">The node's.</param>
-/// <param name="catchUp">Completes when the node has applied what is committed.</param>
-/// <param name="audit">Is told of every login and refusal.</param>
+/// <param name="loop">The node's event loop.</param>
+/// <param name="catchUp">Completes when the node has applied everything that is committed.</param>
+/// <param name="audit">The audit log, which records every login and rejection.</param>
 internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<bool>> catchUp, AuditLog audit)
 {
-    /// <summary>A check waits so long for a leader. It is below the time after which a native client leaves a silent node.</summary>
+    /// <summary>How long a check waits for a leader. It is shorter than the time after which a native client leaves an unresponsive node.</summary>
     private static readonly TimeSpan CheckPatience = TimeSpan.FromSeconds(2);
 
     private readonly AccessControl _control = loop.Access;
@@ -45,13 +48,13 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     /// <inheritdoc cref="Caller.IsAdministratorIn"/>
     public bool IsAdministrator(Caller caller) => caller.IsAdministratorIn(State);
 
-    /// <summary>What a caller is told of a refusal.</summary>
+    /// <summary>Returns the exception that a caller gets for a rejection.</summary>
     public static DEngineException RefusalOf(Caller caller, AccessVerdict verdict, in StoreRequest request) => SummaryOf(request).ToRefusal(verdict, caller.ClaimedName);
 
-    /// <summary>False: it was not possible in time, and the node's own state has to do.</summary>
+    /// <summary>Waits for the node to catch up. Returns false if that was not possible in time, in which case the node's own state has to be used.</summary>
     public Call<bool> CatchUpAsync(CancellationToken cancellationToken) => IsBeforeUsers ? new(false) : ConfirmAsync(cancellationToken);
 
-    /// <summary>The check before a request. A refusal is not audited yet.</summary>
+    /// <summary>Authorizes a request before it is executed. A rejection is not written to the audit log yet.</summary>
     public async Call<Admission> AdmitAsync(Caller caller, StoreRequest request, CancellationToken cancellationToken)
     {
         if (Admission.Of(State, caller, request) is { IsAllowed: true } admission) return admission;
@@ -59,18 +62,20 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         return Authorize(State, caller, request, hasCaughtUp);
     }
 
-    /// <summary>The check before a request, which throws its refusal.</summary>
+    /// <summary>Authorizes a request before it is executed, and throws if it is rejected.</summary>
     public async Call<CallerMark> DemandAsync(Caller caller, StoreRequest request, CancellationToken cancellationToken) =>
         MarkOf(await AdmitAsync(caller, request, cancellationToken).ConfigureAwait(false), caller, request);
 
-    /// <summary>The check by the rights of this moment, as behind a read.</summary>
+    /// <summary>Authorizes a request against the current permissions without waiting, for example after a read.</summary>
     public CallerMark Demand(Caller caller, in StoreRequest request)
     {
         AccessState rights = State;
         return MarkOf(Authorize(rights, caller, request, isCurrent: !RootAccount.IsPresumed(rights)), caller, request);
     }
 
-    /// <summary>The check after the log has rejected a command that this node sent without a caller, because it did not know that one is required.</summary>
+    /// <summary>
+    /// Authorizes a command again after the log has rejected it. This node sent it without a caller, because it did not know that one is required.
+    /// </summary>
     public async Call<CallerMark> DemandAgainAsync(Caller caller, AccessVerdict verdict, StoreRequest request, CancellationToken cancellationToken)
     {
         bool hasCaughtUp = await CatchUpAsync(cancellationToken).ConfigureAwait(false);
@@ -79,13 +84,13 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
             : throw Refuse(caller, MarkIfUnconfirmed(new Admission(verdict, default), caller, hasCaughtUp, hasUsers: false), request);
     }
 
-    /// <summary>For what any user may see, such as the members.</summary>
-    /// <exception cref="UnauthenticatedException">Authentication is on, and the caller has no valid login.</exception>
+    /// <summary>Requires an authenticated caller, for information that any user may see, such as the members.</summary>
+    /// <exception cref="UnauthenticatedException">Authentication is on, and the caller is not authenticated.</exception>
     public Task DemandLoginAsync(Caller caller, string operation, CancellationToken cancellationToken) =>
         IsEnabled ? DemandAsync(caller, StoreRequest.OfUser(operation), cancellationToken).AsTask() : Task.CompletedTask;
 
-    /// <summary>Writes the refusal into the audit log.</summary>
-    /// <returns>What the caller is told.</returns>
+    /// <summary>Writes a rejection to the audit log.</summary>
+    /// <returns>The exception for the caller.</returns>
     public DEngineException Refuse(Caller caller, AccessVerdict verdict, in StoreRequest request) => Refuse(caller, new Admission(verdict, default), request);
 
     /// <inheritdoc cref="Refuse(Caller, AccessVerdict, in StoreRequest)"/>
@@ -99,8 +104,8 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         return refusal;
     }
 
-    /// <summary>For backups, changes of members and all other administration that the log does not check.</summary>
-    /// <exception cref="DEngineException">The caller has no valid login or lacks the root role, or this node lags and cannot tell.</exception>
+    /// <summary>Requires the root role, for backups, membership changes and all other administration that the log does not check.</summary>
+    /// <exception cref="DEngineException">The caller is not authenticated or lacks the root role, or this node is lagging and cannot tell.</exception>
     public async Task<Administrator> DemandRootAsync(Caller caller, string operation, bool isJudgedAgain, CancellationToken cancellationToken)
     {
         var by = new Administrator(caller, operation, isJudgedAgain, await CatchUpAsync(cancellationToken).ConfigureAwait(false));
@@ -110,21 +115,28 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         return by;
     }
 
-    /// <summary>That check once more, on the loop with the step that it guards. Null: the step may be taken.</summary>
+    /// <summary>
+    /// Repeats the check of <see cref="DemandRootAsync"/> on the event loop, in the same step as the action that it guards. Returns the rejection, or null if
+    /// the action is allowed.
+    /// </summary>
     public DEngineException? RefusalOf(Administrator by, Node node) => RefusalOf(by, node.Logins.Deciding(by.HasCaughtUp, by.IsJudgedAgain));
 
-    /// <summary>Names an administrator that has just passed that check to the leader. On the loop.</summary>
+    /// <summary>
+    /// Returns the mark that identifies an administrator to the leader. Call it on the event loop, right after the administrator has been authorized there.
+    /// </summary>
     public static CallerMark MarkOf(Administrator by, Node node) => Admission.Of(node.Logins.Deciding(by.HasCaughtUp, by.IsJudgedAgain)!, by.Caller, default).Mark;
 
-    /// <summary>Logs a user in for as long as the caller is kept.</summary>
+    /// <summary>Authenticates a user for as long as the returned caller is kept.</summary>
     /// <exception cref="UnauthenticatedException">The name or the password is wrong.</exception>
-    /// <exception cref="OverloadedException">Too many logins wait, or too many from this address have failed.</exception>
-    /// <exception cref="NotReadyException">This node cannot confirm that its users are current, and they do not admit the caller.</exception>
+    /// <exception cref="OverloadedException">Too many logins are waiting, or too many from this address have failed.</exception>
+    /// <exception cref="NotReadyException">
+    /// This node cannot confirm that its users are current, and the caller's credentials do not match the users that it has.
+    /// </exception>
     /// <exception cref="InvalidRequestException">Authentication is off: <see cref="ErrorCodes.AuthNotEnabled"/>.</exception>
     public async Task<Caller> LoginAsync(string name, string password, string origin, CancellationToken cancellationToken) =>
         Caller.Of((await VerifyAsync(name, password, origin, isJudgedAgain: true, cancellationToken).ConfigureAwait(false)).User, origin);
 
-    /// <summary>Logs a user in at every node, until the token expires.</summary>
+    /// <summary>Authenticates a user, and returns a token that is valid on every node until it expires.</summary>
     /// <inheritdoc cref="LoginAsync"/>
     public async Task<string> IssueTokenAsync(string name, string password, string origin, TimeSpan lifetime, CancellationToken cancellationToken)
     {
@@ -132,7 +144,10 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         return LoginToken.Issue(user, state, DateTimeOffset.UtcNow + lifetime);
     }
 
-    /// <summary>A new token for the user of a valid one. It is signed in the state that has judged the old one, so a withdrawal ends both.</summary>
+    /// <summary>
+    /// Issues a new token for the user of a valid token. The new token is signed with the same state that validated the old one, so a revocation invalidates
+    /// both.
+    /// </summary>
     /// <exception cref="UnauthenticatedException">The caller has no valid token.</exception>
     /// <exception cref="InvalidRequestException">Authentication is off.</exception>
     public string RenewToken(Caller caller, TimeSpan lifetime)
@@ -185,7 +200,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         StoreRequest request = StoreRequest.OfRoot(by.Operation);
         bool isPresumed = RootAccount.IsPresumed(rights);
 
-        // These rights are also presumed on a node that has all of its users, and cannot rule out that authentication has been enabled since.
+        // These permissions are also presumed on a node that has all of its users, but cannot rule out that authentication has been enabled since.
         bool hasUsers = !isPresumed || !RootAccount.IsPresumed(State);
         Admission admission = MarkIfUnconfirmed(Admission.Of(rights, by.Caller, request), by.Caller, by.HasCaughtUp, hasUsers);
         if (admission.IsAllowed) return null;

@@ -1,8 +1,10 @@
 namespace DEngine.Network.Access;
 
-/// <summary>A caller from the network that has been admitted to administration. Each step that it causes on the loop judges it again.</summary>
-/// <param name="Caller">Who it is.</param>
-/// <param name="Operation">What it asks for, as the audit log names it.</param>
-/// <param name="IsJudgedAgain">The request can take effect only at the leader. A backup and an accepted loss are this node's alone.</param>
-/// <param name="HasCaughtUp">The node had applied all that was committed when the request came.</param>
+/// <summary>A remote caller that has been authorized for an administrative operation. Each step that it causes on the event loop authorizes it again.</summary>
+/// <param name="Caller">The caller.</param>
+/// <param name="Operation">The requested operation, as it is named in the audit log.</param>
+/// <param name="IsJudgedAgain">
+/// Whether the request can take effect only on the leader. It is false for a backup and for accepting a data loss, which this node performs by itself.
+/// </param>
+/// <param name="HasCaughtUp">Whether the node had applied everything that was committed when the request arrived.</param>
 internal sealed record Administrator(Caller Caller, string Operation, bool IsJudgedAgain, bool HasCaughtUp);

@@ -11,12 +11,15 @@ using static DEngine.Store.RequestSummary;
 namespace DEngine.Network.Access;
 
 /// <summary>
-/// Logins, refusals and administration, as one JSON object a line. No line holds a password, a token or a value. Lines wait in a bounded queue for
-/// <see cref="Lines"/>' reader, and the next one that is taken counts those that were dropped. Any thread; it never blocks.
+/// Records logins, rejections and administrative operations, as one JSON object per line. No line contains a password, a token or a value. Lines wait in a
+/// bounded queue for the reader of <see cref="Lines"/>, and the next line that is queued reports how many were dropped. Thread-safe, and never blocks.
 /// </summary>
 internal sealed class AuditLog(uint node)
 {
-    /// <summary>For logins and refusals each, which any caller can cause: a flood of them must not displace a change.</summary>
+    /// <summary>
+    /// The rate limit, applied separately to successful logins, failed logins and rejections. Any caller can cause these, and a flood of them must not displace
+    /// the record of a change.
+    /// </summary>
     public const int LinesPerSecondMax = 100;
 
     private const int QueuedMax = 4096, KeyBytesShown = 256;
@@ -30,7 +33,7 @@ internal sealed class AuditLog(uint node)
     public ChannelReader<string> Lines => _lines.Reader;
 
     /// <param name="origin">The caller's address.</param>
-    /// <param name="user">Null for a name that no user has, which may be a password in the wrong field.</param>
+    /// <param name="user">The user, or null if no user has the given name, because that name may be a password that was entered in the wrong field.</param>
     /// <param name="outcome">"ok", or the error's code.</param>
     public void OnLogin(string origin, string? user, string outcome)
     {
@@ -42,10 +45,13 @@ internal sealed class AuditLog(uint node)
         if (IsWithinRate("refusal")) AddRequest("refusal", origin, user, operation, code, service);
     }
 
-    /// <summary>A request that needs the root role is let in.</summary>
+    /// <summary>Records that a request that requires the root role was allowed.</summary>
     public void OnAdministration(string origin, string? user, string operation) => AddRequest("administration", origin, user, operation, "allowed");
 
-    /// <summary>Every node with data writes it. After a start it may come again, with the same index.</summary>
+    /// <summary>
+    /// Records a change to users or roles, or to whether authentication is enabled. Every node that stores data writes this record. It may be written again
+    /// after a restart, with the same index.
+    /// </summary>
     public void OnChange(AccessChange change) =>
         Add("change", change.User, NameOf(change.Status), json =>
         {
@@ -62,7 +68,7 @@ internal sealed class AuditLog(uint node)
             if (command is { Action: AccessAction.GrantServicePermission, Service: { } granted }) json.WriteString("access", ServiceAccessText.Of(granted.Access));
         });
 
-    /// <summary>The reader ends when it has taken what waits.</summary>
+    /// <summary>Closes the log. The reader ends when it has read the remaining lines.</summary>
     public void Close()
     {
         if (Interlocked.Read(ref _dropped) > 0) Add("end", user: null, "ok", static _ => { });

@@ -6,8 +6,8 @@ using DEngine.Protocol.Access;
 namespace DEngine.Network.Access;
 
 /// <summary>
-/// What a request says of who sends it. Each check looks the user up in the state of that moment, so a caller ends with its user or its password, and needs no
-/// renewal when roles change. Any thread.
+/// The identity that a request claims. Each check looks the user up in the current state, so a caller becomes invalid when its user is deleted or its password
+/// changes, and needs no renewal when roles change. Thread-safe.
 /// </summary>
 internal sealed class Caller : ICaller
 {
@@ -16,13 +16,15 @@ internal sealed class Caller : ICaller
     private TokenUses? _uses;
     private long _arrivedAtMs;
 
-    /// <summary>A use had kept the token valid when the request came. The node may forget that while a stream is open.</summary>
+    /// <summary>
+    /// Whether use had kept the token valid when the request arrived. It is cached here, because the node may forget that while a stream is open.
+    /// </summary>
     private volatile bool _wasInUse;
 
-    /// <summary>The <see cref="Account.Login"/> that a password has proved; 0: there was none.</summary>
+    /// <summary>The <see cref="Account.Login"/> that was proved with a password, or 0 if no password was given.</summary>
     private long _login;
 
-    /// <summary>The token's signature is verified once for each state.</summary>
+    /// <summary>The state in which the token's signature was last verified, so that it is verified only once for each state.</summary>
     private volatile AccessState? _verifiedIn;
 
     private Caller(string origin) => Origin = origin;
@@ -30,38 +32,40 @@ internal sealed class Caller : ICaller
     /// <summary>The application that embeds the node.</summary>
     public static Caller Trusted { get; } = new("application");
 
-    /// <summary>Where the request comes from, without a port. For the audit log.</summary>
+    /// <summary>The address that the request comes from, without a port, for the audit log.</summary>
     public string Origin { get; }
 
-    /// <summary>The user that it says it is; null: none.</summary>
+    /// <summary>The user name that the caller claims, or null if it claims none.</summary>
     public string? ClaimedName => _name;
 
-    /// <summary>It has given a token, whether or not that is valid.</summary>
+    /// <summary>Whether the caller has presented a token, valid or not.</summary>
     public bool HasToken { get; private init; }
 
-    /// <summary>It has given neither a token nor a name.</summary>
+    /// <summary>Whether the caller has presented neither a token nor a name.</summary>
     public bool IsAnonymous => this != Trusted && !HasToken && _name is null;
 
-    /// <summary>A caller from the network. A token counts before a certificate; without either it is anonymous.</summary>
-    /// <param name="origin">Its address, without a port.</param>
-    /// <param name="token">With or without <c>Bearer</c>. It has to be valid now, so an open stream outlives it.</param>
-    /// <param name="certificateName">The name of a certificate that has been verified.</param>
-    /// <param name="uses">Each check is a use that keeps the token valid. Null: the token has the end that it was issued with.</param>
+    /// <summary>Creates a remote caller. A token takes precedence over a certificate. Without either, the caller is anonymous.</summary>
+    /// <param name="origin">The caller's address, without a port.</param>
+    /// <param name="token">The token, with or without <c>Bearer</c>. It only has to be unexpired now, so an open stream outlives it.</param>
+    /// <param name="certificateName">The name in a certificate that has been verified.</param>
+    /// <param name="uses">
+    /// Records each check as a use that keeps the token valid. If it is null, the token expires at the time with which it was issued.
+    /// </param>
     public static Caller From(string origin, string? token = null, string? certificateName = null, TokenUses? uses = null)
     {
         if (string.IsNullOrEmpty(token)) return new(origin) { _name = certificateName };
         long nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
-        // A token that cannot be verified is invalid. The login that follows is told why.
+        // A token that cannot be verified is invalid. The login that follows reports the reason.
         return !OpenSsl.IsMissing && LoginToken.TryRead(token) is { } read && (uses is not null || read.EndMs > nowMs)
             ? new(origin) { HasToken = true, _token = read, _name = read.User, _uses = uses, _arrivedAtMs = nowMs }
             : new(origin) { HasToken = true };
     }
 
-    /// <summary>A caller that has given the user's password.</summary>
+    /// <summary>Creates a caller that has presented the user's password.</summary>
     public static Caller Of(Account user, string origin) => new(origin) { _name = user.Name, _login = user.Login };
 
-    /// <summary>Null: it is no user, or its login has ended.</summary>
+    /// <summary>Returns the caller's account, or null if the caller is not a user or its credentials are no longer valid.</summary>
     public Account? UserIn(AccessState state)
     {
         if (_name is null || state.FindUser(_name) is not { } user || (_login != 0 && _login != user.Login)) return null;
@@ -73,7 +77,7 @@ internal sealed class Caller : ICaller
         return _wasInUse ? user : null;
     }
 
-    /// <summary>Logins are required, and it is a user with the role root.</summary>
+    /// <summary>Returns whether authentication is enabled, and the caller is a user with the root role.</summary>
     public bool IsAdministratorIn(AccessState rights) => rights.IsEnabled && this != Trusted && rights.RightsOf(MarkIn(rights)) is { IsRoot: true };
 
     public CallerMark MarkIn(AccessState rights) => this == Trusted ? CallerMark.Trusted : UserIn(rights) is { } user ? new(CallerKind.User, user.Login) : default;

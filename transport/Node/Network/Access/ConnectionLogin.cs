@@ -6,12 +6,12 @@ using DEngine.Network.Limits;
 namespace DEngine.Network.Access;
 
 /// <summary>
-/// Which logins a client's connection has shown, and so who owns it. That decides only how much of the node it may use: each request is still judged by its own
-/// caller. Any thread.
+/// Tracks which credentials a client's connection has presented, and therefore who owns it. That decides only how much of the node's capacity the connection
+/// may use. Each request is still authorized for its own caller. Thread-safe.
 /// </summary>
 internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate access, ConnectionPlaces places, DeletedUsers deletedUsers)
 {
-    /// <summary>The HTTP server is handed nothing but the socket.</summary>
+    /// <summary>Maps each socket to its state, because the HTTP server is given nothing but the socket.</summary>
     private static readonly ConditionalWeakTable<Socket, ConnectionLogin> OfSocket = [];
 
     private volatile bool _isProven;
@@ -20,7 +20,7 @@ internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate a
     private volatile string? _user;
     private int _logins;
 
-    /// <summary>It has carried the requests of several users, as a proxy's does.</summary>
+    /// <summary>Whether the connection has carried the requests of several users, as a proxy's connection does.</summary>
     private volatile bool _isShared;
 
     public string Origin => origin;
@@ -29,34 +29,41 @@ internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate a
 
     public Owner Owner => !_isShared && _user is { } user && access.IsEnabled ? new(user, null) : new(null, origin);
 
-    /// <summary>Logins are required, and the connection has shown none.</summary>
+    /// <summary>Whether authentication is enabled, and the connection has presented no valid credentials.</summary>
     public bool IsStranger => !_isProven && access.IsEnabled;
 
-    /// <summary>The clients' places were taken, and the connection is served in a spare one until it names its user.</summary>
+    /// <summary>Whether the connection is served provisionally in a spare slot until it identifies its user, because all client slots were in use.</summary>
     public bool IsOnTrial => _isOnTrial;
 
-    /// <summary>It has named its user, and no connection has given way. The face says so, and closes it.</summary>
+    /// <summary>
+    /// Whether the connection has identified its user, but no other connection could be evicted for it. The front end then reports that, and closes it.
+    /// </summary>
     public bool IsRefused => _isRefused;
 
-    /// <summary>A password is being verified, which may take a slow hash.</summary>
+    /// <summary>Whether a password is being verified, which may require a slow hash.</summary>
     public bool IsLoggingIn => Volatile.Read(ref _logins) > 0;
 
-    /// <summary>Null: the connection has come to another port.</summary>
+    /// <summary>Returns the state of a socket, or null if the connection came in on another port.</summary>
     public static ConnectionLogin? Of(Socket socket) => OfSocket.TryGetValue(socket, out ConnectionLogin? login) ? login : null;
 
-    /// <summary>For a connection that the node's port has accepted.</summary>
+    /// <summary>Registers this state for a connection that the node's port has accepted.</summary>
     public void Begin() => OfSocket.AddOrUpdate(socket, this);
 
-    /// <summary>The connection has shown a verified certificate, or is a node's.</summary>
+    /// <summary>Marks the connection as authenticated, for example because it has presented a verified certificate, or belongs to a node.</summary>
     public void Prove() => _isProven = true;
 
-    /// <summary>A connection in a spare place has turned out to be a client's. Without logins its owner is known already. False: it is refused.</summary>
+    /// <summary>
+    /// Tries to keep a connection in a spare slot that has turned out to be a client's. If authentication is off, its owner is already known, so it needs a
+    /// client slot immediately. Returns false if the connection is rejected.
+    /// </summary>
     public bool TryStay() => (_isOnTrial = access.IsEnabled) || places.TryAdmit(socket);
 
     /// <summary>Whether <see cref="TryStay"/> is likely to succeed.</summary>
     public bool MayStay() => access.IsEnabled || places.HasLargerOwner(socket);
 
-    /// <summary>Logins are required, and this caller has none. A proxy's connection carries such callers beside users.</summary>
+    /// <summary>
+    /// Returns whether authentication is enabled, and this caller is not authenticated. A proxy's connection carries such callers in addition to users.
+    /// </summary>
     public bool LacksLogin(Caller caller) => access.State is { IsEnabled: true } rights && caller.UserIn(rights) is null;
 
     /// <summary>Sets <see cref="IsLoggingIn"/> until <see cref="EndLogin"/>.</summary>
@@ -64,16 +71,16 @@ internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate a
 
     public void EndLogin() => Interlocked.Decrement(ref _logins);
 
-    /// <summary>A native client has logged in, and all its requests are this caller's from now on.</summary>
+    /// <summary>Records that a native client has logged in. All its requests belong to this caller from now on.</summary>
     public void OnLogin(Caller caller)
     {
         _user = null;
         OnRequest(caller);
     }
 
-    /// <summary>A request has come with a token or a certificate, which may be invalid.</summary>
-    /// <param name="caller">Of the request.</param>
-    /// <param name="mayLogIn">A password may follow, so the trial stays open if this caller gets no place.</param>
+    /// <summary>Records that a request has arrived with a token or a certificate, which may be invalid.</summary>
+    /// <param name="caller">The request's caller.</param>
+    /// <param name="mayLogIn">Whether a password may follow. If so, the connection stays provisional even if this caller gets no slot.</param>
     public void OnRequest(Caller caller, bool mayLogIn = false)
     {
         if (!_isOnTrial && (_isShared || caller.ClaimedName == _user)) return;

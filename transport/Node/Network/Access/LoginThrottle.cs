@@ -1,8 +1,8 @@
 namespace DEngine.Network.Access;
 
 /// <summary>
-/// Counts failed logins by address and user, and by address alone, so that a guesser does not lock the user out elsewhere. One failure is forgiven every few
-/// seconds. One thread at a time.
+/// Counts failed logins by address and user, and by address alone, so that someone who guesses passwords does not lock the user out at other addresses. One
+/// failure expires every few seconds. Not thread-safe.
 /// </summary>
 internal sealed class LoginThrottle
 {
@@ -12,11 +12,14 @@ internal sealed class LoginThrottle
 
     private static readonly TimeSpan Forgiveness = TimeSpan.FromSeconds(5);
 
-    /// <summary>When all failures will have been forgiven.</summary>
+    /// <summary>The time at which all failures of each key will have expired.</summary>
     private readonly Dictionary<(string Origin, string? User), TimeSpan> _clearAt = [];
 
-    /// <summary>How long until the next attempt; zero or less: it may be made.</summary>
-    /// <remarks>It counts as if the user and the address had failed so many more times.</remarks>
+    /// <summary>Returns the time until the next attempt is allowed. Zero or less means that it is allowed now.</summary>
+    /// <remarks>
+    /// The result is calculated as if the user had failed <paramref name="moreOfUser"/> more times, and the address <paramref name="moreOfAddress"/> more
+    /// times.
+    /// </remarks>
     public TimeSpan WaitOf(string origin, string user, TimeSpan now, int moreOfUser = 0, int moreOfAddress = 0) => TimeSpan.FromTicks(Math.Max(
         (ClearAt((origin, user), now) - now - ((FailuresOfUserMax - 1 - moreOfUser) * Forgiveness)).Ticks,
         (ClearAt((origin, null), now) - now - ((FailuresOfAddressMax - 1 - moreOfAddress) * Forgiveness)).Ticks));

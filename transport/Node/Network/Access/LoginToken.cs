@@ -8,8 +8,9 @@ using DEngine.Protocol.Access;
 namespace DEngine.Network.Access;
 
 /// <summary>
-/// A token: signature, expiry in Unix milliseconds, and the user's name, in base64url. The key of its HMAC-SHA-256 is the user's salted hash, which every node has
-/// and no client. So any node can verify it, and a token ends with the password. It also ends when authentication is turned off.
+/// An authentication token, which consists of a signature, the expiry in Unix milliseconds, and the user's name, encoded in base64url. The key of its
+/// HMAC-SHA-256 is the user's salted password hash, which every node has but no client has. Any node can therefore verify a token, and changing the password
+/// invalidates it. Turning authentication off invalidates it too.
 /// </summary>
 internal sealed class LoginToken
 {
@@ -20,13 +21,13 @@ internal sealed class LoginToken
 
     private LoginToken(byte[] bytes) => (_bytes, User) = (bytes, Encoding.UTF8.GetString(bytes.AsSpan(NameOffset)));
 
-    /// <summary>As the token claims.</summary>
+    /// <summary>The user name that the token claims.</summary>
     public string User { get; }
 
-    /// <summary>As it was issued, in Unix milliseconds.</summary>
+    /// <summary>The expiry with which the token was issued, in Unix milliseconds.</summary>
     public long EndMs => BinaryPrimitives.ReadInt64LittleEndian(_bytes.AsSpan(HMACSHA256.HashSizeInBytes));
 
-    /// <summary>For a user with a password.</summary>
+    /// <summary>Issues a token. The user must have a password.</summary>
     public static string Issue(Account user, AccessState state, DateTimeOffset expiry)
     {
         byte[] bytes = [.. new byte[NameOffset], .. Encoding.UTF8.GetBytes(user.Name)];
@@ -35,7 +36,7 @@ internal sealed class LoginToken
         return Base64Url.EncodeToString(bytes);
     }
 
-    /// <summary>Null: the text is no token.</summary>
+    /// <summary>Parses a token, or returns null if the text is not one.</summary>
     public static LoginToken? TryRead(string token)
     {
         ReadOnlySpan<char> text = token.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? token.AsSpan(Scheme.Length) : token;
@@ -44,7 +45,7 @@ internal sealed class LoginToken
         return Base64Url.DecodeFromChars(text, bytes, out _, out _) == System.Buffers.OperationStatus.Done ? new LoginToken(bytes) : null;
     }
 
-    /// <summary>Half of its signature names it.</summary>
+    /// <summary>Returns the token's proof, which identifies it by half of its signature.</summary>
     public LoginProof ToProof(Account user) => new(user.Login, BinaryPrimitives.ReadUInt128LittleEndian(_bytes), EndMs);
 
     public bool IsSignedFor(Account user, AccessState state) =>

@@ -8,15 +8,15 @@ using DEngine.Threads;
 namespace DEngine.Network.Access;
 
 /// <summary>
-/// Verifies passwords. The slow hashes run one at a time, so that logins never take more than one core. A password that any node has verified needs none, and
-/// neither does one that has been refused to the same address. Any thread.
+/// Verifies passwords. The slow hashes run one at a time, so that logins never use more than one core. No slow hash is needed for a password that any node has
+/// already verified, or that has already been rejected for the same address. Thread-safe.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle needs no disposal.")]
 internal sealed class PasswordLogins(NodeLoop loop)
 {
     private const int WaitingMax = 1024, RefusedMax = 4096;
 
-    /// <summary>An unknown user takes as long as a wrong password.</summary>
+    /// <summary>The hash that is checked for an unknown user, so that this takes as long as a wrong password.</summary>
     private static readonly PasswordHash OfNoUser = new(PasswordHash.DefaultIterations, new byte[PasswordHash.SaltBytes], new byte[PasswordHash.HashBytes]);
 
     private readonly SemaphoreSlim _turn = new(1, 1);
@@ -24,19 +24,25 @@ internal sealed class PasswordLogins(NodeLoop loop)
     private readonly LoginThrottle _throttle = new();
     private readonly MonotonicClock _clock = new();
 
-    /// <summary>Callers with the same attempt share its outcome. It goes on when they have gone: a guess is counted although its sender hangs up.</summary>
+    /// <summary>
+    /// The pending attempts. Callers that make the same attempt share its outcome. An attempt continues after its callers have left, so a guess is counted even
+    /// if its sender disconnects.
+    /// </summary>
     private readonly Dictionary<Attempt, Task<Outcome>> _waiting = [];
 
-    /// <summary>A repeat of these is no new guess, and is not counted. So an instance with an old password leaves the others at its address their attempts.</summary>
+    /// <summary>
+    /// The attempts that were rejected. Retrying one is not a new guess, and is not counted, so an instance with an old password does not use up the attempts
+    /// of the others at its address.
+    /// </summary>
     private readonly HashSet<Attempt> _refused = [];
     private readonly Queue<Attempt> _refusedInOrder = new();
     private int _slowHashes;
 
-    /// <summary>How many this node has computed.</summary>
+    /// <summary>The number of slow hashes that this node has computed.</summary>
     public int SlowHashes => Volatile.Read(ref _slowHashes);
 
-    /// <summary>Whether a user of that name exists, and has that password.</summary>
-    /// <exception cref="OverloadedException">Too many logins wait, or too many of this address have failed.</exception>
+    /// <summary>Returns whether the user exists, and has that password.</summary>
+    /// <exception cref="OverloadedException">Too many logins are waiting, or too many from this address have failed.</exception>
     public async Task<bool> VerifyAsync(Account? user, string name, string password, string origin, CancellationToken cancellationToken)
     {
         (PasswordHash hash, byte[] bytes) = (user?.Password ?? OfNoUser, Encoding.UTF8.GetBytes(password));
@@ -63,7 +69,10 @@ internal sealed class PasswordLogins(NodeLoop loop)
 
     private TimeSpan WaitOf(Attempt attempt) => _throttle.WaitOf(attempt.Origin, attempt.Name, _clock.Now);
 
-    /// <summary>A quick answer tells a guesser as much as a slow one. So there is one only if the limits would allow it when all that wait have failed.</summary>
+    /// <summary>
+    /// Returns whether an attempt may skip the queue. A fast response tells an attacker as much as a slow one, so it is given only if the limits would still
+    /// allow the attempt after all pending attempts from its address had failed.
+    /// </summary>
     private bool MayOvertake(Attempt attempt)
     {
         Attempt[] before = [.. _waiting.Keys.Where(other => other.Origin == attempt.Origin)];
@@ -94,7 +103,9 @@ internal sealed class PasswordLogins(NodeLoop loop)
         }
     }
 
-    /// <summary>Before the next turn, which may be of the same password from another address.</summary>
+    /// <summary>
+    /// Shares the proof of a verified password. This completes before the next attempt runs, which may have the same password from another address.
+    /// </summary>
     private async Task ShareAsync(LoginProof proof)
     {
         try
@@ -103,7 +114,7 @@ internal sealed class PasswordLogins(NodeLoop loop)
         }
         catch (ObjectDisposedException)
         {
-            // The node has stopped, and the client logs in at another.
+            // The node has stopped, and the client will log in on another node.
         }
     }
 
@@ -119,7 +130,7 @@ internal sealed class PasswordLogins(NodeLoop loop)
 
     private sealed record Attempt(string Origin, string Name, LoginProof Proof);
 
-    /// <param name="IsRight">The user has this password.</param>
-    /// <param name="Wait">Above zero: the attempt was not judged, and the next may be made after so long.</param>
+    /// <param name="IsRight">Whether the user has this password.</param>
+    /// <param name="Wait">If greater than zero, the attempt was not checked, and the next one may be made after this time.</param>
     private readonly record struct Outcome(bool IsRight, TimeSpan Wait = default);
 }

@@ -4,17 +4,17 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Network.Answers;
 
 /// <summary>
-/// The memory of the entries or events that one reader has been given and has not sent yet. It never waits: what it cannot borrow at once is sent from the
-/// store, so a slow client that keeps its loan makes no one fail. One thread at a time.
+/// The memory that one reader has borrowed for entries or events that it has not sent yet. It never waits: whatever it cannot borrow immediately is streamed
+/// from the store, so a slow client that keeps its loan causes no one else to fail. Not thread-safe.
 /// </summary>
-/// <param name="lender">Shared by the readers of a face.</param>
-/// <param name="bytesMax">Of the loan.</param>
+/// <param name="lender">The budget that the readers of a front end share.</param>
+/// <param name="bytesMax">The maximum size of the loan.</param>
 internal sealed class AnswerLoan(ByteBudget lender, long bytesMax = AnswerRoom.PieceBytesMax) : IAnswerMemory
 {
     private long _bytes;
     private long _share;
 
-    /// <summary>It is above what a connection may hold without asking.</summary>
+    /// <summary>Whether the loan exceeds what a connection may hold without drawing on the shared budget.</summary>
     public bool IsBorrowed => _share > 0;
 
     public bool TryHold(long bytes)

@@ -4,23 +4,24 @@ using DEngine.Runtime.Polling;
 namespace DEngine.Network.Answers;
 
 /// <summary>
-/// Sends one long answer piece by piece, as its client takes it. While it waits for the client it holds no value but in the <see cref="AnswerRoom"/>, which is why
-/// only methods that do not wait touch values. After an exception the answer is incomplete, and its face must not let the client take it for whole.
+/// Sends one long response piece by piece, as fast as its client reads it. While it waits for the client, it holds values only in the <see cref="AnswerRoom"/>,
+/// which is why only methods that do not wait touch values. After an exception, the response is incomplete, and the front end must not let the client mistake
+/// it for a complete one.
 /// </summary>
 internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, CancellationToken cancellationToken)
 {
-    /// <summary>Encoders ask for more than they write.</summary>
+    /// <summary>Extra buffer space, because encoders request more than they write.</summary>
     private const int SlackBytes = 16 << 10;
 
-    /// <summary>Keeps the list of a piece's items off the heap of large objects.</summary>
+    /// <summary>Keeps the list of a piece's items off the large object heap.</summary>
     private const int PieceItemsMax = 256;
 
     private long _unflushedBytes;
 
-    /// <summary>For a connection that has no least rate of its own: how long its client may take for a piece.</summary>
+    /// <summary>How long the client may take to read one piece. It is used for connections that enforce no minimum data rate of their own.</summary>
     public TimeSpan? PieceTimeout { get; init; }
 
-    /// <summary>Writes what stands around lists. The caller's next list or flush sends it.</summary>
+    /// <summary>Writes the bytes that surround lists. They are sent with the caller's next list or flush.</summary>
     public void Write(ReadOnlySpan<byte> bytes)
     {
         _unflushedBytes += bytes.Length;
@@ -34,8 +35,8 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
         }
     }
 
-    /// <summary>Writes the next items of a list, and moves the list behind them.</summary>
-    /// <exception cref="DEngineException">The list's view has been revoked, and its revision is gone.</exception>
+    /// <summary>Writes the next items of a list, and advances the list past them.</summary>
+    /// <exception cref="DEngineException">The list's view has been revoked, and its revision has been compacted.</exception>
     /// <exception cref="IOException">A value cannot be read.</exception>
     public async ValueTask WriteAsync(StoredList list, long itemCount, IItemFormat format)
     {
@@ -49,9 +50,11 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
         }
     }
 
-    /// <summary>Writes bytes that are more than a piece.</summary>
-    /// <param name="bytes">Of the buffer that they need.</param>
-    /// <param name="encode">Makes them from an offset on, when there is room. It is asked again for what is left, and whenever the room has been taken back.</param>
+    /// <summary>Writes content that is larger than one piece.</summary>
+    /// <param name="bytes">The size of the buffer that the content needs.</param>
+    /// <param name="encode">
+    /// Encodes the content from an offset on, once memory is available. It is called again for the remainder, and whenever the memory has been reclaimed.
+    /// </param>
     public async ValueTask WriteLongAsync(long bytes, Func<int, Window> encode)
     {
         AnswerRoom.Share? share = null;
@@ -91,7 +94,7 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
         }
     }
 
-    /// <exception cref="OperationCanceledException">The client has left.</exception>
+    /// <exception cref="OperationCanceledException">The client has disconnected.</exception>
     public async ValueTask FlushAsync()
     {
         _unflushedBytes = 0;
@@ -109,7 +112,10 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
         }
     }
 
-    /// <summary>What fits into one piece needs no room: it is handed to the connection before anything is awaited.</summary>
+    /// <summary>
+    /// Writes the items that fit into one piece, and returns their number. They need no memory from the pool, because they are passed to the connection before
+    /// anything is awaited.
+    /// </summary>
     private int WriteShortItems(StoredList list, long countMax, IItemFormat format, out long bytes)
     {
         List<KeyEvent> items = [];
@@ -126,7 +132,7 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
 
     private ValueTask WriteLongItemAsync(StoredList list, long bytes, IItemFormat format)
     {
-        // A client that keeps up costs one read for all windows, and one that stops keeps no value in memory.
+        // With a weak reference, a client that keeps up needs only one read for all windows, and a client that stalls keeps no value in memory.
         WeakReference<List<KeyEvent>?> read = new(null);
         return WriteLongAsync(bytes + SlackBytes, offset =>
         {
@@ -142,7 +148,7 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
         });
     }
 
-    /// <returns>Whether the window is written to its end; null: it is not in memory.</returns>
+    /// <returns>Whether the window has been written to its end, or null if it is not in memory.</returns>
     private bool? WritePiece(ReadOnlyMemory<byte> window, int start, ref int sent)
     {
         if (window.IsEmpty) return null;

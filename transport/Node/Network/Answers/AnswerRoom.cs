@@ -7,27 +7,32 @@ using DEngine.Runtime.EventLoop;
 namespace DEngine.Network.Answers;
 
 /// <summary>
-/// The memory of a node's long answers. It holds only what can be read from the store again, so it takes the oldest share back when another is needed. Thus no
-/// answer waits for another's client, and none is cut. Any thread.
+/// The memory pool for a node's long responses. It holds only data that can be read from the store again, so it reclaims the oldest share when it needs space
+/// for another. As a result, no response waits for another response's client, and none is aborted. Thread-safe.
 /// </summary>
-/// <param name="bytesMax">Of all shares together; one alone may have more.</param>
+/// <param name="bytesMax">The limit on the total size of all shares. A single share may exceed it.</param>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore that is only awaited has no handle.")]
 internal sealed class AnswerRoom(long bytesMax)
 {
     public const int PieceBytesMax = 64 << 10;
 
-    /// <summary>The <see cref="Lender"/> has this part of the limit in addition.</summary>
+    /// <summary>The <see cref="Lender"/> gets the limit divided by this number, in addition to the limit.</summary>
     public const int LenderShare = 4;
 
     /// <summary>A share up to this size does not wait behind larger ones.</summary>
     private const int ShortBytesMax = 128 << 10;
 
-    /// <summary>A longer array would take the room of others.</summary>
+    /// <summary>
+    /// The spare buffer is reused only if it is at most this many times the requested size, so that it does not use up other responses' budget.
+    /// </summary>
     private const int SpareFactorMax = 2;
 
     private const int PieceBytesMin = 8 << 10;
 
-    /// <summary>Enough for a client that reads to take a value. Without it, answers that do not fit together would read their values anew for each piece.</summary>
+    /// <summary>
+    /// How long a share is protected from waiting responses, which is enough for an active client to read a value. Without it, responses that do not fit in the
+    /// pool together would read their values again for each piece.
+    /// </summary>
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(50);
 
     private static readonly TimeSpan RoomInterval = TimeSpan.FromMilliseconds(2);
@@ -35,19 +40,25 @@ internal sealed class AnswerRoom(long bytesMax)
     private readonly Lock _gate = new();
     private readonly SemaphoreSlim _line = new(1);
 
-    /// <summary>Lets one at a time into the line of those whose share was taken back, so that slow clients do not stand before others.</summary>
+    /// <summary>Lets responses whose share was reclaimed into the queue one at a time, so that slow clients do not hold up the others.</summary>
     private readonly SemaphoreSlim _lineOfSlow = new(1);
     private readonly LinkedList<Share> _oldestFirst = [];
 
-    /// <summary>The buffer that was sent last. Only a full collection frees a large array, so one for each value would pile up; and this one is freed by it too.</summary>
+    /// <summary>
+    /// The buffer that was sent last, for reuse. Only a full garbage collection frees a large array, so allocating one for each value would pile them up. The
+    /// reference is weak, so that a full collection frees this buffer too.
+    /// </summary>
     private readonly WeakReference<byte[]?> _spare = new(null);
     private long _heldBytes;
     private int _untakenPieces;
 
-    /// <summary>What an answer hands to its connection at a time. That cannot be taken back, so pieces are small while many wait for their clients.</summary>
+    /// <summary>
+    /// The number of bytes that a response passes to its connection at a time. These bytes cannot be reclaimed, so pieces are small while many are waiting for
+    /// their clients.
+    /// </summary>
     public int PieceBytes => (long)Volatile.Read(ref _untakenPieces) * PieceBytesMax < Lender.BytesMax ? PieceBytesMax : PieceBytesMin;
 
-    /// <summary>For each <see cref="AnswerLoan"/> of the face.</summary>
+    /// <summary>The budget from which every <see cref="AnswerLoan"/> of the front end borrows.</summary>
     public ByteBudget Lender { get; } = new(bytesMax / LenderShare);
 
     /// <inheritdoc cref="ByteBudget.Heap"/>
@@ -61,7 +72,7 @@ internal sealed class AnswerRoom(long bytesMax)
 
     public void OnPieceTaken() => Interlocked.Decrement(ref _untakenPieces);
 
-    /// <summary>For a share. It is not cleared.</summary>
+    /// <summary>Returns an array for a share. The array is not cleared.</summary>
     public byte[] ArrayOf(int bytesMin)
     {
         lock (_gate)
@@ -76,17 +87,17 @@ internal sealed class AnswerRoom(long bytesMax)
         return GC.AllocateUninitializedArray<byte>(bytesMin);
     }
 
-    /// <summary>Takes back the array of a share whose holder reads it no more.</summary>
+    /// <summary>Keeps the array of a share for reuse, once its holder no longer reads it.</summary>
     public void Recycle(ReadOnlyMemory<byte> sent)
     {
         if (sent.IsEmpty || !MemoryMarshal.TryGetArray(sent, out ArraySegment<byte> part)) return;
         lock (_gate) _spare.SetTarget(part.Array);
     }
 
-    /// <summary>Takes room at once.</summary>
+    /// <summary>Takes a share immediately, reclaiming older ones if necessary.</summary>
     public Share Take(long bytes) => TryTake(bytes, TimeSpan.Zero)!;
 
-    /// <summary>Waits in line until there is room, or those that hold it have had their turn.</summary>
+    /// <summary>Waits in the queue until there is enough free memory, or the shares that occupy it may be reclaimed.</summary>
     public async ValueTask<Share> TakeAsync(long bytes, CancellationToken cancellationToken)
     {
         if (bytes <= ShortBytesMax) return Take(bytes);
@@ -105,7 +116,7 @@ internal sealed class AnswerRoom(long bytesMax)
         }
     }
 
-    /// <summary><see cref="TakeAsync"/> for an answer whose client was too slow for its turn.</summary>
+    /// <summary>Like <see cref="TakeAsync"/>, but for a response whose share was reclaimed because its client was too slow.</summary>
     public async ValueTask<Share> TakeAgainAsync(long bytes, CancellationToken cancellationToken)
     {
         if (bytes <= ShortBytesMax) return Take(bytes);
@@ -156,10 +167,10 @@ internal sealed class AnswerRoom(long bytesMax)
         (share.Place, share.Content) = (null, default);
     }
 
-    /// <summary>Room for one buffer. Its holder keeps no reference to that buffer while it waits.</summary>
+    /// <summary>The memory for one buffer. Its holder must keep no reference to that buffer while it waits.</summary>
     internal sealed class Share(AnswerRoom room) : IDisposable
     {
-        /// <summary>Empty: nothing has been kept yet, or the room has been taken back.</summary>
+        /// <summary>The content, which is empty if nothing has been stored yet, or the memory has been reclaimed.</summary>
         public ReadOnlyMemory<byte> Bytes
         {
             get
@@ -176,7 +187,9 @@ internal sealed class AnswerRoom(long bytesMax)
 
         internal long TakenAt { get; set; }
 
-        /// <summary>Begins its turn. The buffer may be larger than was foreseen.</summary>
+        /// <summary>
+        /// Stores the content, and restarts the period in which the share is protected. The buffer may be larger than the size that was reserved.
+        /// </summary>
         /// <returns>The same bytes.</returns>
         public ReadOnlyMemory<byte> Keep(ReadOnlyMemory<byte> content)
         {

@@ -5,12 +5,12 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Network.Answers;
 
 /// <summary>
-/// What one answer holds until it has been sent: a loan for its entries, and the view of its unread pages. A query opens that view once, and every
-/// <see cref="StoredList"/> of the answer reads from it. Any thread, for a request may end while another thread still reads for it.
+/// Holds the resources of one response until it has been sent: a loan for its entries, and the read view for its unread pages. A query opens that view once,
+/// and every <see cref="StoredList"/> of the response reads from it. Thread-safe, because a request may end while another thread is still reading for it.
 /// </summary>
-/// <param name="service">Of the node.</param>
-/// <param name="room">Of the face.</param>
-/// <param name="isOneFrame">A native answer is built whole anyway, so it may borrow more than a piece.</param>
+/// <param name="service">The node's request service.</param>
+/// <param name="room">The front end's memory pool.</param>
+/// <param name="isOneFrame">Whether the response is a single native frame. Such a response is built whole anyway, so it may borrow more than one piece.</param>
 internal sealed class AnswerScope(StoreService service, AnswerRoom room, bool isOneFrame = false) : IAnswerMemory, IDisposable
 {
     private readonly Lock _gate = new();
@@ -24,7 +24,7 @@ internal sealed class AnswerScope(StoreService service, AnswerRoom room, bool is
 
     public bool IsOneFrame => isOneFrame;
 
-    /// <summary>It holds nothing that others could lack.</summary>
+    /// <summary>Whether the scope holds no shared memory and no read view.</summary>
     public bool IsFree => !_loan.IsBorrowed && _view is null;
 
     public bool TryHold(long bytes)
@@ -32,7 +32,7 @@ internal sealed class AnswerScope(StoreService service, AnswerRoom room, bool is
         lock (_gate) return !_hasEnded && _loan.TryHold(bytes);
     }
 
-    /// <summary>Answers from the newest state, in place of any earlier answer. The view stays open if a page is unread.</summary>
+    /// <summary>Executes a query on the newest state, replacing any earlier response. The view stays open if a page is unread.</summary>
     /// <exception cref="ObjectDisposedException">The store has been closed.</exception>
     /// <exception cref="IOException">A value cannot be read.</exception>
     public StoreAnswer Answer(StoreQuery query)
@@ -49,7 +49,7 @@ internal sealed class AnswerScope(StoreService service, AnswerRoom room, bool is
         return answer;
     }
 
-    /// <summary>The answer's view. If it has none, or that one is revoked, this is a view of the newest state.</summary>
+    /// <summary>Returns the response's view. If there is none, or it has been revoked, opens a view of the newest state.</summary>
     /// <exception cref="OperationCanceledException">The request has ended.</exception>
     public StoreView Open(ViewOptions options)
     {
@@ -68,7 +68,7 @@ internal sealed class AnswerScope(StoreService service, AnswerRoom room, bool is
         }
     }
 
-    /// <summary>Lets go of everything, and is ready for another answer.</summary>
+    /// <summary>Releases everything, so that the scope can be used for another response.</summary>
     public void Clear()
     {
         lock (_gate)

@@ -24,11 +24,11 @@ internal sealed class EventList(AnswerScope scope, WatchRequest watch, IReadOnly
 
     protected override bool NeedsTrees => false;
 
-    /// <summary>Other watches want the same values.</summary>
+    /// <summary>True, because other watches need the same values.</summary>
     protected override bool FillsCache => true;
 
-    /// <summary>The batch with its events, for a face that sends it as one frame.</summary>
-    /// <exception cref="RevisionCompactedException">They are gone.</exception>
+    /// <summary>Returns the batch with its events loaded, for a front end that sends it as one frame.</summary>
+    /// <exception cref="RevisionCompactedException">The events have been compacted.</exception>
     /// <exception cref="IOException">A value cannot be read.</exception>
     public static WatchBatch Fill(StoreService service, AnswerRoom room, WatchBatch batch)
     {

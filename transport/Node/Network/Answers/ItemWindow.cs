@@ -2,14 +2,14 @@ using System.Buffers;
 
 namespace DEngine.Network.Answers;
 
-/// <summary>Bytes of something long, from an offset on.</summary>
-/// <param name="Bytes">Not empty.</param>
-/// <param name="IsLast">Nothing follows them.</param>
+/// <summary>A part of some long content, starting at an offset.</summary>
+/// <param name="Bytes">The bytes, which are never empty.</param>
+/// <param name="IsLast">Whether this is the last part.</param>
 internal readonly record struct Window(ReadOnlyMemory<byte> Bytes, bool IsLast);
 
 /// <summary>
-/// Takes an encoded item, and keeps of it what fits into an array, from an offset on. JSON's escapes make a text up to six times as long as was foreseen, and it
-/// must not take more room for that.
+/// Receives an encoded item, and keeps the part of it that starts at an offset and fits into an array. JSON escapes can make a text up to six times as long as
+/// expected, and the item must not use more memory because of that.
 /// </summary>
 internal sealed class ItemWindow(byte[] array, long offset) : IBufferWriter<byte>
 {
@@ -18,7 +18,7 @@ internal sealed class ItemWindow(byte[] array, long offset) : IBufferWriter<byte
     private byte[] _scratch = [];
     private bool _isInScratch;
 
-    /// <summary>Where the next byte belongs in the array. Below zero it comes before the window.</summary>
+    /// <summary>The position of the next byte in the array. A negative position is before the window.</summary>
     private long _position = -offset;
 
     public Window Window => new(array.AsMemory(0, (int)Math.Min(_position, array.Length)), _position <= array.Length);

@@ -4,23 +4,27 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Network.Answers;
 
 /// <summary>
-/// A range in another order than that of its keys. One walk over the range finds a window of the next versions, whose addresses are kept as long as the room allows.
-/// An item's position is its number in the list, from 1.
+/// A range that is sorted by something other than its keys. One scan of the range finds a window of the next versions, whose addresses are kept for as long as
+/// the memory pool allows. An item's position is its 1-based number in the list.
 /// </summary>
 internal sealed class SortedRangeList(AnswerScope scope, RangeQuery query, CancellationToken cancellationToken) : RangeList(scope, query)
 {
-    /// <summary>A window has so many items, or this share of the store's keys, so that a list of any length takes only a few walks.</summary>
+    /// <summary>
+    /// A window after the first has this many items, or this fraction of the store's keys if that is more, so that a list of any length needs only a few scans.
+    /// </summary>
     private const int WindowItemsMin = 1 << 16, WindowShare = 16;
 
     private readonly AnswerRoom _room = scope.Room;
 
-    /// <summary>Addresses. It is not given back: the room drops it when it needs the space.</summary>
+    /// <summary>
+    /// The addresses in the current window. The last window is not released explicitly, because the pool reclaims it when it needs the space.
+    /// </summary>
     private AnswerRoom.Share? _window;
 
-    /// <summary>Of the item before the window.</summary>
+    /// <summary>The position of the item before the window.</summary>
     private int _windowPosition;
 
-    /// <summary>The state that the addresses are of. A restore gives the same versions other addresses.</summary>
+    /// <summary>The state to which the addresses refer. A restore gives the same versions different addresses.</summary>
     private readonly WeakReference<PublishedRoot?> _windowRoot = new(null);
 
     protected override IEnumerable<Item>? UnorderedItems(PublishedRoot root) =>
@@ -41,7 +45,7 @@ internal sealed class SortedRangeList(AnswerScope scope, RangeQuery query, Cance
 
     private ReadOnlyMemory<byte> NextWindow(PublishedRoot root, Row? last, int position)
     {
-        // One more than the limit tells that there are more, without a second walk.
+        // One item more than the limit shows that there are more, without a second scan.
         int countMax = position == 0 ? Query.Options.Limit + 1 : (int)Math.Max(WindowItemsMin, root.Count / WindowShare);
         PriorityQueue<long, Rank> lastOnTop = new(Comparer<Rank>.Create((left, right) => Order(root, right, left) is not 0 and var order ? order : right.Place.CompareTo(left.Place)));
         foreach ((int place, Row row) in Passing(root, Query.Keys, descending: false).Index())
@@ -70,7 +74,7 @@ internal sealed class SortedRangeList(AnswerScope scope, RangeQuery query, Cance
         },
         place);
 
-    /// <returns>0: the lower key comes first, in both directions.</returns>
+    /// <returns>The sort order of the two items. If it is 0, the lower key comes first, whichever the direction.</returns>
     private int Order(PublishedRoot root, Rank left, Rank right)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -79,7 +83,7 @@ internal sealed class SortedRangeList(AnswerScope scope, RangeQuery query, Cance
         return Query.Options.Descending ? -order : order;
     }
 
-    /// <param name="Number">What the range is sorted by. In the order of values it is the version's address.</param>
-    /// <param name="Place">Of the key among the keys.</param>
+    /// <param name="Number">The value by which the range is sorted. When sorting by value, this is the version's address.</param>
+    /// <param name="Place">The position of the key in key order.</param>
     private readonly record struct Rank(long Number, int Place);
 }

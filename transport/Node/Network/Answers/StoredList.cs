@@ -4,22 +4,22 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Network.Answers;
 
-/// <summary>The next items of a <see cref="StoredList"/>, as the index has them.</summary>
-/// <param name="Count">How many.</param>
-/// <param name="Bytes">By the measure that was given.</param>
-/// <param name="More">A limit has left items out.</param>
+/// <summary>The size of the next items of a <see cref="StoredList"/>, according to the index.</summary>
+/// <param name="Count">The number of items.</param>
+/// <param name="Bytes">Their size, according to the given size function.</param>
+/// <param name="More">Whether a limit has excluded further items.</param>
 internal readonly record struct ListPart(long Count, long Bytes, bool More);
 
 /// <summary>One item of a <see cref="StoredList"/>.</summary>
 /// <param name="Record">A version, or a tombstone.</param>
-/// <param name="ReplacedAddress">Of the previous version, if that is to be sent; else 0.</param>
-/// <param name="Position">Tells the list where to go on behind this item, beside its key.</param>
+/// <param name="ReplacedAddress">The address of the previous version if that is to be sent, or 0 otherwise.</param>
+/// <param name="Position">Together with the key, tells the list where to continue after this item.</param>
 internal readonly record struct Item(Row Record, long ReplacedAddress = 0, int Position = 0);
 
 /// <summary>
-/// A cursor over the entries or events of a long answer, which stay in the store until they are sent. It holds a position, and reads from the view of its
-/// scope, so no compaction cuts the answer unless that view is revoked. It checks no rights: its caller has been answered for the same keys
-/// and revision. One thread at a time, off the loop.
+/// A cursor over the entries or events of a long response, which stay in the store until they are sent. It holds a position, and reads from its scope's view,
+/// so a compaction cannot abort the response unless that view is revoked. It checks no permissions, because its caller has already been authorized for the same
+/// keys and revision. Not thread-safe, and must not be used on the event loop.
 /// </summary>
 internal abstract class StoredList(AnswerScope scope, long revision)
 {
@@ -27,10 +27,10 @@ internal abstract class StoredList(AnswerScope scope, long revision)
 
     protected long Revision => revision;
 
-    /// <summary>Of the last item that has been passed; null: none has.</summary>
+    /// <summary>The key of the last item that the cursor has passed, or null if it has passed none.</summary>
     protected byte[]? PassedKey { get; private set; }
 
-    /// <summary>The <see cref="Item.Position"/> of that item; 0: none.</summary>
+    /// <summary>The <see cref="Item.Position"/> of the last item that the cursor has passed, or 0 if it has passed none.</summary>
     protected int PassedPosition { get; private set; }
 
     protected long PassedCount { get; private set; }
@@ -40,22 +40,25 @@ internal abstract class StoredList(AnswerScope scope, long revision)
 
     protected virtual bool HasValues => true;
 
-    /// <summary>A look at the trees costs the writer copies of paths.</summary>
+    /// <summary>Whether the list reads the trees. A view that includes them makes the writer copy tree paths.</summary>
     protected virtual bool NeedsTrees => true;
 
-    /// <summary>A pass over many values would push all that others read out of the cache.</summary>
+    /// <summary>
+    /// Whether the values that are read are added to the cache. This is false by default, because a scan of many values would evict everything that others are
+    /// reading.
+    /// </summary>
     protected virtual bool FillsCache => false;
 
     private RevisionView View => field ??= new RevisionView(() => scope.Open(NeedsTrees ? ViewOptions.None : ViewOptions.WithoutTrees), revision);
 
-    /// <summary>Weighs the next items without reading a value. The first always counts.</summary>
-    /// <param name="bytesOf">The measure.</param>
-    /// <param name="countMax">Most items.</param>
-    /// <param name="bytesMax">Most bytes.</param>
-    /// <exception cref="DEngineException">The view has been revoked, and the revision is gone.</exception>
+    /// <summary>Measures the next items without reading any value. The first item is counted even if it exceeds <paramref name="bytesMax"/>.</summary>
+    /// <param name="bytesOf">Returns the size of an item.</param>
+    /// <param name="countMax">The maximum number of items.</param>
+    /// <param name="bytesMax">The maximum total size.</param>
+    /// <exception cref="DEngineException">The view has been revoked, and the revision has been compacted.</exception>
     public ListPart Measure(Func<ItemOutline, long> bytesOf, long countMax = long.MaxValue, long bytesMax = long.MaxValue)
     {
-        // Where no limit cuts the list, its order does not count.
+        // If no limit truncates the list, its order does not matter.
         return Read(root => UnorderedItems(root) is { } unordered && Sum(root, unordered) is { More: false } whole ? whole : Sum(root, Items(root)));
 
         ListPart Sum(PublishedRoot root, IEnumerable<Item> items)
@@ -72,13 +75,13 @@ internal abstract class StoredList(AnswerScope scope, long revision)
         }
     }
 
-    /// <summary>Reads as many of the next items as fit, of which there must be one or more. It stays where it is.</summary>
-    /// <param name="bytesOf">The measure.</param>
-    /// <param name="countMax">Most items.</param>
-    /// <param name="bytesMax">Most bytes.</param>
-    /// <param name="output">Gets items that point into the store's slabs, so they are for an encoder, and not for keeping.</param>
-    /// <returns>Their bytes; if none fits, those of the first.</returns>
-    /// <exception cref="DEngineException">The view has been revoked, and the revision is gone.</exception>
+    /// <summary>Reads as many of the next items as fit, without advancing the cursor. At least one item must be left.</summary>
+    /// <param name="bytesOf">Returns the size of an item.</param>
+    /// <param name="countMax">The maximum number of items.</param>
+    /// <param name="bytesMax">The maximum total size.</param>
+    /// <param name="output">Receives the items. They point into the store's slabs, so they are meant for an encoder, and must not be kept.</param>
+    /// <returns>The total size of the items that were read or, if none fits, the size of the first one.</returns>
+    /// <exception cref="DEngineException">The view has been revoked, and the revision has been compacted.</exception>
     /// <exception cref="IOException">A value cannot be read.</exception>
     public long Peek(Func<ItemOutline, long> bytesOf, long countMax, long bytesMax, List<KeyEvent> output)
     {
@@ -103,13 +106,13 @@ internal abstract class StoredList(AnswerScope scope, long revision)
         }
     }
 
-    /// <summary>Moves behind what was peeked at last.</summary>
+    /// <summary>Advances the cursor past the items that were last peeked.</summary>
     public void Pass() => (PassedKey, PassedPosition, PassedCount) = _peeked;
 
-    /// <summary>The items that have not been passed, in their order.</summary>
+    /// <summary>Returns the items that the cursor has not passed yet, in order.</summary>
     protected abstract IEnumerable<Item> Items(PublishedRoot root);
 
-    /// <summary>The same items in an order that costs less; null: there is none.</summary>
+    /// <summary>Returns the same items as <see cref="Items"/> in an order that is cheaper to produce, or null if there is no such order.</summary>
     protected virtual IEnumerable<Item>? UnorderedItems(PublishedRoot root) => null;
 
     /// <summary>The versions of a range at the list's revision.</summary>
@@ -125,7 +128,10 @@ internal abstract class StoredList(AnswerScope scope, long revision)
         return new(new KeyEvent(TypeOf(item), item.Record.BorrowEntry(), replaced?.BorrowEntry()), HasValues ? item.Record.ValueLength : 0, replaced?.ValueLength ?? 0);
     }
 
-    /// <summary>The caller of a range may have named no revision, and must not hear that one is compacted. It asks again.</summary>
+    /// <summary>
+    /// Creates the error for a revision that is no longer available. The caller of a range may not have specified a revision, so it must not be told that one
+    /// has been compacted. It gets an error that makes it retry instead.
+    /// </summary>
     private DEngineException Gone(PublishedRoot root)
     {
         if (!NeedsTrees) return new RevisionCompactedException(Math.Max(root.Header.CompactRevision, revision + 1));

@@ -3,15 +3,15 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Network.Answers;
 
 /// <summary>Items that are sent from the store.</summary>
-/// <param name="List">Before the first of them.</param>
-/// <param name="Count">How many.</param>
+/// <param name="List">The list, positioned before the first item.</param>
+/// <param name="Count">The number of items.</param>
 internal sealed record StoredPage(StoredList List, int Count)
 {
-    /// <returns>Null: the page has its entries.</returns>
+    /// <returns>The page to stream, or null if its entries are already loaded.</returns>
     public static StoredPage? Of(AnswerScope scope, UnreadPage? unread) =>
         unread is null ? null : new(RangeList.Of(scope, unread.Query, CancellationToken.None), unread.Count);
 
-    /// <summary>All entries at once, for a face that sends them as one frame. They point into the store's slabs, and are the same at each call.</summary>
+    /// <summary>Reads all entries, for a front end that sends them as one frame. They point into the store's slabs, and are the same on each call.</summary>
     public List<KeyValueEntry> ReadAll()
     {
         List<KeyEvent> items = new(Count);

@@ -8,16 +8,16 @@ using DEngine.Threads;
 namespace DEngine.Network.Clients;
 
 /// <summary>
-/// Answers on their way from the loop, and from the task that reads requests, to the task that writes them to a client. Whole answers gather in one buffer
-/// while the other one is being sent; reads that may be served wait in a queue, and the writing task serves them.
+/// Passes responses from the event loop, and from the task that reads requests, to the task that writes them to a client. Complete responses accumulate in one
+/// buffer while the other buffer is being sent. Reads that are ready to be served wait in a queue, and the writing task serves them.
 /// </summary>
-/// <param name="answerBytesMax">Largest whole frame that the client accepts.</param>
-/// <param name="inFlightMax">Requests that may be under way before no more are read.</param>
+/// <param name="answerBytesMax">The size of the largest frame that the client accepts.</param>
+/// <param name="inFlightMax">The number of requests that may be in progress before no more are read.</param>
 internal sealed class AnswerExchange<TRead, TThreads>(int answerBytesMax, int inFlightMax)
     where TRead : class
     where TThreads : struct, IThreads
 {
-    /// <summary>A buffer that has held more is let go: connections are many, large answers are rare.</summary>
+    /// <summary>A buffer that has held more than this is released, because there are many connections, and large responses are rare.</summary>
     private const int BufferBytesKept = 32 << 10;
 
     private const int SparesMax = 64;
@@ -33,7 +33,7 @@ internal sealed class AnswerExchange<TRead, TThreads>(int answerBytesMax, int in
     private int _inFlight;
     private bool _isClosed;
 
-    /// <summary>Nothing is answered any more. Any thread.</summary>
+    /// <summary>Whether the exchange is closed, so that no more responses are sent. Thread-safe.</summary>
     public bool IsClosed
     {
         get
@@ -43,7 +43,7 @@ internal sealed class AnswerExchange<TRead, TThreads>(int answerBytesMax, int in
         }
     }
 
-    /// <summary>Whether another request may be taken on. The reading task.</summary>
+    /// <summary>Whether another request may be accepted. Only the reading task uses it.</summary>
     public bool HasRoom
     {
         get
@@ -53,10 +53,10 @@ internal sealed class AnswerExchange<TRead, TThreads>(int answerBytesMax, int in
         }
     }
 
-    /// <summary>Requests whose answers have not been sent. The reading task.</summary>
+    /// <summary>The number of requests whose responses have not been sent. Only the reading task uses it.</summary>
     public int InFlight => Volatile.Read(ref _inFlight);
 
-    /// <summary>Whether a read waits to be served. The writing task.</summary>
+    /// <summary>Whether a read is waiting to be served. Only the writing task uses it.</summary>
     public bool HasReads
     {
         get
@@ -65,20 +65,20 @@ internal sealed class AnswerExchange<TRead, TThreads>(int answerBytesMax, int in
         }
     }
 
-    /// <summary>Completes when there may be room, or the exchange is closed. The reading task.</summary>
+    /// <summary>Completes when another request may be acceptable, or the exchange is closed. Only the reading task calls it.</summary>
     public ValueTask WaitForRoomAsync() => _room.WaitAsync();
 
-    /// <summary>Completes when there may be something to send, or the exchange is closed. The writing task.</summary>
+    /// <summary>Completes when there may be something to send, or the exchange is closed. Only the writing task calls it.</summary>
     public ValueTask WaitAsync() => _output.WaitAsync();
 
-    /// <summary>A request is taken on: exactly one answer belongs to it. The reading task.</summary>
+    /// <summary>Records that a request has been accepted. It must get exactly one response. Only the reading task calls it.</summary>
     public void OnRequest()
     {
         TThreads.Step();
         Interlocked.Increment(ref _inFlight);
     }
 
-    /// <summary>Adds a whole answer. Any thread; <see cref="Wake"/> follows.</summary>
+    /// <summary>Adds a complete response. Call <see cref="Wake"/> afterwards. Thread-safe.</summary>
     public void Add(in ClientResult result, ReadOnlySpan<byte> reply)
     {
         if (IsClosed) return;
@@ -89,19 +89,19 @@ internal sealed class AnswerExchange<TRead, TThreads>(int answerBytesMax, int in
         }
     }
 
-    /// <summary>Adds a read whose fate is known. Any thread; <see cref="Wake"/> follows.</summary>
+    /// <summary>Adds a read whose status has been decided. Call <see cref="Wake"/> afterwards. Thread-safe.</summary>
     public void Add(TRead read)
     {
         using (_gate.Hold()) _servable.Enqueue(read);
     }
 
-    /// <summary>Has the writing task look. Any thread.</summary>
+    /// <summary>Wakes the writing task. Thread-safe.</summary>
     public void Wake() => _output.Set();
 
-    /// <summary>Runs the writing task here, unless it is busy. Loop thread.</summary>
+    /// <summary>Runs the writing task on the calling thread, unless it is busy. Call it only on the event loop.</summary>
     public void Flush() => _output.SetAndRun();
 
-    /// <summary>Both tasks end: no request is taken on any more that would not be answered. Any thread.</summary>
+    /// <summary>Ends both tasks, so that no request is accepted that would not get a response. Thread-safe.</summary>
     public void Close()
     {
         TThreads.Step();
@@ -110,8 +110,8 @@ internal sealed class AnswerExchange<TRead, TThreads>(int answerBytesMax, int in
         _room.Set();
     }
 
-    /// <summary>What is sent next, to be added to; valid until this is called again. The writing task.</summary>
-    /// <param name="answers">How many it holds.</param>
+    /// <summary>Returns the buffer to send next, to which the caller may add. It is valid until the next call. Only the writing task calls it.</summary>
+    /// <param name="answers">The number of responses in the buffer.</param>
     public FrameBuffer Take(out int answers)
     {
         using (_gate.Hold())
@@ -125,13 +125,13 @@ internal sealed class AnswerExchange<TRead, TThreads>(int answerBytesMax, int in
         return _sending;
     }
 
-    /// <summary>The next read to serve; false when there is none. The writing task.</summary>
+    /// <summary>Takes the next read to serve. Returns false if there is none. Only the writing task calls it.</summary>
     public bool TryTakeRead([NotNullWhen(true)] out TRead? read)
     {
         using (_gate.Hold()) return _servable.TryDequeue(out read);
     }
 
-    /// <summary>So many answers have been sent. The writing task.</summary>
+    /// <summary>Records that this many responses have been sent. Only the writing task calls it.</summary>
     public void OnSent(int answers)
     {
         TThreads.Step();
@@ -139,13 +139,13 @@ internal sealed class AnswerExchange<TRead, TThreads>(int answerBytesMax, int in
         _room.Set();
     }
 
-    /// <summary>A read that has been given back, if there is one. The reading task.</summary>
+    /// <summary>Returns a read object for reuse, or null if there is none. Only the reading task calls it.</summary>
     public TRead? TakeSpare()
     {
         using (_gate.Hold()) return _spares.TryPop(out TRead? spare) ? spare : null;
     }
 
-    /// <summary>A read has been served, and may be used again. The writing task.</summary>
+    /// <summary>Keeps a read object that has been served, for reuse. Only the writing task calls it.</summary>
     public void GiveBack(TRead read)
     {
         using (_gate.Hold())

@@ -16,27 +16,30 @@ using DEngine.Threads;
 namespace DEngine.Network.Clients;
 
 /// <content>
-/// Logins, and commands in the client's own session. A login lasts as long as the connection, the user and its password. Clients before wire version 3 cannot log
-/// in, and get the nearest refusal that they know.
+/// Handles logins, and commands in the client's own session. A login lasts as long as the connection, the user and its password. Clients before wire version 3
+/// cannot log in, and get the closest rejection that they understand.
 /// </content>
 internal sealed partial class ClientConnection
 {
     /// <summary>
-    /// The session that a caller without a login is given. It is in no log, where it would evict another, and the client goes on to a command, whose refusal it
-    /// understands.
+    /// The session ID that an unauthenticated caller is given. It is never written to the log, where it would evict another session. The client then proceeds
+    /// to send a command, whose rejection it understands.
     /// </summary>
     private const ulong NoSession = ulong.MaxValue;
 
-    /// <summary>Under which a client expects the answers to its logins.</summary>
+    /// <summary>The request ID under which a client expects the responses to its logins.</summary>
     private const ulong LoginId = 0;
 
-    /// <summary>Unanswered requests of a connection without a login.</summary>
+    /// <summary>The maximum number of pending requests on an unauthenticated connection.</summary>
     private const int StrangerRequestsMax = 16;
 
-    /// <summary>One that is refused unread.</summary>
+    /// <summary>Stands in for a long request during authorization, so that such a request can be rejected without being read.</summary>
     private static readonly StoreRequest LongRequest = StoreRequest.OfUser("request");
 
-    /// <summary>Closing a socket with unread requests resets the connection, which could overtake the last answer.</summary>
+    /// <summary>
+    /// The delay before a rejected connection is closed. Closing a socket with unread requests resets the connection, and the reset could overtake the last
+    /// response.
+    /// </summary>
     private static readonly TimeSpan TurnAwayLinger = TimeSpan.FromMilliseconds(250);
 
     private readonly SentSequences _sequences = new();
@@ -50,10 +53,12 @@ internal sealed partial class ClientConnection
     /// <summary>The client's address, without a port.</summary>
     public string Origin { get; init; } = "";
 
-    /// <summary>The common name in the client's certificate, which the port has verified; null: it has shown none, or one without a common name.</summary>
+    /// <summary>
+    /// The common name in the client's certificate, which the port has verified. Null if the client presented no certificate, or one without a common name.
+    /// </summary>
     public string? CertificateName { get; init; }
 
-    /// <summary>Null: the connection has a user's limits from the start.</summary>
+    /// <summary>The connection's authentication state. If it is null, the connection has an authenticated user's limits from the start.</summary>
     public ConnectionLogin? Login { get; init; }
 
     private bool IsBusyStranger => _answers.InFlight >= StrangerRequestsMax && Login is { IsStranger: true };
@@ -86,7 +91,7 @@ internal sealed partial class ClientConnection
         }
         catch (DEngineException error) when (error is NotReadyException || (error.Code == ErrorCodes.AuthNotEnabled && _wasRefusedByLog))
         {
-            // A failure would say that the password is wrong. Without an answer the client goes to another node.
+            // A failure response would mean that the password is wrong. Without a response, the client tries another node.
             EndCommand(login, RequestOutcome.NotReady, _service.Now, replyBytes: 0);
             _answers.Close();
             return;
@@ -107,7 +112,10 @@ internal sealed partial class ClientConnection
         else AnswerHere(login, status, Encoding.UTF8.GetBytes(failure), outcome);
     }
 
-    /// <summary>A client on trial that sends a request without logging in is judged by its certificate. True: it has no place, and has been told so.</summary>
+    /// <summary>
+    /// Checks a provisional client that sends a request without logging in, using its certificate. Returns true if it gets no slot, in which case it has been
+    /// notified.
+    /// </summary>
     private async Call<bool> IsTurnedAwayAsync(MessageKind next)
     {
         if (next is MessageKind.ClientLogin or MessageKind.ClientWatchMembers) return false;
@@ -119,8 +127,8 @@ internal sealed partial class ClientConnection
     }
 
     /// <summary>
-    /// Tells a client that it has no place, as the last answer of its connection. By <see cref="CommandStatus.NoLeader"/> it knows that nothing behind this was
-    /// read. A client before 0.5 knows only that the node is overloaded.
+    /// Tells a client that there is no slot for it, in the last response on its connection. <see cref="CommandStatus.NoLeader"/> tells the client that none of
+    /// its later requests was read. A client before 0.5 learns only that the node is overloaded.
     /// </summary>
     private async Task TurnAwayAsync(PendingCommand login)
     {
@@ -131,16 +139,21 @@ internal sealed partial class ClientConnection
         _answers.Close();
     }
 
-    /// <summary>Without a login a long request is neither kept nor parsed, so it takes no room from users.</summary>
+    /// <summary>
+    /// Authorizes a long request. An unauthenticated caller's long request is neither buffered nor parsed, so it takes no memory away from users.
+    /// </summary>
     private Call<Admission> AdmitLongAsync() => _service.Access.AdmitAsync(Caller, LongRequest, CancellationToken.None);
 
-    /// <summary>A caller that waits to be judged is not read from, so its commands keep their order, and it holds one request.</summary>
+    /// <summary>
+    /// Stops reading from the connection while an authorization is pending, so that the caller's commands keep their order, and only one of its requests is
+    /// held.
+    /// </summary>
     private void PauseFor(Call<bool> admission)
     {
         if (!admission.IsCompleted) _pause = admission.AsTask();
     }
 
-    /// <summary>Proposes the command with its caller, or refuses it.</summary>
+    /// <summary>Authorizes the command, and then either proposes it together with its caller or rejects it.</summary>
     private async Call<bool> AdmitAsync(PendingCommand command, EntryKind kind)
     {
         ReadOnlyMemory<byte> payload = command.Payload;
@@ -168,7 +181,9 @@ internal sealed partial class ClientConnection
         return admission.IsAllowed;
     }
 
-    /// <summary>The status speaks of this attempt only: an earlier one may have been applied while the right was there.</summary>
+    /// <summary>
+    /// Rejects a command. The status applies only to this attempt, because an earlier attempt may have been applied while the caller still had the permission.
+    /// </summary>
     private void RefuseCommand(PendingCommand command, Admission admission, in StoreRequest request)
     {
         _ = _service.Access.Refuse(Caller, admission, request);
@@ -183,7 +198,7 @@ internal sealed partial class ClientConnection
         AnswerHere(command, CommandStatus.Malformed, reply);
     }
 
-    /// <summary>The log has refused a command. On the loop's thread.</summary>
+    /// <summary>Handles the log's rejection of a command. Called on the event loop.</summary>
     private CommandStatus OnRefusedByLog(AccessVerdict verdict, CommandStatus status)
     {
         _wasRefusedByLog = true;

@@ -18,7 +18,7 @@ using DEngine.Tracing;
 
 namespace DEngine.Network.Clients;
 
-/// <content>Reads, and the task that writes answers.</content>
+/// <content>Handles reads, and runs the task that writes responses.</content>
 internal sealed partial class ClientConnection
 {
     private const int RecordHeaderBytes = 16;
@@ -30,7 +30,10 @@ internal sealed partial class ClientConnection
     private long _readShare;
     private long _readBytes;
 
-    /// <summary>Counts what the reads under way hold: the reading task adds, the writing task takes off. False: it is too much for another one.</summary>
+    /// <summary>
+    /// Accounts for the memory of the reads in progress. The reading task adds to it, and the writing task subtracts from it. Returns false if there is no
+    /// capacity for another read.
+    /// </summary>
     private bool TryHoldReads(int moreBytes)
     {
         lock (_readsGate) return _readMemory.TryHold(ref _readShare, _readBytes += moreBytes);
@@ -79,7 +82,7 @@ internal sealed partial class ClientConnection
         _answers.Add(read);
     }
 
-    /// <summary>On the loop's thread.</summary>
+    /// <summary>Queues a read whose status has been decided. Called on the event loop.</summary>
     private void OnDecided(ClientRead read, ReadStatus status)
     {
         Decide(read, status);
@@ -114,11 +117,11 @@ internal sealed partial class ClientConnection
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {
-            // The reading task ends by the same.
+            // The reading task ends for the same reason.
         }
         finally
         {
-            // However it ends, it can send no more answers: so no further request is taken on.
+            // However this task ends, no more responses can be sent, so no further request may be accepted.
             _answers.Close();
             _stream.Dispose();
             _memory.Release(ref _answerShare);
@@ -127,17 +130,17 @@ internal sealed partial class ClientConnection
         }
     }
 
-    /// <summary>Puts together what is sent next.</summary>
+    /// <summary>Assembles the frames that are sent next.</summary>
     private FrameBuffer Gather(out int answers)
     {
         FrameBuffer frames = _answers.Take(out answers);
         if (_watchesMembers && _services.Members.Current is var members && members != _toldMembers)
             MessageEncoder.Write(frames, new ClientMembers(_toldMembers = members));
 
-        // An accepted loss closes no connection, and the client's leases must not outlast it.
+        // An accepted data loss closes no connection, so notify the client, whose leases must not outlive the loss.
         if (SpeaksStore && History() is var history && history != ToldHistory) MessageEncoder.Write(frames, new ClientWatchHistory(Id: 0, ToldHistory = history));
 
-        // A read that has come just now is followed by a wake-up.
+        // Reads are not served on the event loop. A read that has only just been queued is followed by another wake-up.
         if (Poller.IsOnLoop) return frames;
         while (frames.Length < ByteBudget.FreeBytes && _longFrame is null && _scope is not { IsFree: false } && _answers.TryTakeRead(out ClientRead? read))
         {
@@ -165,7 +168,9 @@ internal sealed partial class ClientConnection
         return frames;
     }
 
-    /// <summary>Writes the answer, or says why there is none: that costs this read alone. Null: the read waits again.</summary>
+    /// <summary>
+    /// Writes the response to a read, or returns the reason why there is none, which affects only this read. Returns null if the read has to wait again.
+    /// </summary>
     private ReadStatus? Serve(ClientRead read, FrameBuffer frames)
     {
         if (read.IsOfService) return ServeServiceRead(read, frames);
@@ -177,7 +182,7 @@ internal sealed partial class ClientConnection
             if (status != ReadStatus.Ready) return status;
             read.Outcome = result.Outcome;
 
-            // The scope holds the entries of pages, and nothing else.
+            // The scope accounts only for the entries of pages.
             if (result.Answer is not { HasUnread: true } unread) return Write(frames, read.Form, result, hasRoom: _scope is not null && result.Answer is not { Pages.Count: 0 });
             _longFrame = LongFrameOf(read.Form, unread);
             return ReadStatus.Ready;
@@ -219,7 +224,10 @@ internal sealed partial class ClientConnection
         });
     }
 
-    /// <summary>Answers leave half of the memory to requests, however many of their clients have stopped.</summary>
+    /// <summary>
+    /// Tries to reserve memory for a response. Responses that could be streamed from the store instead leave half of the memory to requests, however many of
+    /// their clients have stalled.
+    /// </summary>
     private bool TryHoldAnswer(long bytes) =>
         (bytes <= ByteBudget.FreeBytes || _memory.Held + bytes <= _memory.BytesMax / 2 || !CanSendFromStore) && _memory.TryHold(ref _answerShare, bytes);
 
@@ -239,7 +247,7 @@ internal sealed partial class ClientConnection
         RangeResult page = answer.Pages[0];
         if (page.Entries is [var first, ..] && BytesOf(first) > FrameFormat.PayloadBytesMax(_answerBytesMax)) return ReadStatus.TooLarge;
 
-        // The older form can be cut to fit a small frame.
+        // If the response is too large, fall back to the older format, which can be truncated to fit a small frame.
         if (SpeaksStore && WriteAnswer(frames, id, answer, hasRoom) is not ReadStatus.TooLarge and var status) return status;
         if (!hasRoom && !TryHoldAnswer(page.Entries.Sum(BytesOf) + (RecordHeaderBytes * page.Entries.Count))) return ReadStatus.Overloaded;
         ScanResultWriter writer = MessageEncoder.BeginScanResult(frames, id);
@@ -252,16 +260,16 @@ internal sealed partial class ClientConnection
         return ReadStatus.Ready;
     }
 
-    /// <summary>Where memory is short, the page is.</summary>
+    /// <summary>Creates the query for a scan. If memory is short, the page is limited to one entry.</summary>
     private StoreQuery.Scan ScanOf(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> after, int limit) => new(
         prefix, after, _memory.HasRoomFor(KeyValueRequests.ScanBytesMax) ? Math.Min(limit, _options.ScanEntriesMax) : 1, Math.Min(KeyValueRequests.ScanBytesMax, _answerBytesMax));
 
     private static int BytesOf(KeyValueEntry entry) => entry.Key.Length + entry.Value.Length;
 
-    /// <summary>What the answer to a read looks like.</summary>
+    /// <summary>Determines the format of the response to a read.</summary>
     private readonly record struct ReadForm(ulong Id, bool IsQuery, bool IsScan, Refusal? Refusal);
 
-    /// <summary>A read under way; reused by its connection.</summary>
+    /// <summary>A read in progress. Its connection reuses the object.</summary>
     private sealed class ClientRead(ClientConnection connection) : IPendingRead, IRequestSubject
     {
         /// <summary>The <see cref="Limit"/> of a query.</summary>
@@ -281,19 +289,19 @@ internal sealed partial class ClientConnection
 
         public TimeSpan ArrivedAt { get; set; }
 
-        /// <summary>Of an answer that is sent as <see cref="ReadStatus.Ready"/>, which may hold a refusal.</summary>
+        /// <summary>The outcome of a response that is sent as <see cref="ReadStatus.Ready"/>, which may still contain a rejection.</summary>
         public RequestOutcome Outcome { get; set; }
 
         public ReadOnlySpan<byte> Key => !IsQuery ? _bytes.AsSpan(0, _keyLength) : IsOfService ? default : StoreMethods.KeyOf(StoreCodec.TryReadQuery(Bytes)).Span;
 
         public ReadStatus Status { get; set; }
 
-        /// <summary>Why it is <see cref="ReadStatus.Overloaded"/>, if a quota has refused it.</summary>
+        /// <summary>The reason why the status is <see cref="ReadStatus.Overloaded"/>, if a quota has rejected the read.</summary>
         public Refusal? Refusal { get; set; }
 
         public ReadConsistency Consistency { get; set; }
 
-        /// <summary>Of a scan; 0 for a get.</summary>
+        /// <summary>The limit of a scan, or 0 for a get.</summary>
         public int Limit { get; private set; }
 
         public bool IsScan => Limit > 0;
@@ -302,23 +310,25 @@ internal sealed partial class ClientConnection
 
         public ReadForm Form => new(Id, IsQuery, IsScan, Refusal);
 
-        /// <summary>The query is a <see cref="ServiceRead"/>.</summary>
+        /// <summary>Whether the query is a <see cref="ServiceRead"/>.</summary>
         public bool IsOfService => IsQuery && ServiceRead.IsIn(Bytes.Span);
 
         public ReadOnlyMemory<byte> Bytes => _bytes.AsMemory(0, _length);
 
-        /// <summary>To a question about a service, encoded; empty until it is there.</summary>
+        /// <summary>The encoded response to a read of a service. It is empty until the response is ready.</summary>
         public ReadOnlyMemory<byte> Answer { get; set; }
 
         public Caller Caller => connection.Caller;
 
-        /// <summary>A query waits as bytes and is read each time: the objects would be many times what is counted.</summary>
+        /// <summary>
+        /// The request. A waiting query is kept as bytes and parsed each time, because its objects would use many times the memory that is accounted for.
+        /// </summary>
         public StoreRequest Request => IsOfService ? AnyServiceRead
             : IsQuery ? StoreRequest.Of(StoreCodec.TryReadQuery(Bytes)!)
             : IsScan ? StoreRequest.Of(connection.ScanOf(_bytes.AsMemory(0, _keyLength), _bytes.AsMemory(_keyLength.._length), Limit))
             : StoreRequest.Get(_bytes.AsMemory(0, _keyLength));
 
-        /// <summary>Lets go of long keys and the answer; how many bytes they had.</summary>
+        /// <summary>Releases long keys and the response, and returns the number of bytes that the request and the response held.</summary>
         public int Clear()
         {
             int held = _length + Answer.Length;

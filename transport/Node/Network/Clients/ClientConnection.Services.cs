@@ -9,16 +9,16 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Network.Clients;
 
 /// <content>
-/// Wire version 4: questions about the application's services. They are confirmed like other reads, and then answered beside the writing task, because they
-/// run the application's code or wait for an event.
+/// Handles reads of the application's services, from wire version 4 on. They are confirmed like other reads, and then executed outside the writing task,
+/// because they run the application's code or wait for an event.
 /// </content>
 [SuppressMessage("Design", "CA1001", Justification = "The source of the token has no timer and no handle.")]
 internal sealed partial class ClientConnection
 {
-    /// <summary>Only the login is checked before the read is confirmed. The right is checked with the answer.</summary>
+    /// <summary>Before the read is confirmed, only authentication is checked. The permission is checked when the read is executed.</summary>
     private static readonly StoreRequest AnyServiceRead = StoreRequest.OfUser("service");
 
-    /// <summary>Ends the waits for events with the connection. The writing task makes it.</summary>
+    /// <summary>Cancels the waits for events when the connection ends. The writing task creates it.</summary>
     private CancellationTokenSource? _serviceReads;
 
     private int _serviceReadsUnderWay;
@@ -42,7 +42,9 @@ internal sealed partial class ClientConnection
         return true;
     }
 
-    /// <summary>Null: the read is served again when its answer is there.</summary>
+    /// <summary>
+    /// Writes the response to a read of a service, or starts to execute the read. Returns null if the read will be served again once its response is ready.
+    /// </summary>
     private ReadStatus? ServeServiceRead(ClientRead read, FrameBuffer frames)
     {
         if (!read.Answer.IsEmpty)
@@ -51,7 +53,8 @@ internal sealed partial class ClientConnection
             return WriteWithAttachment(frames, new ClientAnswer(read.Id, ReadStatus.Ready), hasRoom: false);
         }
 
-        // A client of 0.4 sends a request for each reader. Waiting ones leave a quarter of the places to queries, and both leave one to commands.
+        // A client of 0.4 sends one request for each event reader. Waiting readers may use half of the request slots, which leaves a quarter for queries.
+        // Together they may use three quarters, which leaves the rest for commands.
         ServiceRead asked = ServiceRead.TryRead(read.Bytes)!;
         int quarters = asked is ServiceRead.Events { Wait.Ticks: > 0 } ? 2 : 3;
         if (Volatile.Read(ref _serviceReadsUnderWay) > (long)_options.ClientRequestsInFlightMax * quarters / 4) return ReadStatus.Overloaded;
@@ -75,7 +78,7 @@ internal sealed partial class ClientConnection
             ReadOnlyMemory<byte> answer = answered.Encode();
             lock (_readsGate)
             {
-                // The answer counts until it is written, so a client that stops reading cannot fill the node's memory.
+                // The response counts against the budget until it is written, so a client that stops reading cannot fill the node's memory.
                 if (_answers.IsClosed || !_readMemory.TryHold(ref _readShare, _readBytes + answer.Length)) return ReadStatus.Overloaded;
                 (_readBytes, read.Answer) = (_readBytes + answer.Length, answer);
             }
@@ -88,7 +91,7 @@ internal sealed partial class ClientConnection
         }
         catch (Exception error) when (error is DEngineException or OperationCanceledException)
         {
-            // The client acts on these statuses: it logs in again, or goes to another node.
+            // The client acts on these statuses: it authenticates again, or tries another node.
             return error is UnauthenticatedException ? ReadStatus.Unauthenticated : error is NoLeaderException ? ReadStatus.NoLeader : ReadStatus.Stopping;
         }
     }

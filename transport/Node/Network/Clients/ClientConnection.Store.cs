@@ -15,46 +15,52 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Network.Clients;
 
-/// <content>Wire version 3: queries, which wait and are served like other reads, and watches.</content>
+/// <content>Handles queries and watches, from wire version 3 on. Queries wait and are served like other reads.</content>
 internal sealed partial class ClientConnection : IStoreRequestHandler
 {
-    /// <summary>Made for the first watch, by the reading task.</summary>
+    /// <summary>The connection's watches. The reading task creates this object for the first watch.</summary>
     private volatile ClientWatches? _watches;
 
-    /// <summary>Where the writing task encodes an attachment, to learn its length.</summary>
+    /// <summary>The buffer in which the writing task encodes an attachment, to learn its length.</summary>
     private ArrayBufferWriter<byte> _attachment = new();
 
-    /// <summary>Queries that may walk a whole range. They run beside the writing task, one at a time, so that renewals of leases are answered meanwhile.</summary>
+    /// <summary>
+    /// The queries that may scan a whole range. They run outside the writing task, one at a time, so that lease renewals still get their responses in the
+    /// meantime.
+    /// </summary>
     private readonly Queue<ClientRead> _longQueries = new();
 
-    /// <summary>The answer to the first of them.</summary>
+    /// <summary>The result of the first query in <see cref="_longQueries"/>.</summary>
     private Task<ReadResult>? _longAnswer;
 
-    /// <summary>Of that answer.</summary>
+    /// <summary>The scope of <see cref="_longAnswer"/>.</summary>
     private AnswerScope? _longScope;
 
-    /// <summary>Of the answer that was gathered last. Unless it is free, no further read is gathered before that answer has been sent. The writing task.</summary>
+    /// <summary>
+    /// The scope of the response that was gathered last. If it holds any resources, no further read is gathered until that response has been sent. Only the
+    /// writing task uses it.
+    /// </summary>
     private AnswerScope? _scope;
 
-    /// <summary>Follows the frames that have been gathered, and nothing is gathered behind it. The writing task.</summary>
+    /// <summary>A long frame that is sent after the gathered frames. Nothing more is gathered until it has been sent. Only the writing task uses it.</summary>
     private LongFrame? _longFrame;
 
-    /// <summary>For answers that find no room in the memory of clients; null: they are refused.</summary>
+    /// <summary>The pool for responses that do not fit in the clients' memory budget. If it is null, such responses are rejected.</summary>
     public AnswerRoom? Room { get; init; }
 
-    /// <summary>False: the client speaks an older version.</summary>
+    /// <summary>Whether the client supports queries and watches. False if it uses an older wire version.</summary>
     public bool SpeaksStore { get; init; }
 
-    /// <summary>The client reads the cause of a refusal, from wire version 5 on.</summary>
+    /// <summary>Whether the client reads the cause of a rejection, which it does from wire version 5 on.</summary>
     public bool KnowsCauses { get; init; }
 
     /// <inheritdoc cref="RequestContext.KeepsWatches"/>
     public bool KeepsWatches { get; init; }
 
-    /// <summary>The node's, as it is now.</summary>
+    /// <summary>Returns the node's current lineage.</summary>
     public Func<HistoryId> History { get; init; } = static () => HistoryId.None;
 
-    /// <summary>What the client takes it to be. The writing task.</summary>
+    /// <summary>The lineage that was last reported to the client. Only the writing task uses it.</summary>
     public HistoryId ToldHistory { get; set; }
 
     private bool CanSendFromStore => Room is not null && _service.Store is not null;
@@ -98,7 +104,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         ? transaction.Conditions.Any(static condition => !condition.Keys.IsSingleKey) || transaction.Success.Concat(transaction.Failure).Any(MayBeLong)
         : operation is GetOperation get && MayBeLong(get.Keys, get.Options);
 
-    /// <summary>Null: the query is served again when its answer is there.</summary>
+    /// <summary>Executes a query, or queues it if it may take long. Returns null if the query will be served again once its result is ready.</summary>
     private ReadResult? ReadQuery(ClientRead read)
     {
         if (_longQueries.TryPeek(out ClientRead? first) && first == read)
@@ -139,7 +145,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
 
     private ReadStatus WriteBatch(FrameBuffer frames, ulong id, WatchBatch batch)
     {
-        // A batch weighs more than its frame.
+        // A batch's weight is greater than the size of its frame.
         long weight = batch.Unread?.Weight ?? WatchWindow.WeightOf(batch);
         if (!ClientWatches.IsLong(batch, weight) || TryHoldAnswer(_answerShare + weight)) return WriteEvents(frames, id, batch);
         if (weight > FrameFormat.PayloadBytesMax(_frameBytesMax) && WriteEvents(new FrameBuffer(_frameBytesMax), id, batch) is ReadStatus.TooLarge) return ReadStatus.TooLarge;

@@ -25,20 +25,23 @@ using DEngine.Tracing;
 namespace DEngine.Network.Clients;
 
 /// <summary>
-/// An accepted connection of a native client. One task reads requests and hands them to the loop, one writes answers. Both may run on the loop's thread, but values
-/// are read from the published state on the pool, so that the loop never copies one. A client that does not read its answers is not read from any more.
+/// An accepted connection from a native client. One task reads requests and passes them to the event loop, and another writes responses. Both may run on the
+/// loop's thread, but values are read from the published state on the thread pool, so that the loop never copies one. If a client does not read its responses,
+/// the connection stops reading its requests.
 /// </summary>
 internal sealed partial class ClientConnection : IFlushable
 {
-    /// <summary>What a read holds beside its keys.</summary>
+    /// <summary>The memory that a read holds in addition to its keys.</summary>
     private const int ReadBytes = 128;
 
-    /// <summary>A <see cref="ClientResult"/> without its reply.</summary>
+    /// <summary>The size of a <see cref="ClientResult"/> frame without its reply.</summary>
     private const int ResultOverheadBytes = FrameFormat.OverheadBytes + sizeof(ulong) + sizeof(byte) + sizeof(uint);
 
     private const int RefusedBytesKept = 512;
 
-    /// <summary>Calls of a busy socket complete at once. After so many the thread goes back to the pool, which also serves the peers.</summary>
+    /// <summary>
+    /// Calls on a busy socket complete synchronously. After this many iterations, the task yields its thread to the thread pool, which also serves the peers.
+    /// </summary>
     private const int TurnsMax = 16;
 
     private readonly Stream _stream;
@@ -46,10 +49,10 @@ internal sealed partial class ClientConnection : IFlushable
     private readonly StoreService _service;
     private readonly TransportOptions _options;
 
-    /// <summary>Largest whole frame that the client accepts. A full page of a query or a watch exceeds the node's own limit.</summary>
+    /// <summary>The size of the largest frame that the client accepts. A full page of a query or a watch exceeds the node's own limit.</summary>
     private readonly int _frameBytesMax;
 
-    /// <summary>The same, within the node's own limit: for gets and scans.</summary>
+    /// <summary>The frame size limit for gets and scans: the lower of the client's limit and the node's own.</summary>
     private readonly int _answerBytesMax;
     private readonly AnswerExchange<ClientRead, RealThreads> _answers;
     private readonly ClientWatches.BatchWriter _writeBatch;
@@ -58,21 +61,23 @@ internal sealed partial class ClientConnection : IFlushable
     private readonly PendingCommands _commands;
     private long _requestShare;
 
-    /// <summary>Of the requests that have come in one piece, so that the reading task reads the clock once for all of them.</summary>
+    /// <summary>The arrival time of the requests that were received together, so that the reading task reads the clock only once for all of them.</summary>
     private TimeSpan _arrivedAt;
 
-    /// <summary>The same for the commands that the loop answers in one pass.</summary>
+    /// <summary>The time of the responses that the event loop produces in one pass, so that it reads the clock only once for all of them.</summary>
     private TimeSpan _decidedAt;
     private bool _isDirty;
     private volatile bool _watchesMembers;
     private ClientSpans? _spans;
 
-    /// <param name="stream">Greeted already; the caller's to dispose of.</param>
-    /// <param name="services">What requests need.</param>
-    /// <param name="options">Limits.</param>
-    /// <param name="memory">For long requests and answers; shared with the other clients.</param>
-    /// <param name="readMemory">For reads that wait, shared too. They have no time limit, so they must not take the room of those.</param>
-    /// <param name="answerBytesMax">Largest whole frame that the client accepts.</param>
+    /// <param name="stream">The stream, on which the handshake has completed. The caller is responsible for disposing of it.</param>
+    /// <param name="services">The services that requests need.</param>
+    /// <param name="options">The limits and timeouts.</param>
+    /// <param name="memory">The budget for long requests and responses, which is shared with the other clients.</param>
+    /// <param name="readMemory">
+    /// The shared budget for waiting reads. They have no time limit, so they must not use up the budget for long requests and responses.
+    /// </param>
+    /// <param name="answerBytesMax">The size of the largest frame that the client accepts.</param>
     public ClientConnection(Stream stream, ClientServices services, TransportOptions options, ByteBudget memory, ByteBudget readMemory, int answerBytesMax)
     {
         _memory = memory;
@@ -91,13 +96,16 @@ internal sealed partial class ClientConnection : IFlushable
     /// <summary>The node that serves the connection.</summary>
     public NodeId Node { get; init; }
 
-    /// <summary>The reading task. Null: no listener wants spans.</summary>
+    /// <summary>The connection's tracing spans, or null if no listener wants spans. Only the reading task uses it.</summary>
     private ClientSpans? Spans => EngineActivities.HasListeners ? _spans ??= new ClientSpans(Node) : null;
 
-    /// <summary>The reading task. Where memory is short, a client has fewer reads under way.</summary>
+    /// <summary>Whether the reading task must wait before it accepts another request. If memory is short, a client may have fewer reads in progress.</summary>
     private bool MustWait => (!_answers.HasRoom || IsBusyStranger || !TryHoldReads(0)) && !_answers.IsClosed;
 
-    /// <summary>Until the other side closes, or sends what is no request; then the result says what.</summary>
+    /// <summary>
+    /// Serves the connection until the client closes it, or sends something that is not a valid request. In the latter case, the result describes the problem.
+    /// Otherwise it is null.
+    /// </summary>
     public async Task<string?> RunAsync(ReadOnlyMemory<byte> received)
     {
         Login?.Use.HasOpenRequests = () => _answers.InFlight > 0 || _watches is { HasOpen: true };
@@ -108,7 +116,7 @@ internal sealed partial class ClientConnection : IFlushable
         }
         finally
         {
-            // What follows may run code of the application.
+            // What follows may run application code, so leave the event loop.
             if (Poller.IsOnLoop) await Task.Yield();
             if (_watchesMembers) _services.Members.Changed -= _answers.Wake;
             _memory.Release(ref _requestShare);
@@ -160,7 +168,8 @@ internal sealed partial class ClientConnection : IFlushable
     }
 
     /// <summary>
-    /// There is no room for the request that has begun to come, or its caller has no login. Every request that may be long begins with its id. False: this was none.
+    /// Skips and rejects a long request that has begun to arrive, because there is no memory for it or its caller is not authenticated. Every request that can
+    /// be long begins with its ID. Returns false if the frame is not such a request, or could not be skipped.
     /// </summary>
     private async ValueTask<bool> RefuseLongAsync(FrameReader reader, Admission admission)
     {
@@ -221,14 +230,14 @@ internal sealed partial class ClientConnection : IFlushable
         if (StoreCommand.IsRenewal(withoutSession)) Login?.Use.OnRenewal();
         bool mayPropose = _services.MayPropose(kind, payload);
 
-        // Of a command that is refused, only the key is of interest.
+        // Only the key of a rejected command is needed, so only its beginning is copied.
         (command.Bytes, command.Payload) = (payload.Length, (mayPropose ? payload : payload[..Math.Min(payload.Length, RefusedBytesKept)]).ToArray());
         if (!mayPropose) Refuse(command, _service.Encoded.RefusalOf(kind, payload) ?? Refusal.Unreadable);
         else if (_service.Access.IsEnabled) PauseFor(AdmitAsync(command, kind));
         else Submit(command, kind, command.Payload);
     }
 
-    /// <summary>The reading task.</summary>
+    /// <summary>Creates the record of a command. Only the reading task calls it.</summary>
     private PendingCommand BeginCommand(ulong id, RequestMethod method)
     {
         PendingCommand command = _commands.Take();
@@ -256,7 +265,7 @@ internal sealed partial class ClientConnection : IFlushable
         else if (result == PostResult.Closed) Refuse(command, Refusal.NoLeader);
     }
 
-    /// <summary>On the loop's thread.</summary>
+    /// <summary>Responds to a command. Called on the event loop.</summary>
     public void OnCommandResult(PendingCommand command, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
     {
         ulong id = command.Id;
@@ -266,7 +275,7 @@ internal sealed partial class ClientConnection : IFlushable
         _spans?.EndWrite(id, status, leader, reply);
         reply = ForClient(status, reply);
 
-        // A transaction's reply can exceed the smallest frame that a client may name, and the loop must not fail over that.
+        // A transaction's reply can exceed the smallest frame limit that a client may specify, and that must not make the event loop fail.
         bool fits = reply.Length <= _frameBytesMax - ResultOverheadBytes;
         _answers.Add(new ClientResult(id, fits ? status : CommandStatus.Unknown, leader), fits ? reply : default);
         if (_isDirty) return;
@@ -274,7 +283,7 @@ internal sealed partial class ClientConnection : IFlushable
         _services.Loop.FlushAfterPass(this);
     }
 
-    /// <summary>On the loop's thread, at the end of a pass.</summary>
+    /// <summary>Sends the responses of a pass. Called on the event loop, at the end of the pass.</summary>
     void IFlushable.Flush()
     {
         _isDirty = false;
@@ -289,7 +298,9 @@ internal sealed partial class ClientConnection : IFlushable
         _answers.Wake();
     }
 
-    /// <summary>The reply that opens a session is a number, which may begin like any other reply.</summary>
+    /// <summary>
+    /// Classifies a command's result. The reply that opens a session is ignored, because it is a number whose first bytes may look like any other reply.
+    /// </summary>
     private static RequestOutcome OutcomeOf(PendingCommand command, CommandStatus status, ReadOnlySpan<byte> reply) =>
         RequestOutcomes.Of(status, command.Method == StoreMethods.Native.Session ? default : reply);
 
@@ -304,7 +315,10 @@ internal sealed partial class ClientConnection : IFlushable
 
     private void Refuse(PendingCommand command, Refusal refusal) => AnswerHere(command, refusal.Status, refusal.At(Node).Encode());
 
-    /// <summary>A refusal stays certain without its cause, so a cause that exceeds the client's frames is left out too.</summary>
+    /// <summary>
+    /// Returns the reply in a form that the client can read. A rejection is still definite without its cause, so a cause that exceeds the client's frame limit
+    /// is omitted too.
+    /// </summary>
     private ReadOnlySpan<byte> ForClient(CommandStatus status, ReadOnlySpan<byte> reply) =>
         KnowsCauses && reply.Length <= _frameBytesMax - ResultOverheadBytes ? reply : RefusalCodec.ForRelease(status, reply);
 
@@ -321,39 +335,43 @@ internal sealed partial class ClientConnection : IFlushable
     }
 }
 
-/// <summary>What native clients' requests need.</summary>
-/// <param name="Loop">Takes commands and decides on reads.</param>
-/// <param name="Store">Where values are read.</param>
-/// <param name="MayPropose">Whether a command may enter the log: well-formed, and within the limits of keys and values.</param>
-/// <param name="ConsistencyOf">What a read gets that asks for this: itself, or the configured policy where requests may not choose.</param>
+/// <summary>The services that the requests of native clients need.</summary>
+/// <param name="Loop">The event loop, which accepts commands and confirms reads.</param>
+/// <param name="Store">The store from which values are read.</param>
+/// <param name="MayPropose">Returns whether a command may enter the log, which requires it to be well-formed, and within the limits on keys and values.</param>
+/// <param name="ConsistencyOf">
+/// Returns the consistency level for a read that requests the given one: either that level, or the configured policy if requests may not choose.
+/// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientServices(
     NodeLoop Loop, IKeyValueReader Store, CommandGuard MayPropose, Func<ReadConsistency, ReadConsistency> ConsistencyOf)
 {
     public MemberList Members { get; init; } = new();
 
-    /// <summary>False: reads are refused.</summary>
+    /// <summary>Gets a value indicating whether the node has a store. If false, reads are rejected.</summary>
     public bool HasStore { get; init; } = true;
 
-    /// <summary>Bytes of the longest key that a read may name.</summary>
+    /// <summary>Gets the maximum length in bytes of a key in a read.</summary>
     public int KeyBytesMax { get; init; } = KeyValueLimits.MaxKeyBytes;
 
-    /// <summary>Told why a value cannot be read from the store. Any thread.</summary>
+    /// <summary>Gets the callback that receives the reason why a value cannot be read from the store. It may be called on any thread.</summary>
     public Action<IOException>? OnUnreadable { get; init; }
 
-    /// <summary>Null: clients get no wire version with queries and watches.</summary>
+    /// <summary>The request service. If it is null, clients are not offered a wire version with queries and watches.</summary>
     internal StoreService? StoreService { get; init; }
 
-    /// <summary>Answers a question about one of the application's services, once its read is confirmed. Null: such a question is no request.</summary>
+    /// <summary>Executes a read of one of the application's services, once it has been confirmed. If it is null, such a read is not a valid request.</summary>
     internal Func<Caller, ServiceRead, CancellationToken, Task<ServiceAnswer>>? AnswerServiceRead { get; init; }
 
-    /// <summary>These with a service for gets and scans, where there is none. Its audit lines are not read.</summary>
+    /// <summary>
+    /// Returns these services, with a request service for gets and scans added if they have none. That service's audit records are never read.
+    /// </summary>
     internal ClientServices Served() => StoreService is not null ? this : this with
     {
         StoreService = new StoreService(Loop, Store, new MonotonicClock(), new RequestErrors(TimeSpan.Zero, static () => null, static () => null, static () => null), new AuditLog(node: 0)),
     };
 }
 
-/// <summary>Whether a client's command may enter the log. Any thread.</summary>
+/// <summary>Returns whether a client's command may enter the log. It may be called on any thread.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public delegate bool CommandGuard(EntryKind kind, ReadOnlySpan<byte> payload);

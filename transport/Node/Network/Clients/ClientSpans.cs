@@ -8,12 +8,12 @@ using DEngine.Tracing;
 
 namespace DEngine.Network.Clients;
 
-/// <summary>The node's spans for the requests of one native connection. The reading task starts them, and any thread ends them.</summary>
+/// <summary>The node's tracing spans for the requests of one native connection. The reading task starts them, and any thread may end them.</summary>
 internal sealed class ClientSpans(NodeId node)
 {
     private readonly ConcurrentDictionary<ulong, Activity> _writes = new();
 
-    /// <summary>The caller's span of the next request.</summary>
+    /// <summary>The caller's trace context for the next request.</summary>
     public ClientTrace Next { get; set; }
 
     public static void EndRead(Activity span, ReadStatus status)

@@ -13,20 +13,20 @@ using DEngine.Threads;
 namespace DEngine.Network.Clients;
 
 /// <summary>
-/// The watches of one native connection. Each has a task that queues its batches for the writing task. A watch takes no further batch from the store while
-/// its client owes credit or the queue is long, so what a slow reader has not got stays in history.
+/// The watches of one native connection. Each has a task that queues its batches for the writing task. A watch reads no further batch from the store while its
+/// client owes flow-control credit or the queue is long, so the events that a slow reader has not received stay in the history.
 /// </summary>
-/// <param name="history">The node's, as it is now.</param>
-/// <param name="frameBytesMax">Largest whole frame that the client accepts.</param>
-/// <param name="wake">Has the writing task look.</param>
+/// <param name="history">Returns the node's current lineage.</param>
+/// <param name="frameBytesMax">The size of the largest frame that the client accepts.</param>
+/// <param name="wake">Wakes the writing task.</param>
 /// <param name="close">Closes the connection.</param>
-/// <param name="onUnreadable">Told why a value cannot be read from the store.</param>
+/// <param name="onUnreadable">Receives the reason why a value cannot be read from the store.</param>
 internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, Action wake, Action close, Action<IOException>? onUnreadable)
 {
-    /// <summary>While the queue weighs more, each watch has one batch in it at most.</summary>
+    /// <summary>While the queue's total weight exceeds this, each watch may have at most one batch in it.</summary>
     private const int QueuedWeightMax = 256 << 10;
 
-    /// <summary>Bytes after which other answers have their turn.</summary>
+    /// <summary>The number of bytes after which <see cref="Gather"/> returns, so that other responses get their turn.</summary>
     private const int TurnBytes = 16 << 10;
 
     private readonly ConcurrentDictionary<ulong, Watch> _watches = new();
@@ -35,19 +35,23 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
     private HistoryId _toldHistory = history();
     private volatile ExceptionDispatchInfo? _failure;
 
-    /// <summary>Writes one batch as a frame, or says why it cannot. It throws if the events that the batch has left unread are gone.</summary>
+    /// <summary>
+    /// Writes one batch as a frame, or returns the reason why it cannot. It throws if the events that the batch has left unread have been compacted.
+    /// </summary>
     public delegate ReadStatus BatchWriter(FrameBuffer frames, ulong id, WatchBatch batch);
 
-    /// <summary>Whether <see cref="Gather"/> would add something. The writing task.</summary>
+    /// <summary>Whether <see cref="Gather"/> would add anything. Only the writing task uses it.</summary>
     public bool HasOutput => !_queue.IsEmpty || history() != _toldHistory;
 
-    /// <summary>Whether a watch is open. Any thread.</summary>
+    /// <summary>Whether any watch is open. Thread-safe.</summary>
     public bool HasOpen => !_watches.IsEmpty;
 
     /// <summary>Whether the frame of a batch needs memory beyond the connection's own.</summary>
     public static bool IsLong(WatchBatch batch, long weight) => batch.Unread is not null || weight > ByteBudget.FreeBytes;
 
-    /// <summary>The reading task. The watch's first message counts as the request's answer. False: the id is in use.</summary>
+    /// <summary>
+    /// Starts a watch, whose first message counts as the response to the request. Returns false if the ID is in use. Only the reading task calls it.
+    /// </summary>
     public bool TryBegin(ulong id, WatchHandle handle, Func<CancellationToken, IAsyncEnumerable<WatchBatch>> batches)
     {
         var watch = new Watch(id) { Handle = handle };
@@ -57,7 +61,7 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
         return true;
     }
 
-    /// <summary>The reading task. Answers a request for a watch that does not begin.</summary>
+    /// <summary>Responds to a request for a watch that is rejected. Only the reading task calls it.</summary>
     public void Refuse(ulong id, WatchEnd reason)
     {
         var watch = new Watch(id);
@@ -65,7 +69,10 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
         Enqueue(new Output(watch, End: new Ending(reason)));
     }
 
-    /// <summary>The reading task. Credit in advance widens the window. That costs this node no memory, for its queue has a limit of its own.</summary>
+    /// <summary>
+    /// Applies flow-control credit from the client. Credit that is given in advance widens the window, which costs this node no memory, because its queue has
+    /// its own limit. Only the reading task calls it.
+    /// </summary>
     public void Credit(ulong id, int weight)
     {
         if (!_watches.TryGetValue(id, out Watch? watch)) return;
@@ -79,10 +86,10 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
         watch.Signal.Set();
     }
 
-    /// <summary>The reading task.</summary>
+    /// <summary>Stops a watch. Only the reading task calls it.</summary>
     public void Cancel(ulong id) => _watches.GetValueOrDefault(id)?.Stop();
 
-    /// <summary>Frees all watches, and throws what one of them has failed with unexpectedly.</summary>
+    /// <summary>Stops all watches, and rethrows any unexpected exception with which one of them has failed.</summary>
     public async Task CloseAsync()
     {
         Watch[] open = [.. _watches.Values];
@@ -91,8 +98,8 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
         _failure?.Throw();
     }
 
-    /// <summary>The writing task. Adds what is next in the queue.</summary>
-    /// <returns>How many requests that answers.</returns>
+    /// <summary>Writes the next items in the queue as frames. Only the writing task calls it.</summary>
+    /// <returns>The number of requests to which these frames respond.</returns>
     public int Gather(FrameBuffer frames, BatchWriter write)
     {
         if (history() is var now && now != _toldHistory)
@@ -108,7 +115,7 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
             {
                 WriteBatch(frames, next.Watch, next.Batch, next.Weight, write);
 
-                // Its frame may be sent behind all that has been gathered.
+                // Stop here, because this batch's frame may be sent after everything that has been gathered.
                 if (IsLong(next.Batch, next.Weight)) break;
             }
             else if (next.End is not null)
@@ -210,17 +217,20 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
         }
     }
 
-    /// <summary>A batch, or the end, or with neither the beginning.</summary>
+    /// <summary>An item in the queue: a batch, the end of a watch or, if it has neither, the start of a watch.</summary>
     private readonly record struct Output(Watch Watch, WatchBatch? Batch = null, int Weight = 0, Ending? End = null);
 
     private sealed record Ending(WatchEnd Reason, string Text = "", long CompactRevision = 0);
 
     private sealed class Watch(ulong id)
     {
-        /// <summary>Of its batches in the queue.</summary>
+        /// <summary>The total weight of the watch's batches in the queue.</summary>
         public long QueuedWeight;
 
-        /// <summary>Of its batches that have left the queue, and wait for credit; below 0: the client has given credit in advance.</summary>
+        /// <summary>
+        /// The total weight of the watch's batches that have left the queue, and are waiting for credit. It is negative if the client has given credit in
+        /// advance.
+        /// </summary>
         public long SentWeight;
 
         public ulong Id => id;
@@ -231,7 +241,7 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
 
         public AsyncSignal<RealThreads> Signal { get; } = new();
 
-        /// <summary>It has no timer, and so needs no disposal.</summary>
+        /// <summary>Stops the watch. The source has no timer, so it need not be disposed of.</summary>
         public CancellationTokenSource Stopping { get; } = new();
 
         public bool IsStopped => Stopping.IsCancellationRequested;

@@ -4,17 +4,19 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Network.Clients;
 
-/// <summary>A frame for which the memory of native clients has no room. It is sent piece by piece, and made again from the store if its client is slow.</summary>
-/// <param name="payloadBytes">About.</param>
-/// <param name="write">Adds the frame, with the same bytes each time.</param>
+/// <summary>
+/// A frame that does not fit in the memory budget of native clients. It is sent piece by piece, and is rebuilt from the store if its client is slow.
+/// </summary>
+/// <param name="payloadBytes">The approximate size of the payload.</param>
+/// <param name="write">Writes the frame. It must produce the same bytes each time.</param>
 internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write)
 {
-    /// <summary>What the reply of a transaction and the frame's own fields may take.</summary>
+    /// <summary>The allowance for a transaction's reply and the frame's own fields.</summary>
     private const int FramingBytes = 8 << 10;
 
     public long PayloadBytes => payloadBytes;
 
-    /// <exception cref="IOException">The frame cannot be completed, so the connection has to end. Its client asks again.</exception>
+    /// <exception cref="IOException">The frame cannot be completed, so the connection has to be closed. The client then retries.</exception>
     public async Task SendAsync(Stream stream, AnswerRoom room, int frameBytesMax, TimeSpan pieceTimeout)
     {
         int bytes = checked((int)payloadBytes + FramingBytes);

@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Network.Clients;
 
-/// <summary>The members that clients are told of. The loop sets them; any thread reads.</summary>
+/// <summary>The list of members that is sent to clients. The event loop sets it, and any thread may read it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemberList
 {
@@ -18,9 +18,11 @@ public sealed class MemberList
 
     public void Set(Membership committed) => Set(committed, static _ => "");
 
-    /// <param name="committed">The members.</param>
-    /// <param name="addressOf">The configured address of a member, or empty. A log that was migrated from 0.1.0-preview has no addresses.</param>
-    /// <param name="except">This node, while it does not count as a member: a client leaves a node that does not name itself.</param>
+    /// <param name="committed">The committed membership.</param>
+    /// <param name="addressOf">
+    /// Returns the configured address of a member, or an empty string. A log that was migrated from 0.1.0-preview has no addresses.
+    /// </param>
+    /// <param name="except">This node, while it does not count as a member. A client leaves a node that does not list itself.</param>
     internal void Set(Membership committed, Func<NodeId, string> addressOf, NodeId except = default)
     {
         MemberEndpoint[] next =

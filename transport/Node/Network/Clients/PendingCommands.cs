@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Network.Clients;
 
-/// <summary>A native client's command from its arrival to its answer, with what is needed to count it then.</summary>
+/// <summary>Tracks a native client's command from its arrival to its response, with the data that is needed to record it in the metrics.</summary>
 internal sealed class PendingCommand(ClientConnection connection, bool isKept) : ICommandReceiver, IRequestSubject
 {
     public ulong Id { get; set; }
@@ -18,7 +18,7 @@ internal sealed class PendingCommand(ClientConnection connection, bool isKept) :
 
     public int Bytes { get; set; }
 
-    /// <summary>With its session in front. Empty if it was refused unread.</summary>
+    /// <summary>The command, preceded by its session header. It is empty if the command was rejected without being read.</summary>
     public ReadOnlyMemory<byte> Payload { get; set; }
 
     public bool IsKept => isKept;
@@ -35,14 +35,14 @@ internal sealed class PendingCommand(ClientConnection connection, bool isKept) :
 /// <summary>Reuses the <see cref="PendingCommand"/>s of one connection without a lock, so that counting a put allocates nothing.</summary>
 internal sealed class PendingCommands(ClientConnection connection)
 {
-    /// <summary>Connections are many, and few have more commands under way.</summary>
+    /// <summary>The maximum number of objects that are kept for reuse. There are many connections, and few have more commands in progress.</summary>
     private const int KeptMax = 512;
 
     private PendingCommand? _spares;
     private PendingCommand? _returned;
     private int _kept;
 
-    /// <summary>The reading task.</summary>
+    /// <summary>Returns a reused or a new object. Only the reading task calls it.</summary>
     public PendingCommand Take()
     {
         if ((_spares ?? Interlocked.Exchange(ref _returned, null)) is { } spare)
@@ -56,7 +56,7 @@ internal sealed class PendingCommands(ClientConnection connection)
         return new PendingCommand(connection, isKept);
     }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Returns an object for reuse. Thread-safe.</summary>
     public void GiveBack(PendingCommand command)
     {
         command.Payload = default;

@@ -3,36 +3,41 @@ using DEngine.Runtime.EventLoop;
 
 namespace DEngine.Network.Limits;
 
-/// <summary>The bytes that clients may hold of a node at once: long requests as they arrive, and long answers until they are taken (S3). Any thread.</summary>
-/// <param name="bytesMax">The most, all together; one holder alone may have more.</param>
+/// <summary>
+/// Limits the memory that clients may hold on a node at the same time: long requests while they arrive, and long responses until they have been read (S3).
+/// Thread-safe.
+/// </summary>
+/// <param name="bytesMax">The limit for all holders together. A single holder may exceed it if there is no other.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ByteBudget(long bytesMax)
 {
-    /// <summary>So many bytes a connection may hold without asking: connections have a limit of their own.</summary>
+    /// <summary>The number of bytes that a connection may hold without drawing on the budget. The number of connections is limited separately.</summary>
     public const int FreeBytes = 8 << 10;
 
     private long _held;
     private long _refusals;
 
-    /// <summary>Bytes held now.</summary>
+    /// <summary>Gets the number of bytes that are currently held.</summary>
     public long Held => Volatile.Read(ref _held);
 
-    /// <summary>Shrinks the limit under memory pressure; null: the limit is constant.</summary>
+    /// <summary>The account that shrinks the limit under memory pressure, or null if the limit is constant.</summary>
     internal HeapAccount? Heap { get; set; }
 
     /// <summary>The current limit.</summary>
     internal long BytesMax => Heap is { } heap ? (long)(bytesMax * heap.BufferFactor) : bytesMax;
 
-    /// <summary>How often someone has found no room.</summary>
+    /// <summary>The number of times that a request for memory was rejected.</summary>
     internal long Refusals => Volatile.Read(ref _refusals);
 
-    /// <summary>Whether a new holder would get so many bytes at this moment.</summary>
+    /// <summary>Returns whether a new holder would currently be granted this many bytes.</summary>
     public bool HasRoomFor(long bytes) => bytes <= FreeBytes || Held is var held && (held == 0 || held + bytes <= BytesMax) || Refuse();
 
-    /// <summary>Changes what one holder has. Less is always granted.</summary>
-    /// <param name="share">Kept by the holder: 0 at first, and given to <see cref="Release"/> in the end.</param>
-    /// <param name="bytes">What it needs from now on.</param>
-    /// <returns>False: there is no room, and it holds what it held.</returns>
+    /// <summary>Changes the amount that one holder has. A reduction always succeeds.</summary>
+    /// <param name="share">
+    /// The holder's current amount, which the holder stores. It is 0 at first, and must be passed to <see cref="Release"/> at the end.
+    /// </param>
+    /// <param name="bytes">The number of bytes that the holder needs from now on.</param>
+    /// <returns>False if the budget does not allow it, in which case the holder keeps its previous amount.</returns>
     public bool TryHold(ref long share, long bytes)
     {
         long wanted = bytes <= FreeBytes ? 0 : bytes;
@@ -46,7 +51,7 @@ public sealed class ByteBudget(long bytesMax)
         return true;
     }
 
-    /// <summary>A holder needs nothing any more.</summary>
+    /// <summary>Releases everything that a holder has.</summary>
     public void Release(ref long share) => TryHold(ref share, 0);
 
     private bool Refuse()

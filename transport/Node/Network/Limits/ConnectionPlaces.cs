@@ -5,24 +5,28 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Network.Limits;
 
 /// <summary>
-/// Every connection to a node's port has a place, for each takes a descriptor, and the log needs some too (S3). When the clients' places are taken, a new
-/// connection waits in a spare one, and shows that it is a node's, a health check, or of an owner to which another gives way. Any thread.
+/// Assigns a slot to every connection to a node's port, because each uses a file descriptor, and the log needs some too (S3). When all client slots are in use,
+/// a new connection waits in a spare slot until it shows that it is from a node, is a health check, or belongs to an owner for which another owner's connection
+/// is evicted. Thread-safe.
 /// </summary>
-/// <param name="clientsMax">For clients, HTTP included.</param>
-/// <param name="spare">For health checks, and as many for nodes that are no members; twice as many for administrators and connections that have not said what they are.</param>
-/// <param name="ownerOf">Changes its answer when a connection shows a login.</param>
-/// <param name="isLoggingIn">Whether a connection waits while its password is verified.</param>
-/// <param name="useOf">Decides which of an owner's connections gives way.</param>
-/// <param name="hasMemoryFor">Whether the heap has room for so many clients' connections; null: it always has.</param>
+/// <param name="clientsMax">The number of slots for clients, including HTTP.</param>
+/// <param name="spare">
+/// The number of slots for health checks, and also for non-member nodes. Administrators and connections that have not identified themselves together get twice
+/// as many.
+/// </param>
+/// <param name="ownerOf">Returns a connection's owner, which changes when the connection authenticates.</param>
+/// <param name="isLoggingIn">Returns whether a connection is waiting while its password is verified.</param>
+/// <param name="useOf">Returns a connection's activity, which decides which of an owner's connections is evicted.</param>
+/// <param name="hasMemoryFor">Returns whether the heap has enough memory for this many client connections. If it is null, the heap always has enough.</param>
 internal sealed class ConnectionPlaces(
     int clientsMax, int spare, Func<Socket, Owner> ownerOf, Func<Socket, bool>? isLoggingIn = null, Func<Socket, ConnectionUse?>? useOf = null,
     Func<int, bool>? hasMemoryFor = null)
 {
-    /// <summary>What a client without a place is told.</summary>
+    /// <summary>The message for a client that gets no slot.</summary>
     public const string Refusal = "This node has reached its connection limit (raft.limits.max_connections, the memory budget, ulimit -n), "
         + "and no other client has significantly more connections than this one. Close unused connections, or use another node.";
 
-    /// <summary>Two connections each of a member, of its life before, and of a copy of it.</summary>
+    /// <summary>The number of slots for each member: two each for the member, its previous incarnation, and a copy of it.</summary>
     private const int OfMember = 6;
 
     private readonly Places _clients = new(clientsMax, ownerOf, socket => useOf?.Invoke(socket)?.Rank ?? default) { HasMemoryFor = hasMemoryFor };
@@ -34,17 +38,20 @@ internal sealed class ConnectionPlaces(
     private readonly Places _guests = new(spare);
     private readonly ConcurrentDictionary<NodeId, Places> _members = new();
 
-    /// <summary>Whether a connection lacks a login that is required. It keeps a client's place only until another connection needs that.</summary>
+    /// <summary>
+    /// Returns whether a connection is unauthenticated although authentication is required. Such a connection keeps a client slot only until another connection
+    /// needs it.
+    /// </summary>
     public Func<Socket, bool> IsStranger { get; init; } = static _ => false;
 
-    /// <summary>How long a connection is left alone to log in.</summary>
+    /// <summary>How long a connection has to authenticate before it may be evicted for being unauthenticated.</summary>
     public TimeSpan LoginTime { get; init; } = TimeSpan.FromSeconds(3);
 
     public int Clients => _clients.Count;
 
     public Socket[] ClientSockets => _clients.Sockets;
 
-    /// <summary>A connection has been accepted. False: it has only a spare place.</summary>
+    /// <summary>Assigns a slot to a connection that has been accepted. Returns false if it got only a spare slot.</summary>
     public bool Take(Socket socket)
     {
         if (_clients.TryTake(socket) || _clients.TryReplace(socket, LoginTime, IsStranger)) return true;
@@ -52,7 +59,10 @@ internal sealed class ConnectionPlaces(
         return false;
     }
 
-    /// <summary>Gives a client's place to a connection in a spare one, whose owner is known now. False: no connection gives way, and it stays where it is.</summary>
+    /// <summary>
+    /// Moves a connection whose owner is now known from a spare slot to a client slot. Returns false if no connection can be evicted for it, in which case it
+    /// stays where it is.
+    /// </summary>
     public bool TryAdmit(Socket socket)
     {
         if (socket.SafeHandle.IsClosed) return false;
@@ -61,7 +71,9 @@ internal sealed class ConnectionPlaces(
         return true;
     }
 
-    /// <summary>Moves an administrator's connection from a spare place into the reserve, where only another administrator's can close it.</summary>
+    /// <summary>
+    /// Moves an administrator's connection from a spare slot to a reserved one, from which only another administrator's connection can evict it.
+    /// </summary>
     public void OnAdministrator(Socket socket)
     {
         if (_undecided.GiveBack(socket)) _administrators.Take(socket);
@@ -73,17 +85,17 @@ internal sealed class ConnectionPlaces(
     /// <inheritdoc cref="Places.TryEvict"/>
     public bool TryEvictClient() => _clients.TryEvict();
 
-    /// <summary>Closes the clients' connections of some owners.</summary>
+    /// <summary>Closes the client connections of the owners that match a predicate.</summary>
     public void Close(Func<Owner, bool> isClosed)
     {
         foreach (Socket socket in _undecided.Sockets.Concat(_administrators.Sockets).Concat(_clients.Sockets).Where(socket => isClosed(ownerOf(socket))))
             Eviction.Close(socket);
     }
 
-    /// <summary>False: it was closed meanwhile.</summary>
+    /// <summary>Moves a connection to a health check slot. Returns false if it has been closed in the meantime.</summary>
     public Task<bool> OnHealthCheckAsync(Socket socket) => _checks.TakeFromAsync(_undecided, socket);
 
-    /// <summary>A node that is no member may be about to join. It keeps a client's place if it has one.</summary>
+    /// <summary>Gives a slot to a non-member node, which may be about to join. If it already has a client slot, it keeps that one.</summary>
     public void OnGuest(Socket socket)
     {
         if (_undecided.GiveBack(socket)) _guests.Take(socket);

@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Network.Limits;
 
-/// <summary>What a client loses with its connection. The smallest loss comes first.</summary>
+/// <summary>What a client loses if its connection is closed, in ascending order of severity.</summary>
 internal enum ConnectionWork
 {
     None,
@@ -15,20 +15,26 @@ internal enum ConnectionWork
     Lease,
 }
 
-/// <summary>What a client does over one connection, on any face. A full node closes the connection whose loss hurts least. Any thread.</summary>
+/// <summary>
+/// Tracks what a client does over one connection, on any front end. A node at its connection limit closes the connection whose loss does the least harm.
+/// Thread-safe.
+/// </summary>
 internal sealed class ConnectionUse
 {
-    /// <summary>How long a renewal counts. Clients renew after a third of the time to live, so this covers leases of up to three minutes.</summary>
+    /// <summary>
+    /// How long a connection counts as holding a lease after a renewal. Clients renew after a third of the time to live, so this covers leases of up to three
+    /// minutes.
+    /// </summary>
     private static readonly TimeSpan RenewalTime = TimeSpan.FromMinutes(1);
 
     private readonly long _openedAt = Stopwatch.GetTimestamp();
     private long _usedAt = Stopwatch.GetTimestamp();
 
-    /// <summary>0: the connection has renewed no lease.</summary>
+    /// <summary>The timestamp of the last lease renewal, or 0 if there has been none.</summary>
     private long _renewedAt;
     private int _openRequests;
 
-    /// <summary>Says whether a request or a watch is open, for a face that counts them by itself.</summary>
+    /// <summary>Returns whether a request or a watch is open. It is set by a front end that counts them itself.</summary>
     public Func<bool>? HasOpenRequests { get; set; }
 
     /// <summary>
@@ -44,7 +50,7 @@ internal sealed class ConnectionUse
 
     public void OnRenewal() => Volatile.Write(ref _renewedAt, Stopwatch.GetTimestamp());
 
-    /// <summary>The connection is busy until <see cref="EndRequest"/>.</summary>
+    /// <summary>Marks the connection as busy until <see cref="EndRequest"/> is called.</summary>
     public void BeginRequest() => Interlocked.Increment(ref _openRequests);
 
     public void EndRequest()

@@ -4,8 +4,8 @@ using DEngine.Network.Access;
 namespace DEngine.Network.Limits;
 
 /// <summary>
-/// Closes the connections of users that no longer exist. It compares published states, because a snapshot deletes users too. It waits for one more look after a
-/// change, so that open watches and requests are first told why they end. Any thread.
+/// Closes the connections of users that no longer exist. It compares published states, because installing a snapshot can delete users too. After a change it
+/// waits for one more check, so that open watches and requests first get an error that says why they end. Thread-safe.
 /// </summary>
 internal sealed class DeletedUsers : IDisposable
 {
@@ -20,7 +20,7 @@ internal sealed class DeletedUsers : IDisposable
 
     public DeletedUsers(AccessGate access, ConnectionPlaces places) => (_access, _places, _timer) = (access, places, new Timer(_ => Look()));
 
-    /// <summary>A connection has shown a user. A node without logins never runs the timer.</summary>
+    /// <summary>Starts the timer when a connection has first identified a user. A node without authentication never runs the timer.</summary>
     public void Start()
     {
         if (!Interlocked.Exchange(ref _isStarted, true)) _timer.Change(Interval, Timeout.InfiniteTimeSpan);

@@ -7,19 +7,22 @@ namespace DEngine.Network.Limits;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class DescriptorLimit
 {
-    /// <summary>With fewer a node does not start.</summary>
+    /// <summary>The minimum limit. With a lower one, a node does not start.</summary>
     public const int Least = Own + 64;
 
-    /// <summary>Not for accepted connections: assemblies, of which some are loaded late, segments and snapshots, and the links to and from members.</summary>
+    /// <summary>
+    /// The descriptors that are reserved for uses other than accepted connections: assemblies, some of which are loaded late, segments and snapshots, and the
+    /// links to and from members.
+    /// </summary>
     private const int Own = 256;
 
-    /// <summary>How many times <see cref="Spare"/> there are: four at the node's port, two at that of the metrics.</summary>
+    /// <summary>The number of spare slots, as a multiple of <see cref="Spare"/>: four for the node's port, and two for the metrics port.</summary>
     private const int SpareShares = 6;
 
-    /// <summary>Where Linux says it.</summary>
+    /// <summary>The file in which Linux reports the limit.</summary>
     private const string Limits = "/proc/self/limits";
 
-    /// <summary>Null: not known, or there is none.</summary>
+    /// <summary>Returns the limit, or null if it is unknown or there is none.</summary>
     public static int? Read()
     {
         try
@@ -32,16 +35,16 @@ public static class DescriptorLimit
         }
     }
 
-    /// <summary>How many connections fit.</summary>
-    /// <param name="wanted">At most.</param>
-    /// <param name="limit">Of the process.</param>
+    /// <summary>Returns how many connections fit within the limit.</summary>
+    /// <param name="wanted">The maximum number to return.</param>
+    /// <param name="limit">The process's descriptor limit.</param>
     public static int Connections(int wanted, int? limit) =>
         limit is { } files ? Math.Clamp(files - Own - (SpareShares * Spare(limit)), 1, wanted) : wanted;
 
-    /// <summary>What <see cref="TransportOptions.SparePlaces"/> may be.</summary>
+    /// <summary>Returns the value for <see cref="TransportOptions.SparePlaces"/> that the limit allows.</summary>
     public static int Spare(int? limit) => Math.Clamp(((limit ?? int.MaxValue) - Own) / (4 * SpareShares), 4, 128);
 
-    /// <summary>The soft limit, the first number of its line.</summary>
+    /// <summary>Parses the soft limit, which is the first number on its line.</summary>
     internal static int? Parse(IEnumerable<string> lines)
     {
         const string Name = "Max open files";

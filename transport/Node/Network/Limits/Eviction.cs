@@ -4,7 +4,7 @@ using DEngine.Runtime.Polling;
 
 namespace DEngine.Network.Limits;
 
-/// <summary>Closes a connection from outside the code that serves it. Any thread.</summary>
+/// <summary>Closes a connection from outside the code that serves it. Thread-safe.</summary>
 internal static class Eviction
 {
     private static readonly ConditionalWeakTable<Socket, Action> Aborts = [];

@@ -4,10 +4,14 @@ using DEngine.Threads;
 
 namespace DEngine.Network.Limits;
 
-/// <summary>So many connections of one kind. One that is closed, such as by the HTTP server, frees its place by that. Any thread.</summary>
-/// <param name="max">How many.</param>
-/// <param name="ownerOf">May change its answer while a connection is open. Null: all connections have one owner.</param>
-/// <param name="rankOf">Of an owner's connections, the lowest rank is closed first. Null: the oldest is.</param>
+/// <summary>
+/// A fixed number of slots for one kind of connection. A connection frees its slot simply by being closed, for example by the HTTP server. Thread-safe.
+/// </summary>
+/// <param name="max">The number of slots.</param>
+/// <param name="ownerOf">
+/// Returns a connection's owner, which may change while the connection is open. If it is null, all connections have the same owner.
+/// </param>
+/// <param name="rankOf">Ranks an owner's connections. The one with the lowest rank is closed first. If it is null, the oldest is closed first.</param>
 internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<Socket, (ConnectionWork Work, long Order)>? rankOf = null)
 {
     private const int PausesMax = 100;
@@ -22,7 +26,7 @@ internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<
     private int _sweepAt;
     private TimeSpan _waitsFrom;
 
-    /// <summary>Whether memory allows so many connections; null: it always does.</summary>
+    /// <summary>Returns whether there is enough memory for this many connections. If it is null, there always is.</summary>
     public Func<int, bool>? HasMemoryFor { get; init; }
 
     public int Count
@@ -45,7 +49,7 @@ internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<
         }
     }
 
-    /// <summary>False: all places are taken.</summary>
+    /// <summary>Gives a connection a free slot. Returns false if there is none.</summary>
     public bool TryTake(Socket socket)
     {
         lock (_gate)
@@ -58,7 +62,7 @@ internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<
         }
     }
 
-    /// <summary>If all places are taken, closes the lowest connection of the owner that has most.</summary>
+    /// <summary>Gives a connection a slot. If none is free, closes the lowest-ranked connection of the owner that has the most.</summary>
     public void Take(Socket socket)
     {
         Socket lowest;
@@ -73,7 +77,10 @@ internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<
         Eviction.Close(lowest);
     }
 
-    /// <summary>The same, but only if that owner <see cref="Owner.GivesWay"/>. False: the connection has no place.</summary>
+    /// <summary>
+    /// Like <see cref="Take"/>, but evicts a connection only if <see cref="Owner.GivesWay"/> is true for its owner. Returns false if the new connection gets no
+    /// slot.
+    /// </summary>
     public bool TryTakeFromLargest(Socket socket)
     {
         Socket lowest;
@@ -89,7 +96,7 @@ internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<
         return true;
     }
 
-    /// <summary>Closes the lowest connection of the owner that has most. False: there is none.</summary>
+    /// <summary>Closes the lowest-ranked connection of the owner that has the most. Returns false if there is no connection.</summary>
     public bool TryEvict()
     {
         Socket? lowest;
@@ -104,13 +111,16 @@ internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<
         return true;
     }
 
-    /// <summary>Whether another owner would give way to this connection.</summary>
+    /// <summary>Returns whether another owner would have to give up a slot for this connection.</summary>
     public bool HasLargerOwner(Socket socket)
     {
         lock (_gate) return FindLargest(socket).GivesWay;
     }
 
-    /// <summary>Closes the oldest connection that may give way and has been here for so long, and takes its place. False: there is none.</summary>
+    /// <summary>
+    /// Closes the oldest connection that may be evicted and has held its slot for at least <paramref name="ageMin"/>, and gives its slot to the new connection.
+    /// Returns false if there is no such connection.
+    /// </summary>
     public bool TryReplace(Socket socket, TimeSpan ageMin, Func<Socket, bool> mayGiveWay)
     {
         Socket? oldest = null;
@@ -132,7 +142,10 @@ internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<
         return true;
     }
 
-    /// <summary>Moves a connection here, after a moment's wait if that spares another one. False: it has lost its place meanwhile.</summary>
+    /// <summary>
+    /// Moves a connection here from other slots, after a short wait if that avoids evicting another connection. Returns false if it has lost its previous slot
+    /// in the meantime.
+    /// </summary>
     public async Task<bool> TakeFromAsync(Places before, Socket socket)
     {
         while (!TryTake(socket))
@@ -145,7 +158,7 @@ internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<
         return before.GiveBack(socket);
     }
 
-    /// <summary>Waits a moment while all places are taken. If none comes free by that, it does not wait again for a while.</summary>
+    /// <summary>Waits briefly while all slots are in use. If none becomes free in that time, further calls do not wait for a while.</summary>
     public async Task WaitForRoomAsync()
     {
         for (int pauses = 1; Count == max && _clock.Now >= _waitsFrom; pauses++)
@@ -157,13 +170,13 @@ internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<
         }
     }
 
-    /// <summary>False: it had no place here.</summary>
+    /// <summary>Releases a connection's slot. Returns false if it had no slot here.</summary>
     public bool GiveBack(Socket socket)
     {
         lock (_gate) return _arrivals.Remove(socket);
     }
 
-    /// <summary>Finds the owner that has most, and its connection of the lowest rank. Among equal ranks that is the oldest connection.</summary>
+    /// <summary>Finds the owner that has the most connections, and its lowest-ranked connection. Among equal ranks, that is the oldest connection.</summary>
     private (Socket? Lowest, bool GivesWay) FindLargest(Socket? newcomer)
     {
         Dictionary<Owner, Share> shares = [];

@@ -1,6 +1,6 @@
 namespace DEngine.Network.Limits;
 
-/// <summary>The items that each holder has, such as watches, and the one that gives way when a newcomer finds no place. One thread at a time.</summary>
+/// <summary>Tracks the items that each holder has, such as watches, and chooses the one to evict when a newcomer finds no free slot. Not thread-safe.</summary>
 internal sealed class Shares<THolder, TItem>
     where THolder : notnull
     where TItem : class
@@ -12,12 +12,12 @@ internal sealed class Shares<THolder, TItem>
 
     public int Count => _byItem.Count;
 
-    /// <summary>The newest item of the holder that has most. Null: no item may give way.</summary>
+    /// <summary>The newest evictable item of the holder that has the most evictable items, or null if no item may be evicted.</summary>
     public TItem? NewestOfLargest => _bySize.Max?.Evictable.Last?.Value;
 
-    /// <param name="holder">Of the item.</param>
-    /// <param name="item">Has not been added.</param>
-    /// <param name="mayGiveWay">False: the item only counts against its holder as a newcomer.</param>
+    /// <param name="holder">The item's holder.</param>
+    /// <param name="item">The item, which must not have been added already.</param>
+    /// <param name="mayGiveWay">Whether the item may be evicted. If false, it counts against its holder only when that holder is the newcomer.</param>
     public void Add(THolder holder, TItem item, bool mayGiveWay = true)
     {
         if (_byHolder.TryGetValue(holder, out Share? share)) _bySize.Remove(share);
@@ -27,7 +27,7 @@ internal sealed class Shares<THolder, TItem>
         _bySize.Add(share);
     }
 
-    /// <summary>May be called again.</summary>
+    /// <summary>Removes an item. It can be called more than once.</summary>
     public void Remove(TItem item)
     {
         if (!_byItem.Remove(item, out (Share Share, LinkedListNode<TItem>? Node) place)) return;
@@ -37,17 +37,19 @@ internal sealed class Shares<THolder, TItem>
         else _bySize.Add(place.Share);
     }
 
-    /// <summary><see cref="NewestOfLargest"/>, if its holder <see cref="Owner.GivesWay"/>. Null: the newcomer is refused.</summary>
+    /// <summary>
+    /// Returns <see cref="NewestOfLargest"/> if <see cref="Owner.GivesWay"/> is true for its holder, or null if the newcomer must be rejected.
+    /// </summary>
     public TItem? FindToEvict(THolder newcomer) =>
         Owner.GivesWay(_bySize.Max?.Evictable.Count ?? 0, _byHolder.GetValueOrDefault(newcomer)?.Count ?? 0) ? NewestOfLargest : null;
 
-    /// <param name="Holder">Of the items.</param>
+    /// <param name="Holder">The holder of the items.</param>
     /// <param name="Number">Orders shares of equal size.</param>
     private sealed record Share(THolder Holder, long Number)
     {
         public int Count { get; set; }
 
-        /// <summary>Oldest first.</summary>
+        /// <summary>The items that may be evicted, oldest first.</summary>
         public LinkedList<TItem> Evictable { get; } = [];
     }
 }

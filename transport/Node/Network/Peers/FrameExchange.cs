@@ -5,11 +5,11 @@ using DEngine.Threads;
 namespace DEngine.Network.Peers;
 
 /// <summary>
-/// Frames on their way from the loop to the task that sends them: one buffer is filled while the other is being sent, then they change places. While the way is
-/// closed frames are dropped, as are those for which there is no room.
+/// Passes frames from the event loop to the task that sends them. One buffer is filled while the other is being sent, and then they are swapped. Frames are
+/// dropped while the exchange is closed, or if they exceed its limits.
 /// </summary>
-/// <param name="bytesMax">Most bytes that wait, unless a single frame is larger.</param>
-/// <param name="framesMax">Most frames that wait.</param>
+/// <param name="bytesMax">The maximum number of bytes that may wait, unless a single frame is larger.</param>
+/// <param name="framesMax">The maximum number of frames that may wait.</param>
 internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
     where TThreads : struct, IThreads
 {
@@ -22,10 +22,10 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
     private bool _isUnflushed;
     private long _dropped;
 
-    /// <summary>Frames that were dropped because too many were waiting. Any thread.</summary>
+    /// <summary>The number of frames that were dropped because too many were waiting. Thread-safe.</summary>
     public long Dropped => Interlocked.Read(ref _dropped);
 
-    /// <summary>Whether frames are taken at the moment. Any thread.</summary>
+    /// <summary>Whether frames are currently accepted. Thread-safe.</summary>
     public bool IsOpen
     {
         get
@@ -35,7 +35,7 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
         }
     }
 
-    /// <summary>The greeting that is due now. The sender's task asks for its number before it looks up what to say.</summary>
+    /// <summary>The sequence number of the handshake that is currently required. The sending task reads it before it reads the handshake's contents.</summary>
     public int Greeting
     {
         get
@@ -45,7 +45,7 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
     }
 
     /// <summary>
-    /// Any thread. Another greeting is due: what is appended from now on does not leave before it has been said, and what waits never leaves.
+    /// Requires a new handshake. Nothing that is appended from now on is sent before that handshake, and the waiting frames are dropped. Thread-safe.
     /// </summary>
     public void Renew()
     {
@@ -59,7 +59,7 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
         _work.Set();
     }
 
-    /// <summary>Opens the way after a greeting; false when another one is due by now. The sender's task.</summary>
+    /// <summary>Opens the exchange after a handshake. Returns false if another handshake has been required since. Only the sending task calls it.</summary>
     public bool TryOpen(int greeting)
     {
         _sending.Clear();
@@ -70,7 +70,7 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
         }
     }
 
-    /// <summary>Closes the way; what waits is dropped. Any thread.</summary>
+    /// <summary>Closes the exchange, and drops the waiting frames. Thread-safe.</summary>
     public void Close()
     {
         using (_gate.Hold())
@@ -80,7 +80,7 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
         }
     }
 
-    /// <summary>Loop thread. Copies the frame, or drops it.</summary>
+    /// <summary>Copies a frame into the buffer, or drops it. Call it only on the event loop.</summary>
     public void Append(ReadOnlySpan<byte> frame)
     {
         using (_gate.Hold())
@@ -99,7 +99,9 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
         _isUnflushed = true;
     }
 
-    /// <summary>Loop thread. Runs the sender here, unless it is busy: a write does not block.</summary>
+    /// <summary>
+    /// Runs the sending task on the calling thread, unless it is busy. That is safe because a write does not block. Call it only on the event loop.
+    /// </summary>
     public void Flush()
     {
         if (!_isUnflushed) return;
@@ -107,13 +109,13 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
         _work.SetAndRun();
     }
 
-    /// <summary>Has the sender look up, whether there is something to send or not. Any thread.</summary>
+    /// <summary>Wakes the sending task, whether or not there is anything to send. Thread-safe.</summary>
     public void Wake() => _work.Set();
 
-    /// <summary>Completes after a flush or a wake-up. The sender's task.</summary>
+    /// <summary>Completes after a flush or a wake-up. Only the sending task calls it.</summary>
     public ValueTask WaitAsync() => _work.WaitAsync();
 
-    /// <summary>What is sent next; valid until this is called again. The sender's task.</summary>
+    /// <summary>Takes the next bytes to send, which are valid until the next call. Only the sending task calls it.</summary>
     public bool TryTake(out ReadOnlyMemory<byte> frames)
     {
         if (_sending.TryTake(out frames)) return true;
@@ -126,7 +128,10 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
         return _sending.TryTake(out frames);
     }
 
-    /// <summary>Frames side by side in arrays of the pool's, all of one size: the pool would keep arrays of every size that one had grown through.</summary>
+    /// <summary>
+    /// Stores frames contiguously in pooled arrays that all have the same size. With a single growing buffer, the pool would keep an array of every size that
+    /// the buffer had passed through.
+    /// </summary>
     private sealed class SendBuffer
     {
         private const int PieceBytes = 512 << 10;

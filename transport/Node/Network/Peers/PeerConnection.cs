@@ -10,7 +10,10 @@ using DEngine.Runtime.Polling;
 
 namespace DEngine.Network.Peers;
 
-/// <summary>An accepted connection of a peer: verified frames go to the loop, as many at a time as have come. Only receipts are sent on it.</summary>
+/// <summary>
+/// An accepted connection from a peer. Verified frames are passed to the event loop, in batches of as many as have arrived. Only receipts are sent on this
+/// connection.
+/// </summary>
 internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop loop, TransportOptions options, Action<NodeId, MessageKind>? onHeard)
 {
     private readonly bool _sendsReceipts = hello.VersionMax >= Receipt.WireVersion;
@@ -20,10 +23,13 @@ internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop 
     private int _isSendingReceipt;
     private volatile bool _isHeldUp;
 
-    /// <summary>Until the other side closes, or sends what is no frame; then the result says what.</summary>
+    /// <summary>
+    /// Serves the connection until the peer closes it, or sends something that is not a valid frame. In the latter case, the result describes the problem.
+    /// Otherwise it is null.
+    /// </summary>
     public async Task<string?> RunAsync(ReadOnlyMemory<byte> received)
     {
-        // Both the pool and the loop look after receipts, because either may be held up while the connection is sound.
+        // Both the thread pool and the event loop send receipts, because either may be blocked while the connection is healthy.
         using Timer? timer = _sendsReceipts ? new Timer(_ => SendReceiptIfDue(), null, options.ReceiptInterval, options.ReceiptInterval) : null;
         if (_sendsReceipts && PolledStream.Under(stream) is { } polled) polled.Poller.AddTicks(polled, SendReceiptIfDue);
         try
@@ -32,14 +38,14 @@ internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop 
         }
         finally
         {
-            // What follows may run code of the application.
+            // What follows may run application code, so leave the event loop.
             if (Poller.IsOnLoop) await Task.Yield();
         }
     }
 
     private async Task<string?> ReceiveAsync(ReadOnlyMemory<byte> received)
     {
-        // A node that is no member may be one of a flood, and gets its buffer only when it has something to say.
+        // A non-member may be part of a flood, so the buffer is allocated only once the peer has sent something.
         if (received.IsEmpty)
         {
             byte[] first = new byte[1];
@@ -60,13 +66,16 @@ internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop 
         return null;
     }
 
-    /// <summary>A peer that takes no receipts gives none either: only its answers show that this node's own connection to it works.</summary>
+    /// <summary>
+    /// Reports the kind of each received frame. A peer that accepts no receipts sends none either, so only its responses show that this node's own connection
+    /// to it works.
+    /// </summary>
     private void ReportKinds(byte[] frames, int length)
     {
         for (int at = 0; at < length; at += FrameWalk.LengthAt(frames, at)) onHeard?.Invoke(hello.Sender, SilenceWatch.KindOf(frames.AsSpan(at)));
     }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Sends a receipt if it is time for one, and none is being sent. Thread-safe.</summary>
     private void SendReceiptIfDue()
     {
         if (Stopwatch.GetElapsedTime(Volatile.Read(ref _receiptAt)) < options.ReceiptInterval * 0.9 || Interlocked.Exchange(ref _isSendingReceipt, 1) != 0) return;
@@ -85,11 +94,13 @@ internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop 
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {
-            // The receiving side sees the end too.
+            // The receiving code notices the closed connection too.
         }
     }
 
-    /// <summary>False when the loop has ended. A full inbox slows the peer down rather than drop what it sends.</summary>
+    /// <summary>
+    /// Passes frames to the event loop. Returns false if the loop has stopped. A full inbox slows the peer down instead of dropping its frames.
+    /// </summary>
     private async ValueTask<bool> DeliverAsync(byte[] frames, int length)
     {
         while (true)

@@ -11,13 +11,16 @@ using DEngine.Tls;
 namespace DEngine.Network.Peers;
 
 /// <summary>
-/// The way to one peer: a connection that this node dials and sends frames on. The loop appends frames to one buffer while the other is being sent, so
-/// a slow or dead peer costs the loop a copy at most. While there is no connection frames are dropped: Raft repeats what matters.
+/// The link to one peer: a connection that this node dials and sends frames on. The event loop appends frames to one buffer while the other is being sent, so a
+/// slow or dead peer costs the loop at most a copy. While there is no connection, frames are dropped, and Raft retransmits what matters.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "Any thread may call a link that has just ended. Its fields hold no timer and no handle.")]
 internal sealed class PeerLink
 {
-    /// <summary>How long the frames under way may take when another greeting is due: a peer that has gone without a word takes none.</summary>
+    /// <summary>
+    /// How long the frames that are being sent may take once a new handshake is required. A peer that has disappeared without closing the connection never
+    /// accepts them.
+    /// </summary>
     private static readonly TimeSpan LastFramesTime = TimeSpan.FromMilliseconds(200);
 
     private readonly CancellationTokenSource _stopping = new();
@@ -54,39 +57,47 @@ internal sealed class PeerLink
 
     public NodeId Peer { get; }
 
-    /// <summary>Told the address and the reason when a connection is given up as silent. Any thread.</summary>
+    /// <summary>Receives the address and the reason when a connection is closed because nothing gets through. It may be called on any thread.</summary>
     public Action<string, string>? OnSilent { get; init; }
 
-    /// <summary>Gives a connection to the loop's poll, if there is one.</summary>
+    /// <summary>Hands a connection over to the event loop's poller, if there is one.</summary>
     public required Func<Stream, Stream> Adopt { get; init; }
 
     public IReadOnlyList<string> Addresses => _addresses;
 
-    /// <summary>Frames that were dropped because too many were waiting. Any thread.</summary>
+    /// <summary>The number of frames that were dropped because too many were waiting. Thread-safe.</summary>
     public long DroppedFrames => _frames.Dropped;
 
-    /// <summary>Whether frames can be sent at the moment. Any thread.</summary>
+    /// <summary>Whether frames can currently be sent. Thread-safe.</summary>
     public bool IsConnected => _frames.IsOpen;
 
-    /// <summary>What this node says of its directory from the next greeting on; another history needs a greeting at once. Any thread.</summary>
+    /// <summary>
+    /// Sets the directory stamp that this node sends from the next handshake on. Any change other than to the authentication rule, such as a new lineage,
+    /// triggers a new handshake immediately. Thread-safe.
+    /// </summary>
     public void SetDirectory(in DirectoryStamp stamp)
     {
         bool isDue = _hello.Directory with { Logins = stamp.Logins } != stamp;
 
-        // In this order: the sender, when it sees that another greeting is due, finds the new one.
+        // Set the stamp first, so that the sending task finds it when it sees that a new handshake is required.
         _hello = _hello with { Directory = stamp };
         if (!isDue) return;
         Renew();
         Nudge();
     }
 
-    /// <summary>What the peer said of its directory when the present connection was made; default: there is none. Any thread.</summary>
+    /// <summary>
+    /// The directory stamp that the peer sent when the current connection was made, or the default value if there is no connection. Thread-safe.
+    /// </summary>
     public DirectoryStamp ConnectedTo => IsConnected && _answer is { } answer ? answer.Directory : default;
 
-    /// <summary>The address of the present connection; null: there is none. Any thread.</summary>
+    /// <summary>The address of the current connection, or null if there is none. Thread-safe.</summary>
     public string? ConnectedAt => IsConnected ? _answeredAt : null;
 
-    /// <summary>Where the peer is looked for, in this order. A connection stays unless its address is gone, or another one now comes first.</summary>
+    /// <summary>
+    /// Sets the addresses at which the peer is dialed, in order. An existing connection is kept unless its address has been removed, or a new address now comes
+    /// first.
+    /// </summary>
     public void SetAddresses(IReadOnlyList<string> addresses)
     {
         IReadOnlyList<string> before = _addresses;
@@ -96,7 +107,7 @@ internal sealed class PeerLink
         Nudge();
     }
 
-    /// <summary>Loop thread. Copies the frame, or drops it.</summary>
+    /// <summary>Copies a frame for sending, or drops it. Call it only on the event loop.</summary>
     public void Append(ReadOnlySpan<byte> frame)
     {
         _watch.OnFrame(frame);
@@ -106,15 +117,19 @@ internal sealed class PeerLink
     /// <inheritdoc cref="SilenceWatch.OnHeard"/>
     public void OnHeard(MessageKind kind) => _watch.OnHeard(kind);
 
-    /// <summary>Loop thread. Has the sender send what was appended.</summary>
+    /// <summary>Makes the sending task send the appended frames. Call it only on the event loop.</summary>
     public void Flush() => _frames.Flush();
 
-    /// <summary>The life in which the peer has answered when its address was last asked (Z4); none: nothing did. Any thread.</summary>
+    /// <summary>
+    /// The incarnation of the peer that responded when its address was last dialed (Z4). It is <see cref="Incarnation.None"/> if none did, and
+    /// <see cref="Incarnation.NotAsked"/> before the first attempt. Thread-safe.
+    /// </summary>
     public Incarnation Answering => _answer?.Directory.Incarnation ?? (_isAsked ? Incarnation.None : Incarnation.NotAsked);
 
     /// <summary>
-    /// A process has greeted this node as the peer: no backoff is waited out. If another life of the directory answered at the peer's address, the address is
-    /// asked again: that process may be gone without a word, or this one is a copy that runs elsewhere. Any thread.
+    /// Called when a process has connected to this node as the peer. Ends any backoff delay. If a different incarnation of the directory responded at the
+    /// peer's address, that address is dialed again, because either that process has disappeared without closing the connection, or the new one is a copy that
+    /// runs elsewhere. Thread-safe.
     /// </summary>
     public void OnSeen(in DirectoryStamp said)
     {
@@ -122,7 +137,7 @@ internal sealed class PeerLink
         Nudge();
     }
 
-    /// <summary>Closes the connection, and greets again over a new one. Any thread.</summary>
+    /// <summary>Closes the connection, so that a new one is made with a new handshake. Thread-safe.</summary>
     public void Renew()
     {
         _frames.Renew();
@@ -132,7 +147,7 @@ internal sealed class PeerLink
         }
         catch (ObjectDisposedException)
         {
-            // That connection has ended by itself.
+            // That connection has already ended.
         }
     }
 
@@ -148,10 +163,10 @@ internal sealed class PeerLink
         }
     }
 
-    /// <summary>Has <see cref="RunAsync"/> end. Does not wait, and runs nothing of it on this thread.</summary>
+    /// <summary>Makes <see cref="RunAsync"/> end. It does not wait, and runs no part of that method on this thread.</summary>
     public void Stop() => _ = _stopping.CancelAsync();
 
-    /// <summary>Dials, sends, and dials again until stopped.</summary>
+    /// <summary>Dials, sends, and redials until the link is stopped.</summary>
     public async Task RunAsync()
     {
         CancellationToken cancellationToken = _stopping.Token;
@@ -162,7 +177,7 @@ internal sealed class PeerLink
             if (cancellationToken.IsCancellationRequested) return;
             try
             {
-                // Jitter, so that nodes that lost each other at the same instant do not meet again and again at the same instant.
+                // Add jitter, so that nodes that lost their connections at the same instant do not keep redialing at the same instant.
                 await _nudge.WaitAsync(_backoff * (0.5 + Random.Shared.NextDouble()), cancellationToken).ConfigureAwait(false);
             }
             catch (OperationCanceledException)
@@ -174,7 +189,7 @@ internal sealed class PeerLink
         }
     }
 
-    /// <summary>True when the peer had accepted a connection at one of its addresses.</summary>
+    /// <summary>Tries the peer's addresses in order. Returns true if the peer accepted a connection at one of them.</summary>
     private async Task<bool> TryAddressesAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<string> addresses = _addresses;
@@ -189,7 +204,7 @@ internal sealed class PeerLink
         return false;
     }
 
-    /// <summary>One connection, from dialling to its end; true when the peer had accepted it.</summary>
+    /// <summary>Runs one connection from dialing to its end. Returns true if the peer accepted it.</summary>
     private async Task<bool> TryRunConnectionAsync(NodeAddress address, CancellationToken cancellationToken)
     {
         bool accepted = false;
@@ -226,7 +241,7 @@ internal sealed class PeerLink
         }
         finally
         {
-            // What has answered counts until the address has been asked again: the connection alone may have broken.
+            // The last accepted handshake stays valid until the address has been dialed again, because only the connection may have failed, and not the peer.
             if (!accepted) _answer = null;
             _isAsked = true;
         }
@@ -267,7 +282,7 @@ internal sealed class PeerLink
             ticks.Dispose();
             await Task.WhenAll(closed, watching).ConfigureAwait(false);
 
-            // The observer may run code of the application.
+            // The observer may run application code, so leave the event loop.
             if (Poller.IsOnLoop) await Task.Yield();
         }
 
@@ -288,7 +303,9 @@ internal sealed class PeerLink
         }
     }
 
-    /// <summary>The peer sends nothing but receipts on this connection. Where it sends none, whatever comes is the end.</summary>
+    /// <summary>
+    /// Reads receipts, which are all that the peer sends on this connection. If the peer sends no receipts, any data that arrives ends the connection.
+    /// </summary>
     private async Task ReceiveUntilClosedAsync(Stream stream, bool hasReceipts)
     {
         byte[] bytes = new byte[Receipt.Bytes];
@@ -303,15 +320,17 @@ internal sealed class PeerLink
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {
-            // Gone is what this waits for.
+            // A closed connection is what this method waits for.
         }
 
-        // The sender may look before this task has completed.
+        // Close the exchange, because the sending task may wake up before this task has completed.
         _frames.Close();
         _frames.Wake();
     }
 
-    /// <summary>Reports a lost connection or a slow look-up at once, and a peer that has not been reached yet when it has had some time to start.</summary>
+    /// <summary>
+    /// Reports a lost connection or a slow DNS lookup immediately. A peer that has not been reached yet is reported only after it has had some time to start.
+    /// </summary>
     private void ReportLost(bool wasConnected, string reason, bool isSlowLookup = false)
     {
         if (!wasConnected) _observer?.OnDialFailed(Peer, _address, reason);
@@ -322,7 +341,7 @@ internal sealed class PeerLink
         _observer?.OnPeerLost(Peer, _address, reason);
     }
 
-    /// <summary>Reports each reason once, when it has come twice: a peer that stops breaks a handshake off too.</summary>
+    /// <summary>Reports each reason once, on its second occurrence, because a peer that is stopping also aborts a handshake.</summary>
     private void ReportTlsFailure(string reason)
     {
         const int ReasonsMax = 16;

@@ -9,12 +9,14 @@ using DEngine.Threads;
 
 namespace DEngine.Network.Peers;
 
-/// <summary>The ways to all peers. The node says which there are (<see cref="SetRoutes"/>).</summary>
-/// <param name="own">What this node says of itself.</param>
-/// <param name="options">Limits.</param>
-/// <param name="observer">Told what happens to connections.</param>
-/// <param name="onFatal">A link has ended by an unexpected exception: the node must not go on without it.</param>
-/// <param name="onGreeting">Told what a peer says of its directory in each answer to a greeting, also where it refuses this node. Any thread.</param>
+/// <summary>The links to all peers. The node specifies the peers with <see cref="SetRoutes"/>.</summary>
+/// <param name="own">The identity that this node presents in handshakes.</param>
+/// <param name="options">The limits and timeouts.</param>
+/// <param name="observer">The observer that is notified of connection events.</param>
+/// <param name="onFatal">Called when a link has ended with an unexpected exception. The node must not continue without that link.</param>
+/// <param name="onGreeting">
+/// Receives the directory stamp in each of a peer's handshake responses, even if the peer rejects this node. It may be called on any thread.
+/// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerNetwork(
     HandshakeIdentity own, TransportOptions options, ITransportObserver observer, Action<Exception> onFatal, Action<NodeId, DirectoryStamp>? onGreeting = null)
@@ -23,19 +25,24 @@ public sealed class PeerNetwork(
     private readonly List<Task> _running = [];
     private volatile PeerLink[] _links = [];
 
-    /// <summary>A second link to each peer that has been sent a heartbeat or an answer to one: no entry or snapshot is in their way there.</summary>
+    /// <summary>
+    /// A second link to each peer that has been sent a heartbeat or a heartbeat response. On that link, they do not wait for entries or snapshots.
+    /// </summary>
     private volatile PeerLink[] _ahead = [];
     private DirectoryStamp _directory = own.Directory;
     private bool _isStarted;
     private long _droppedBefore;
 
-    /// <summary>Frames that were dropped because too many were waiting. Any thread.</summary>
+    /// <summary>Gets the number of frames that were dropped because too many were waiting. Thread-safe.</summary>
     public long DroppedFrames => Volatile.Read(ref _droppedBefore) + _links.Sum(link => link.DroppedFrames);
 
     /// <inheritdoc cref="PeerLink.Adopt"/>
     internal Func<Stream, Stream> Adopt { get; init; } = static stream => stream;
 
-    /// <summary>What this node says of its directory from now on: every peer is told at once, in a new greeting. Loop thread, or before it starts.</summary>
+    /// <summary>
+    /// Sets the directory stamp that this node presents from now on. If the change requires it, every peer is notified immediately with a new handshake. Call
+    /// it only on the event loop, or before the loop starts.
+    /// </summary>
     public void SetDirectory(in DirectoryStamp stamp)
     {
         _directory = stamp;
@@ -59,7 +66,7 @@ public sealed class PeerNetwork(
         if (_isStarted) _running.AddRange(_links.Except(before).Select(RunAsync));
     }
 
-    /// <summary>Starts dialling. Once, before the loop starts.</summary>
+    /// <summary>Starts dialing. Call it only once, before the event loop starts.</summary>
     public void Start()
     {
         _isStarted = true;
@@ -70,7 +77,7 @@ public sealed class PeerNetwork(
     public void Send(NodeId target, ReadOnlySpan<byte> frame) => Find(target)?.Append(frame);
 
     /// <inheritdoc/>
-    /// <remarks>Only to the process that entries reach: a peer that gets none must not look healthy.</remarks>
+    /// <remarks>The frame is sent only to the process that also receives the entries, because a peer that receives none must not look healthy.</remarks>
     public void SendAhead(NodeId target, ReadOnlySpan<byte> frame)
     {
         if (Find(target) is not { IsConnected: true } link) return;
@@ -85,7 +92,7 @@ public sealed class PeerNetwork(
         foreach (PeerLink link in _links) link.Flush();
     }
 
-    /// <summary>The peer has connected to this node and said what its directory is, so it can be connected to. Any thread.</summary>
+    /// <summary>Reports that a peer has connected to this node and presented its directory stamp, so it can be dialed now. Thread-safe.</summary>
     public void OnPeerSeen(NodeId peer, DirectoryStamp said)
     {
         Find(peer)?.OnSeen(said);
@@ -99,7 +106,7 @@ public sealed class PeerNetwork(
         Find(_ahead, peer)?.OnHeard(kind);
     }
 
-    /// <summary>Where a peer is looked for first; null: nowhere. Any thread.</summary>
+    /// <summary>Returns the first address at which a peer is dialed, or null if there is no route to it. Thread-safe.</summary>
     public string? AddressOf(NodeId peer) => Find(peer)?.Addresses[0];
 
     /// <inheritdoc/>
@@ -114,7 +121,7 @@ public sealed class PeerNetwork(
     /// <inheritdoc/>
     public Incarnation AnsweringAt(NodeId peer) => Find(peer)?.Answering ?? Incarnation.None;
 
-    /// <summary>Closes all connections. After the loop has ended.</summary>
+    /// <summary>Closes all connections. Call it after the event loop has stopped.</summary>
     public async ValueTask DisposeAsync()
     {
         SetRoutes([]);
@@ -127,7 +134,7 @@ public sealed class PeerNetwork(
         {
             Adopt = Adopt,
 
-            // The second link takes the same way. If it carries only answers to a peer without receipts, it cannot notice the silence itself.
+            // The second link takes the same network path. If it carries only responses to a peer that sends no receipts, it cannot detect the silence itself.
             OnSilent = (_, _) => Find(_ahead, route.Peer)?.Renew(),
         };
         link.SetAddresses(route.Addresses);

@@ -3,13 +3,14 @@ using System.Buffers.Binary;
 namespace DEngine.Network.Peers;
 
 /// <summary>
-/// What a node sends back at intervals on a connection that a peer has dialled. TCP's own acknowledgements prove nothing where a proxy gives them.
+/// An acknowledgment that a node sends back periodically on a connection that a peer has dialed. TCP's own acknowledgments prove nothing if they come from a
+/// proxy.
 /// </summary>
-/// <param name="ReceivedBytes">Read from the connection since the handshake.</param>
-/// <param name="IsHeldUp">The node does not read on because its inbox is full: the connection is not at fault.</param>
+/// <param name="ReceivedBytes">The number of bytes that have been read from the connection since the handshake.</param>
+/// <param name="IsHeldUp">Whether the node has paused reading, for example because its inbox is full. If so, the connection is not at fault.</param>
 internal readonly record struct Receipt(long ReceivedBytes, bool IsHeldUp)
 {
-    /// <summary>Receipts are sent where the handshake has agreed on this version. A node of version 1 takes any byte for the end of the connection.</summary>
+    /// <summary>The first wire version in which receipts are sent. A node of version 1 treats any byte as the end of the connection.</summary>
     public const ushort WireVersion = 2;
 
     public const int Bytes = sizeof(long);

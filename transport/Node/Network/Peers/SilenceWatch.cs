@@ -4,10 +4,10 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Network.Peers;
 
 /// <summary>
-/// Decides when the connection of a link is open and useless. A peer that sends <see cref="Receipt"/>s is judged by them, an older one by whether it answers
-/// requests. Time is counted in ticks, so a pause of this process is not held against the peer. Any thread.
+/// Detects when a link's connection is open but nothing gets through. A peer that sends <see cref="Receipt"/>s is checked by its receipts, and an older peer by
+/// whether it responds to requests. Time is counted in ticks, so a pause of this process does not count against the peer. Thread-safe.
 /// </summary>
-/// <param name="carriesHeartbeats">Whether the link is the peer's second one.</param>
+/// <param name="carriesHeartbeats">Whether this is the peer's second link, which carries heartbeats.</param>
 internal sealed class SilenceWatch(bool carriesHeartbeats)
 {
     public const int TicksPerTimeout = 10;
@@ -24,13 +24,13 @@ internal sealed class SilenceWatch(bool carriesHeartbeats)
 
     public static MessageKind KindOf(ReadOnlySpan<byte> frame) => frame.Length > FrameFormat.HeaderBytes ? (MessageKind)frame[FrameFormat.HeaderBytes] : default;
 
-    /// <summary>A new connection begins.</summary>
+    /// <summary>Resets the state for a new connection.</summary>
     public void Begin(bool hasReceipts)
     {
         lock (_gate) (_hasReceipts, _hasAsked, _sentBytes, _receivedBytes, _silentTicks) = (hasReceipts, false, 0, 0, 0);
     }
 
-    /// <summary>Before the bytes are handed to the socket.</summary>
+    /// <summary>Counts bytes that are being sent. Call it before they are passed to the socket.</summary>
     public void OnSending(int bytes) => Interlocked.Add(ref _sentBytes, bytes);
 
     public void OnReceipt(Receipt receipt)
@@ -42,33 +42,35 @@ internal sealed class SilenceWatch(bool carriesHeartbeats)
         }
     }
 
-    /// <summary>A frame is sent over the link.</summary>
+    /// <summary>Records that a frame is being sent over the link.</summary>
     public void OnFrame(ReadOnlySpan<byte> frame)
     {
         if (!_hasReceipts && IsRequest(KindOf(frame))) _hasAsked = true;
     }
 
-    /// <summary>A frame has come from the peer, over any connection.</summary>
+    /// <summary>Records that a frame has arrived from the peer, over any connection.</summary>
     public void OnHeard(MessageKind kind)
     {
         if (_hasReceipts || !IsAnswer(kind)) return;
         lock (_gate) (_hasAsked, _silentTicks, _doublings) = (false, 0, 0);
     }
 
-    /// <summary>The ticks for which the connection has been silent, once they are too many; else null.</summary>
+    /// <summary>
+    /// Advances the time by one tick. Returns the number of ticks for which the connection has been silent if that is too many, or null otherwise.
+    /// </summary>
     public int? Tick()
     {
         lock (_gate)
         {
             if (_hasReceipts) return ++_silentTicks >= TicksPerTimeout ? _silentTicks : null;
 
-            // Only while requests go on: a single one may be ignored, and followers have nothing to say to each other.
+            // Silence is reported only while requests are still being sent, because a single request may be ignored, and followers send nothing to each other.
             bool hasAsked = _hasAsked;
             _hasAsked = false;
             if (!hasAsked && _silentTicks == 0) return null;
             if (++_silentTicks < TicksPerTimeout << _doublings || !hasAsked) return null;
 
-            // A long frame on a slow link looks the same, and must get through in the end.
+            // Double the timeout, because a long frame on a slow link looks the same, and must get through eventually.
             _doublings = Math.Min(_doublings + 1, DoublingsMax);
             return _silentTicks;
         }

@@ -3,7 +3,9 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Network.Quotas;
 
-/// <summary>Bounds the refused requests that are held back for each user. No budget of memory counts them any more. Any thread.</summary>
+/// <summary>
+/// Limits the rejected requests whose responses are being delayed for each user. No other memory budget counts these requests anymore. Thread-safe.
+/// </summary>
 internal sealed class PausedRefusals
 {
     public const int CountMax = 512, BytesMax = 1 << 20;
@@ -11,7 +13,7 @@ internal sealed class PausedRefusals
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (int Count, long Bytes)> _byUser = new(StringComparer.Ordinal);
 
-    /// <summary>The keys and values that a read names.</summary>
+    /// <summary>Returns the size of the keys and values that a read specifies.</summary>
     public static long BytesOf(in StoreRequest read) => read.Query switch
     {
         StoreQuery.Ranges ranges => ranges.Queries.Sum(static range => BytesOf(range.Keys)),
@@ -19,7 +21,7 @@ internal sealed class PausedRefusals
         _ => read.Bytes.Length,
     };
 
-    /// <summary>False: the request is refused at once.</summary>
+    /// <summary>Registers a delayed request. Returns false if the user's limit is reached, in which case the request is rejected immediately.</summary>
     public bool TryAdd(string user, long bytes)
     {
         lock (_gate)

@@ -1,11 +1,11 @@
 namespace DEngine.Network.Quotas;
 
-/// <summary>A token bucket for one user's requests. It holds the tokens of one second, and begins full. Any thread.</summary>
+/// <summary>A token bucket for one user's requests. It holds one second's worth of tokens, and starts full. Thread-safe.</summary>
 internal sealed class RateBucket
 {
     private readonly Lock _gate = new();
 
-    /// <summary>Tokens that have been taken and have not come back.</summary>
+    /// <summary>The number of tokens that have been taken and not yet refilled.</summary>
     private double _missing;
     private TimeSpan _filledAt;
     private (long Second, long Count, long CountBefore) _taken;
@@ -14,7 +14,7 @@ internal sealed class RateBucket
     {
         lock (_gate)
         {
-            // Another thread may have read the clock later, and have come here first.
+            // Another thread may have read the clock later, but taken the lock first.
             if (now > _filledAt) (_missing, _filledAt) = (Math.Max(0, Math.Min(_missing, perSecond) - ((now - _filledAt).TotalSeconds * perSecond)), now);
             if (_missing + 1 > perSecond) return false;
             _missing++;
@@ -24,7 +24,7 @@ internal sealed class RateBucket
         }
     }
 
-    /// <summary>The requests that were let in during the last whole second.</summary>
+    /// <summary>Returns the number of requests that were allowed during the last full second.</summary>
     public long RateAt(TimeSpan now)
     {
         lock (_gate)

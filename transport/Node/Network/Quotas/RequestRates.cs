@@ -13,22 +13,23 @@ using DEngine.Threads;
 
 namespace DEngine.Network.Quotas;
 
-/// <summary>Holds each user to its quota of requests a second at this node, for all faces together. Any thread.</summary>
+/// <summary>Enforces each user's quota of requests per second on this node, across all front ends. Thread-safe.</summary>
 internal sealed class RequestRates(StoreService service)
 {
     /// <summary>
-    /// A refusal over HTTP or gRPC is held back. Their clients may ask again at once, and would then cost the node more than they did without a quota. The pause
-    /// is random, or callers that were refused together would return together for ever. Native clients back off by themselves.
+    /// The bounds of the delay before a rejection is returned over HTTP or gRPC. Those clients may retry immediately, and would then cost the node more than
+    /// they did without a quota. The delay is random, or callers that were rejected together would keep retrying together. Native clients back off by
+    /// themselves.
     /// </summary>
     public const int RefusalPauseMsMin = 250, RefusalPauseMsMax = 750;
 
     private readonly ConcurrentDictionary<string, RateBucket> _buckets = new(StringComparer.Ordinal);
     private readonly PausedRefusals _paused = new();
 
-    /// <summary>The quotas for which buckets were last dropped.</summary>
+    /// <summary>The quotas for which unused buckets were last removed.</summary>
     private volatile QuotaTable _tidied = QuotaTable.Empty;
 
-    /// <summary>False: no request is counted.</summary>
+    /// <summary>Whether any rate quota may apply. If false, no request is counted.</summary>
     public bool MayRefuse => service.Access.IsEnabled && !Quotas.Users.IsEmpty;
 
     private QuotaTable Quotas => service.Store?.Newest.Quotas ?? QuotaTable.Empty;
@@ -37,26 +38,27 @@ internal sealed class RequestRates(StoreService service)
     public long RateOf(string user) => _buckets.TryGetValue(user, out RateBucket? bucket) ? bucket.RateAt(service.Now) : 0;
 
     /// <summary>
-    /// Whether a native client's query only fetches the result of a transaction that was applied. Such a query is not counted: the transaction has been judged
-    /// already, and a refusal would withhold the values that it has deleted. The client may ask any node, so the query itself has to tell.
+    /// Returns whether a native client's query only fetches the result of a transaction that was applied. Such a query is not counted, because the transaction
+    /// has already been checked, and a rejection would withhold the values that it has deleted. The client may send it to any node, so this has to be evident
+    /// from the query itself.
     /// </summary>
     public static bool IsExempt(StoreQuery query) =>
         query is StoreQuery.Ranges { Queries.Count: > 0 } ranges && ranges.Queries.All(static range => range.IsOfAppliedTransaction);
 
-    /// <summary>Counts a request. Null: its caller is within its rate, or has none.</summary>
+    /// <summary>Counts a request. Returns the rejection, or null if the caller is within its rate limit or has none.</summary>
     public Refusal? Count(Caller caller)
     {
         if (!MayRefuse || caller.ClaimedName is not { } user) return null;
         QuotaTable quotas = Quotas;
         if (!ReferenceEquals(quotas, _tidied)) DropBucketsBeside(quotas);
 
-        // A caller that only claims a name must not use up that user's rate.
+        // A caller that only claims a name must not use up that user's rate limit.
         if (quotas.Users.GetValueOrDefault(user)?.RequestsPerSecond is not { } limit || caller.UserIn(service.Access.State) is null) return null;
         return _buckets.GetOrAdd(user, static _ => new RateBucket()).TryTake(limit, service.Now) ? null
             : new Refusal(CommandStatus.Overloaded, RefusalCause.RateQuota) { Subject = user, Limit = limit, Node = new NodeId(service.Node) };
     }
 
-    /// <summary>The same for one step of a face's request, of which only the first counts.</summary>
+    /// <summary>Counts one step of a front end's request. Once a step has been allowed, the further steps of that request are not counted.</summary>
     public Refusal? Count(in RequestContext context)
     {
         if (context.IsWithinRate is { Value: true }) return null;
@@ -65,10 +67,13 @@ internal sealed class RequestRates(StoreService service)
         return refusal;
     }
 
-    /// <summary>Whether a command passes beyond the rate: it adds no data and reads no range, as a deletion or a renewal, or it has been applied before.</summary>
-    /// <param name="payload">The command behind its session's header, which is zero if it has no session yet.</param>
-    /// <param name="refusal">That it would get.</param>
-    /// <param name="mayBeRepeat">False spares the question to the loop.</param>
+    /// <summary>
+    /// Returns whether a command is allowed despite exceeding the rate limit. That is the case if it adds no data and reads no range, like a deletion or a
+    /// renewal, or if it has already been applied.
+    /// </summary>
+    /// <param name="payload">The command, preceded by its session header, which is all zeros if it has no session yet.</param>
+    /// <param name="refusal">The rejection that the command would otherwise get.</param>
+    /// <param name="mayBeRepeat">Whether the command may be a retry. If false, the event loop need not be asked.</param>
     public async Call<bool> IsExemptAsync(ReadOnlyMemory<byte> payload, Refusal refusal, bool mayBeRepeat)
     {
         if (!DiskGrowth.IsCausedBy(new UnwrappedCommand(EntryKind.Command, payload)) && !ReadsRange(payload.Span)) return true;
@@ -82,7 +87,7 @@ internal sealed class RequestRates(StoreService service)
         }
     }
 
-    /// <summary>Counts a command that has no session yet, and throws its refusal.</summary>
+    /// <summary>Counts a command that has no session yet, and throws if it is rejected.</summary>
     public async Call<bool> DemandAsync(RequestContext context, CommandBuffer command, CancellationToken cancellationToken)
     {
         if (Count(context) is not { } refusal) return true;
@@ -92,11 +97,14 @@ internal sealed class RequestRates(StoreService service)
         return true;
     }
 
-    /// <summary>Counts a read that holds so many bytes, and throws its refusal.</summary>
+    /// <summary>Counts a read that holds <paramref name="bytes"/> bytes, and throws if it is rejected.</summary>
     public Call<bool> DemandAsync(in RequestContext context, long bytes, CancellationToken cancellationToken) =>
         Count(context) is { } refusal ? RefuseAsync<bool>(refusal, bytes, cancellationToken) : new(true);
 
-    /// <summary>Ends with the refusal's exception, for a request that holds so many bytes.</summary>
+    /// <summary>
+    /// Throws the rejection's exception for a request that holds <paramref name="bytes"/> bytes, after a random delay unless too many of the user's requests
+    /// are already delayed.
+    /// </summary>
     public async Call<T> RefuseAsync<T>(Refusal refusal, long bytes, CancellationToken cancellationToken)
     {
         if (!_paused.TryAdd(refusal.Subject, bytes)) throw refusal.ToException();

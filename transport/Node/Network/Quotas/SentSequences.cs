@@ -4,32 +4,34 @@ using DEngine.Protocol.Services;
 namespace DEngine.Network.Quotas;
 
 /// <summary>
-/// Tells which commands of a native connection cannot be repeats, so that a rate refuses them without asking the loop. A mistake costs a repeat one more
-/// attempt, and never applies a command twice. The reading task.
+/// Determines which commands of a native connection cannot be retries, so that a rate limit can reject them without asking the event loop. A wrong result costs
+/// a retry one more attempt, and never applies a command twice. Only the reading task uses it.
 /// </summary>
 internal sealed class SentSequences
 {
-    /// <summary>How far a session's sequences may run ahead of those that it has acknowledged.</summary>
+    /// <summary>How far a session's sequence numbers may run ahead of those that it has acknowledged.</summary>
     private const int Window = 1024;
 
     private bool _hasOpenedSession;
     private ulong _session;
     private ulong _highest;
 
-    /// <summary>Lower sequences may have been sent over an earlier connection.</summary>
+    /// <summary>Sequence numbers below this one may have been sent over an earlier connection.</summary>
     private ulong _newFrom;
 
-    /// <summary>Sequences of which a rate has refused every attempt, each at its remainder. Null: there are none.</summary>
+    /// <summary>
+    /// The sequence numbers whose every attempt was rejected by a rate limit, indexed by the number modulo <see cref="Window"/>. Null if there are none.
+    /// </summary>
     private ulong[]? _refused;
 
-    /// <summary>The sequence of the last command, if this connection has never submitted it; otherwise 0.</summary>
+    /// <summary>The sequence number of the last command if this connection has never submitted it, or 0 otherwise.</summary>
     private ulong _unsubmitted;
 
-    /// <summary>The next session is opened over this connection, so all its commands come here first.</summary>
+    /// <summary>Records that the next session is opened over this connection, so all its commands arrive here first.</summary>
     public void OnOpenSession() => _hasOpenedSession = true;
 
-    /// <summary>Notes a command, which counts as submitted unless <see cref="OnRefused"/> follows.</summary>
-    /// <returns>Whether it may have been applied before.</returns>
+    /// <summary>Records a command, which counts as submitted unless <see cref="OnRefused"/> is called next.</summary>
+    /// <returns>Whether the command may have been applied before.</returns>
     public bool OnCommand(ReadOnlySpan<byte> payload)
     {
         _unsubmitted = 0;
@@ -46,11 +48,11 @@ internal sealed class SentSequences
         if (sequence <= _highest) return true;
         _highest = _unsubmitted = sequence;
 
-        // A service's command may repeat an idempotency key under a new sequence.
+        // A service's command may reuse an idempotency key with a new sequence number.
         return sequence < _newFrom || ServiceCommand.TryFind(envelope.Command, out _);
     }
 
-    /// <summary>The last command is no repeat, and a rate has refused it.</summary>
+    /// <summary>Records that the last command was not a retry, and that a rate limit has rejected it.</summary>
     public void OnRefused()
     {
         if (_unsubmitted != 0) (_refused ??= new ulong[Window])[_unsubmitted % Window] = _unsubmitted;

@@ -2,16 +2,18 @@ using DEngine.Network.Access;
 
 namespace DEngine.Network.Requests;
 
-/// <summary>Who has sent a request, and for which key. Only a request that is sampled or logged is asked, so finding out may cost something.</summary>
+/// <summary>
+/// Provides the caller and the key of a request. They are read only for a request that is sampled or logged, so they need not be cheap to compute.
+/// </summary>
 internal interface IRequestSubject
 {
     Caller Caller { get; }
 
-    /// <summary>The first key of a transaction, or the start of a range. Empty: the request names none.</summary>
+    /// <summary>The first key of a transaction, or the start of a range. It is empty if the request names no key.</summary>
     ReadOnlySpan<byte> Key { get; }
 }
 
-/// <summary>A subject that is known already.</summary>
+/// <summary>A request subject whose caller and key are already known.</summary>
 internal readonly struct KnownSubject(Caller caller, ReadOnlyMemory<byte> key = default) : IRequestSubject
 {
     public Caller Caller => caller;

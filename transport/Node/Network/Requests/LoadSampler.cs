@@ -4,24 +4,25 @@ using DEngine.Store;
 
 namespace DEngine.Network.Requests;
 
-/// <summary>The samples of the last seconds.</summary>
-/// <param name="Duration">That they cover.</param>
-/// <param name="IsEstimate">False: every request is among them.</param>
-/// <param name="Requests">Their weights are requests.</param>
-/// <param name="Bytes">Their weights are bytes of requests, answers and events.</param>
-/// <param name="Errors">Their weights are failed requests, and they name the outcome in place of the method.</param>
-/// <param name="Ticks">Their weights are the time from arrival to answer.</param>
+/// <summary>The samples from the last few seconds.</summary>
+/// <param name="Duration">The period that the samples cover.</param>
+/// <param name="IsEstimate">False if every request was sampled.</param>
+/// <param name="Requests">The samples that are weighted by the number of requests.</param>
+/// <param name="Bytes">The samples that are weighted by the bytes of requests, responses and events.</param>
+/// <param name="Errors">The samples that are weighted by the number of failed requests. They have the outcome's name in place of the method's.</param>
+/// <param name="Ticks">The samples that are weighted by the time from arrival to response.</param>
 internal sealed record LoadWindow(TimeSpan Duration, bool IsEstimate, List<LoadSample> Requests, List<LoadSample> Bytes, List<LoadSample> Errors, List<LoadSample> Ticks);
 
 /// <summary>
-/// Keeps samples of the last ten to twelve seconds' requests, for <c>dengine top</c>. Requests, bytes, time and errors are sampled apart, so that a flood of small
-/// puts hides neither one large read nor one failure. A request that is not sampled costs a few multiplications, and writes nothing. Any thread.
+/// Keeps samples of the requests from the last ten to twelve seconds, for <c>dengine top</c>. Requests, bytes, time and errors are sampled separately, so that
+/// a flood of small puts hides neither a single large read nor a single failure. A request that is not sampled costs a few multiplications, and writes nothing.
+/// Thread-safe.
 /// </summary>
 internal sealed class LoadSampler : IDisposable
 {
     private const int Slices = 6;
 
-    /// <summary>Its multiples spread evenly over all 64-bit numbers, and fall in step with no pattern of requests.</summary>
+    /// <summary>The multiples of this constant are spread evenly over all 64-bit numbers, and do not correlate with any pattern of requests.</summary>
     private const ulong GoldenRatio = 0x9E3779B97F4A7C15;
 
     private static readonly TimeSpan SliceTime = TimeSpan.FromSeconds(2);
@@ -30,15 +31,15 @@ internal sealed class LoadSampler : IDisposable
     private readonly Func<Caller, string?> _userOf;
     private readonly Timer _timer;
 
-    /// <summary>For readers and the timer. No request takes it.</summary>
+    /// <summary>The lock for readers and the timer. Recording a request never takes it.</summary>
     private readonly Lock _gate = new();
 
-    /// <summary>The oldest first.</summary>
+    /// <summary>The slices, oldest first.</summary>
     private readonly Queue<Slice> _slices = new(Slices);
 
     private volatile Slice _current = new();
 
-    /// <param name="userOf">Gives null for a caller without a valid login.</param>
+    /// <param name="userOf">Returns a caller's user name, or null if the caller is not authenticated.</param>
     public LoadSampler(Func<Caller, string?> userOf)
     {
         _userOf = userOf;
@@ -46,12 +47,12 @@ internal sealed class LoadSampler : IDisposable
         _timer = new Timer(_ => BeginSlice(), null, SliceTime, SliceTime);
     }
 
-    /// <param name="number">Rises by one with each request of its kind.</param>
-    /// <param name="method">Of the request.</param>
-    /// <param name="outcome">Every one but <see cref="RequestOutcome.Ok"/> counts as an error.</param>
-    /// <param name="ticks">From its arrival to its answer; 0: it is meant to wait, or was not timed.</param>
-    /// <param name="bytes">Of request and answer.</param>
-    /// <param name="subject">Its caller and key.</param>
+    /// <param name="number">A counter that increases by one with each request of its kind.</param>
+    /// <param name="method">The request's method.</param>
+    /// <param name="outcome">The request's outcome. Every outcome except <see cref="RequestOutcome.Ok"/> counts as an error.</param>
+    /// <param name="ticks">The time from arrival to response, or 0 if the request is meant to wait or was not timed.</param>
+    /// <param name="bytes">The total size of the request and its response.</param>
+    /// <param name="subject">The request's caller and key.</param>
     public void OnRequest<TSubject>(long number, RequestMethod method, RequestOutcome outcome, long ticks, long bytes, TSubject subject)
         where TSubject : IRequestSubject
     {
@@ -63,7 +64,7 @@ internal sealed class LoadSampler : IDisposable
         if (outcome != RequestOutcome.Ok) Offer(slice.Errors, 1, chance, OutcomeNames[(int)outcome], subject);
     }
 
-    /// <summary>A watch has delivered events. They are bytes, and no request.</summary>
+    /// <summary>Records events that a watch has delivered. They count as bytes, but not as a request.</summary>
     public void OnEvents(long bytes, KnownSubject subject) => Offer(_current.Bytes, bytes, Random.Shared.NextDouble(), "watch", subject);
 
     public LoadWindow Read()
@@ -84,7 +85,7 @@ internal sealed class LoadSampler : IDisposable
         }
     }
 
-    /// <summary>Forgets the oldest slice. The timer calls it.</summary>
+    /// <summary>Begins a new slice, and discards the oldest if the window is full. The timer calls it.</summary>
     public void BeginSlice()
     {
         lock (_gate)
@@ -127,7 +128,7 @@ internal sealed class LoadSampler : IDisposable
 
         public long StartedAt { get; set; } = Stopwatch.GetTimestamp();
 
-        /// <summary>Gives even the first request of a kind its fair chance.</summary>
+        /// <summary>A random offset, which gives even the first request of a kind a fair chance of being sampled.</summary>
         public ulong Salt { get; set; }
     }
 }

@@ -5,28 +5,29 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Network.Requests;
 
 /// <summary>A request that was slow or very large.</summary>
-/// <param name="Series">Its method and outcome.</param>
-/// <param name="Elapsed">From its arrival to its answer.</param>
-/// <param name="Bytes">Of request and answer.</param>
-/// <param name="Caller">Who has sent it.</param>
+/// <param name="Series">The request's method and outcome.</param>
+/// <param name="Elapsed">The time from arrival to response.</param>
+/// <param name="Bytes">The total size of the request and its response.</param>
+/// <param name="Caller">The caller that sent the request.</param>
 /// <param name="Key">See <see cref="IRequestSubject.Key"/>.</param>
-/// <param name="More">Requests of its kind that the throttle has held back since the last one.</param>
+/// <param name="More">The number of requests of the same kind that the throttle has suppressed since the last reported one.</param>
 internal sealed record NotableRequest(RequestSeries Series, TimeSpan Elapsed, long Bytes, Caller Caller, byte[] Key, int More);
 
 /// <summary>
-/// The one place where a node counts requests. Each face reports a request once, when it has answered, because only the face knows where one request ends and
-/// what it has refused by itself. An ordinary request takes no lock here and allocates nothing. Any thread, also the loop's.
+/// The only place where a node counts requests. Each front end reports a request once, after responding, because only the front end knows where one request
+/// ends, and which requests it has rejected itself. An ordinary request takes no lock here, and allocates nothing. It may be called on any thread, including
+/// the event loop.
 /// </summary>
 internal sealed class RequestMeter : IDisposable
 {
     private static readonly TimeSpan NotableInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>By <see cref="RequestMethod.Index"/>. An array is replaced, and never changed.</summary>
+    /// <summary>The series, indexed by <see cref="RequestMethod.Index"/>. An inner array is replaced, and never modified.</summary>
     private readonly RequestSeries[]?[] _series = new RequestSeries[RequestMethod.CountMax][];
 
     private readonly ConcurrentDictionary<RequestMethod, long> _openedStreams = [];
 
-    /// <summary>By consistency.</summary>
+    /// <summary>The series for embedded gets that complete synchronously, indexed by consistency level.</summary>
     private readonly RequestSeries[] _getsAtOnce = [.. Enum.GetValues<ReadConsistency>().Select(static _ => new RequestSeries(StoreMethods.Embedded.Get, RequestOutcome.Ok, 0))];
 
     private readonly Throttle<(RequestMethod, bool IsSlow)> _notable = new(NotableInterval, keysMax: 2 * RequestMethod.CountMax);
@@ -38,19 +39,19 @@ internal sealed class RequestMeter : IDisposable
 
     public long LargeFromBytes { get; set; } = long.MaxValue;
 
-    /// <summary>Runs on a thread of the pool, at most once in ten seconds for each method and cause.</summary>
+    /// <summary>The callback for slow or large requests. It runs on a thread pool thread, at most once every ten seconds for each method and cause.</summary>
     public Action<NotableRequest>? OnNotable { get; set; }
 
-    /// <summary>Null: nothing can show the samples, so none are taken.</summary>
+    /// <summary>The sampler, or null if nothing can show the samples, in which case none are taken.</summary>
     public LoadSampler? Sampler => _sampler;
 
-    /// <summary>Several of them may have the same method and outcome.</summary>
+    /// <summary>All series. Several of them may have the same method and outcome.</summary>
     public IEnumerable<RequestSeries> Series => _series.SelectMany(static known => known ?? []).Concat(_getsAtOnce.Where(static gets => gets.Count > 0));
 
-    /// <summary>The methods of gRPC that have opened streams, and how many.</summary>
+    /// <summary>The number of streams that each gRPC method has opened.</summary>
     public IReadOnlyDictionary<RequestMethod, long> OpenedStreams => _openedStreams;
 
-    /// <param name="userOf">Gives null for a caller without a valid login.</param>
+    /// <param name="userOf">Returns a caller's user name, or null if the caller is not authenticated.</param>
     public void StartSampling(Func<Caller, string?> userOf)
     {
         lock (_gate)
@@ -59,29 +60,30 @@ internal sealed class RequestMeter : IDisposable
         }
     }
 
-    /// <param name="method">Of the request.</param>
-    /// <param name="outcome">How it has ended.</param>
-    /// <param name="elapsed">From its arrival to its answer.</param>
-    /// <param name="bytes">Of request and answer.</param>
-    /// <param name="subject">Its caller and key.</param>
+    /// <param name="method">The request's method.</param>
+    /// <param name="outcome">The request's outcome.</param>
+    /// <param name="elapsed">The time from arrival to response.</param>
+    /// <param name="bytes">The total size of the request and its response.</param>
+    /// <param name="subject">The request's caller and key.</param>
     /// <param name="status">See <see cref="RequestSeries"/>.</param>
     public void Record<TSubject>(RequestMethod method, RequestOutcome outcome, TimeSpan elapsed, long bytes, TSubject subject, int status = 0)
         where TSubject : IRequestSubject
     {
-        // A request that waits until its caller leaves has not failed by that.
+        // For a request that waits until its caller leaves, cancellation is not a failure.
         if (method.Kind == MethodKind.Waiting) (outcome, bytes) = (outcome == RequestOutcome.Cancelled ? RequestOutcome.Ok : outcome, 0);
         RequestSeries series = Find(method, outcome, status);
         long number = series.Add(method.Kind is MethodKind.Timed or MethodKind.Probe ? elapsed.Ticks : 0);
         if (method.Kind == MethodKind.Probe) return;
 
-        // A refusal may have been held back on purpose, which is no load.
+        // A rejection may have been delayed on purpose, and that time is not load.
         TimeSpan worked = method.Kind == MethodKind.Timed && outcome is not (RequestOutcome.Overloaded or RequestOutcome.Quota) ? elapsed : TimeSpan.Zero;
         _sampler?.OnRequest(number, method, outcome, worked.Ticks, bytes, subject);
         if (method.Kind == MethodKind.Timed && (worked >= SlowFrom || bytes >= LargeFromBytes)) Report(series, elapsed, bytes, subject);
     }
 
     /// <summary>
-    /// An embedded get from memory takes well under a microsecond. So it reads no clock, and one counter serves both the requests and the reads of its consistency.
+    /// Records an embedded get from memory, which takes well under a microsecond. It therefore reads no clock, and a single counter counts both the requests
+    /// and the reads of its consistency level.
     /// </summary>
     public void RecordGetAtOnce(ReadConsistency consistency, ReadOnlyMemory<byte> key, int valueBytes)
     {
@@ -92,7 +94,7 @@ internal sealed class RequestMeter : IDisposable
 
     public long GetsAtOnce(ReadConsistency consistency) => _getsAtOnce[(int)consistency].Count;
 
-    /// <summary>A stream of gRPC begins. It is recorded when it ends.</summary>
+    /// <summary>Records that a gRPC stream has been opened. The request itself is recorded when the stream ends.</summary>
     public void OnStreamOpened(RequestMethod method) => _openedStreams.AddOrUpdate(method, 1, static (_, count) => count + 1);
 
     public void Dispose()

@@ -2,7 +2,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Network.Requests;
 
-/// <summary>The way by which a request has come.</summary>
+/// <summary>The front end through which a request has arrived.</summary>
 internal enum RequestFace : byte
 {
     Embedded,
@@ -12,28 +12,30 @@ internal enum RequestFace : byte
     Gateway,
 }
 
-/// <summary>What the duration and the size of a method's requests say.</summary>
+/// <summary>Determines how the duration and the size of a method's requests are interpreted.</summary>
 internal enum MethodKind : byte
 {
-    /// <summary>It should be answered at once. Its duration is measured, and a slow or large request is logged.</summary>
+    /// <summary>The request should get its response immediately. Its duration is measured, and it is logged if it is slow or large.</summary>
     Timed,
 
-    /// <summary>It may rightly take long and be large, such as a backup or a change of members.</summary>
+    /// <summary>The request may legitimately take long and be large, such as a backup or a membership change.</summary>
     Lengthy,
 
-    /// <summary>It waits for other clients until its caller leaves, such as a watch or a lock. A watch's events are counted as they are delivered.</summary>
+    /// <summary>
+    /// The request waits for other clients until its caller leaves, such as a watch or a lock. A watch's events are counted as they are delivered.
+    /// </summary>
     Waiting,
 
-    /// <summary>A health check, a scrape or a poll of the live page. It is no client's load, and its 503 is an answer.</summary>
+    /// <summary>A health check, a metrics scrape or a poll from the web UI. It does not count as client load, and a 503 is a normal response to it.</summary>
     Probe,
 }
 
-/// <summary>One method of one face. Names come from the code and never from a request, so their number is bounded. Any thread.</summary>
+/// <summary>One method of one front end. Names come from the code and never from a request, so their number is bounded. Thread-safe.</summary>
 internal sealed class RequestMethod
 {
     public const int CountMax = 512;
 
-    /// <summary>Stands for every path and message that no face knows.</summary>
+    /// <summary>The name that is used for every path and message that no front end recognizes.</summary>
     public const string Other = "other";
 
     private static readonly Dictionary<(RequestFace, string), RequestMethod> Known = [];
@@ -46,13 +48,13 @@ internal sealed class RequestMethod
 
     public MethodKind Kind { get; }
 
-    /// <summary>Such as "unary" or "bidi_stream"; null: the face is not gRPC.</summary>
+    /// <summary>The gRPC method type, such as "unary" or "bidi_stream", or null if the front end is not gRPC.</summary>
     public string? GrpcType { get; }
 
-    /// <summary>Below <see cref="CountMax"/>, and the same for all nodes of the process.</summary>
+    /// <summary>A number below <see cref="CountMax"/>, which is the same for all nodes in the process.</summary>
     public int Index { get; }
 
-    /// <summary>It takes a lock, so a face keeps the result.</summary>
+    /// <summary>Returns the method with this name, and creates it if necessary. This takes a lock, so a front end should cache the result.</summary>
     public static RequestMethod Of(RequestFace face, string name, MethodKind kind = MethodKind.Timed, string? grpcType = null)
     {
         lock (Known)

@@ -4,12 +4,15 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Network.Requests;
 
-/// <summary>How a request has ended, in the same words for every face. A missing key and a condition that does not hold are answers, and so <see cref="Ok"/>.</summary>
+/// <summary>
+/// The outcome of a request, in the same terms for every front end. A missing key and a condition that does not hold are normal results, and count as
+/// <see cref="Ok"/>.
+/// </summary>
 internal enum RequestOutcome : byte
 {
     Ok,
 
-    /// <summary>Also every other mistake of the caller that has no outcome of its own.</summary>
+    /// <summary>The request is invalid. This also covers every other error of the caller that has no outcome of its own.</summary>
     InvalidRequest,
     TooLarge,
     NotFound,
@@ -17,10 +20,13 @@ internal enum RequestOutcome : byte
     Unauthenticated,
     PermissionDenied,
 
-    /// <summary>The caller has left, or its deadline has passed.</summary>
+    /// <summary>The caller has canceled or disconnected, or its deadline has passed.</summary>
     Cancelled,
 
-    /// <summary>The quota of the caller's user or prefix has refused. The caller is told "overloaded" or "storage full", but the cluster is neither.</summary>
+    /// <summary>
+    /// A quota on the caller's user or on a prefix has rejected the request. The caller is told "overloaded" or "storage full", although the cluster is
+    /// neither.
+    /// </summary>
     Quota,
     Overloaded,
     NoLeader,
@@ -31,7 +37,7 @@ internal enum RequestOutcome : byte
     Internal,
 }
 
-/// <summary>Finds the <see cref="RequestOutcome"/> in each form that an answer takes.</summary>
+/// <summary>Determines the <see cref="RequestOutcome"/> from each of the forms that a response can take.</summary>
 internal static class RequestOutcomes
 {
     public static RequestOutcome Of(Exception error) => error switch
@@ -43,7 +49,7 @@ internal static class RequestOutcomes
         _ => RequestOutcome.Internal,
     };
 
-    /// <param name="code">One of <see cref="ErrorCodes"/>, of the HTTP API's own, or of the application's.</param>
+    /// <param name="code">One of <see cref="ErrorCodes"/>, or a code of the HTTP API or of the application.</param>
     public static RequestOutcome OfCode(string code) => code switch
     {
         ErrorCodes.TooLarge => RequestOutcome.TooLarge,
@@ -93,11 +99,11 @@ internal static class RequestOutcomes
         CommandStatus.Unknown => RequestOutcome.UnknownOutcome,
         CommandStatus.StorageFull => RefusalCodec.CauseIn(status, reply) == RefusalCause.LargeDeletion ? RequestOutcome.TooLarge : RequestOutcome.StorageFull,
 
-        // A command that its caller may not send is malformed, and the reply says why.
+        // A command that its caller may not send is reported as malformed, and the reply says why.
         _ => OfReply(reply) is not RequestOutcome.Ok and var refusal ? refusal : RequestOutcome.InvalidRequest,
     };
 
-    /// <summary>For the reply of the store or of a service to a command that has been applied.</summary>
+    /// <summary>Returns the outcome for the reply of the store or of a service to a command that has been applied.</summary>
     public static RequestOutcome OfReply(ReadOnlySpan<byte> reply) =>
         KeyValueReply.TryRead(reply, out KeyValueReply simple) ? Of(simple.Status)
         : StoreReply.StatusIn(reply) is { } status ? Of(status)

@@ -2,16 +2,18 @@ using System.Numerics;
 
 namespace DEngine.Network.Requests;
 
-/// <summary>Counts and times the requests of one method with one outcome. Each processor has counters of its own, so threads do not contend. Any thread.</summary>
-/// <param name="method">Of the requests.</param>
-/// <param name="outcome">Of the requests.</param>
-/// <param name="status">The outcome in the face's own protocol: an HTTP status or a gRPC code. Else 0.</param>
+/// <summary>
+/// Counts and times the requests of one method with one outcome. The counters are striped by processor, so that threads do not contend. Thread-safe.
+/// </summary>
+/// <param name="method">The requests' method.</param>
+/// <param name="outcome">The requests' outcome.</param>
+/// <param name="status">The outcome in the front end's own protocol, which is an HTTP status or a gRPC code. It is 0 for other front ends.</param>
 internal sealed class RequestSeries(RequestMethod method, RequestOutcome outcome, int status)
 {
-    /// <summary>Upper bounds of the buckets: from a tenth of a millisecond to ten seconds. One more bucket has no bound.</summary>
+    /// <summary>The upper bounds of the buckets, from a tenth of a millisecond to ten seconds. One additional bucket has no upper bound.</summary>
     public static readonly double[] SecondsBounds = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
-    /// <summary>A stripe has the buckets, their sum of ticks, and room that keeps the next stripe out of its cache lines.</summary>
+    /// <summary>A stripe contains the buckets, the sum of their ticks, and padding that keeps the next stripe out of its cache lines.</summary>
     private const int StripeLength = 32, TicksAt = 17;
 
     private static readonly long[] TickBounds = [.. SecondsBounds.Select(static seconds => (long)Math.Round(seconds * TimeSpan.TicksPerSecond))];
@@ -29,7 +31,7 @@ internal sealed class RequestSeries(RequestMethod method, RequestOutcome outcome
 
     public double Seconds => (double)CountIn(TicksAt) / TimeSpan.TicksPerSecond;
 
-    /// <summary>The requests in a bucket, and in no earlier one.</summary>
+    /// <summary>Returns the number of requests in a bucket. The counts are not cumulative.</summary>
     public long CountIn(int bucket)
     {
         long sum = 0;
@@ -37,7 +39,7 @@ internal sealed class RequestSeries(RequestMethod method, RequestOutcome outcome
         return sum;
     }
 
-    /// <returns>The counter that has risen.</returns>
+    /// <returns>The new value of the counter that was incremented.</returns>
     public long Add(long ticks)
     {
         int stripe = (Thread.GetCurrentProcessorId() & (Stripes - 1)) * StripeLength, bucket = 0;

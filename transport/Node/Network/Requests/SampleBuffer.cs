@@ -2,32 +2,33 @@ using System.Runtime.CompilerServices;
 
 namespace DEngine.Network.Requests;
 
-/// <summary>One request that stands for others like it.</summary>
-/// <param name="Weight">The requests, bytes, time or errors that it stands for.</param>
-/// <param name="Method">The name of its method.</param>
-/// <param name="User">Null: its caller has no login.</param>
-/// <param name="Origin">Its caller's address.</param>
-/// <param name="Key">The first <see cref="SampleBuffer.KeyBytesMax"/> bytes of its key.</param>
+/// <summary>A sampled request, which represents others like it.</summary>
+/// <param name="Weight">The number of requests, bytes, ticks or errors that the sample represents.</param>
+/// <param name="Method">The name of the request's method.</param>
+/// <param name="User">The caller's user name, or null if the caller is not authenticated.</param>
+/// <param name="Origin">The caller's address.</param>
+/// <param name="Key">The first <see cref="SampleBuffer.KeyBytesMax"/> bytes of the request's key.</param>
 internal readonly record struct LoadSample(double Weight, string Method, string? User, string Origin, byte[] Key);
 
 /// <summary>
-/// Samples one measure, such as bytes, for one slice of time, in fixed memory and without a lock. An amount is taken with the probability amount / threshold, and
-/// then stands for the larger of the two, so every sum of weights is an unbiased estimate (threshold sampling). At the threshold 0 all is taken, and sums are exact.
-/// Any thread.
+/// Samples one measure, such as bytes, for one time slice, in fixed memory and without a lock. An amount is sampled with the probability amount / threshold,
+/// and its weight is the larger of the two, so every sum of weights is an unbiased estimate (threshold sampling). With a threshold of 0, everything is sampled,
+/// and the sums are exact. Thread-safe.
 /// </summary>
 internal sealed class SampleBuffer
 {
     public const int KeyBytesMax = 96;
 
-    /// <summary>A slice aims at so many samples, by the load of the slice before it.</summary>
+    /// <summary>The target number of samples in a slice. The threshold is derived from the load in the previous slice.</summary>
     private const int SamplesWanted = 400;
 
     /// <summary>
-    /// Beyond half of the slots the load has risen. Each further sample then stands for a 48th of all before it, so the other half lasts for 40,000 times that load.
+    /// If more than half of the slots are used, the load has risen. Each further sample then represents a 48th of the sum before it, so the other half of the
+    /// slots is enough for 40,000 times that load.
     /// </summary>
     private const int Capacity = 1024, GrowthDivisor = 48;
 
-    /// <summary>Made for the first sample, so a node at rest has none.</summary>
+    /// <summary>The slots are allocated for the first sample, so an idle node has none.</summary>
     private Slot[]? _slots;
 
     private double _threshold;
@@ -49,12 +50,12 @@ internal sealed class SampleBuffer
 
     private Span<Slot> Filled => Volatile.Read(ref _slots) is { } slots ? slots.AsSpan(0, Math.Min(Volatile.Read(ref _taken), Capacity)) : [];
 
-    /// <param name="amount">Above 0.</param>
-    /// <param name="threshold">The <see cref="Threshold"/> by which it was chosen.</param>
+    /// <param name="amount">The amount, which must be greater than 0.</param>
+    /// <param name="threshold">The <see cref="Threshold"/> with which the sample was chosen.</param>
     /// <param name="method">See <see cref="LoadSample"/>.</param>
     /// <param name="user">See <see cref="LoadSample"/>.</param>
     /// <param name="origin">See <see cref="LoadSample"/>.</param>
-    /// <param name="key">Is copied.</param>
+    /// <param name="key">The key, which is copied.</param>
     public void Add(long amount, double threshold, string method, string? user, string origin, ReadOnlySpan<byte> key)
     {
         double weight = Math.Max(amount, threshold);
@@ -76,7 +77,7 @@ internal sealed class SampleBuffer
         }
     }
 
-    /// <summary>Only long after its slice has ended, and never during <see cref="CopyTo"/>.</summary>
+    /// <summary>Clears the buffer for a new slice. Call it only long after its previous slice has ended, and never during <see cref="CopyTo"/>.</summary>
     public void Reset(double threshold)
     {
         Filled.Clear();
@@ -85,7 +86,7 @@ internal sealed class SampleBuffer
 
     private struct Slot
     {
-        /// <summary>Written last; 0: the slot is not filled yet.</summary>
+        /// <summary>The weight is written last, so 0 means that the slot is not filled yet.</summary>
         public double Weight;
         public long Amount;
         public string Method;

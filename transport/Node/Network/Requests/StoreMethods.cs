@@ -5,7 +5,7 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Network.Requests;
 
-/// <summary>The methods of a face that sends the store's own commands and queries, and the key that each is counted under.</summary>
+/// <summary>The methods of a front end that sends the store's own commands and queries. Also determines the key under which each request is counted.</summary>
 internal sealed class StoreMethods
 {
     private readonly RequestMethod _txn, _range, _lease, _time, _compact, _users, _serviceCommand, _serviceQuery, _serviceEvents;
@@ -38,17 +38,17 @@ internal sealed class StoreMethods
 
     public RequestMethod Login { get; }
 
-    /// <summary>A native client opens or closes its session.</summary>
+    /// <summary>The method with which a native client opens or closes its session.</summary>
     public RequestMethod Session { get; }
 
     public RequestMethod MachineCommand { get; }
 
     public RequestMethod MachineQuery { get; }
 
-    /// <summary>For a request that is refused unread, or cannot be read.</summary>
+    /// <summary>The method for a request that is rejected without being read, or that cannot be parsed.</summary>
     public RequestMethod Other { get; }
 
-    /// <param name="command">Without its session.</param>
+    /// <param name="command">The command, without its session header.</param>
     public static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> command)
     {
         _ = CallerMark.Take(ref command);
@@ -63,7 +63,7 @@ internal sealed class StoreMethods
         _ => default,
     };
 
-    /// <summary>The key of the first condition, or else of the first operation.</summary>
+    /// <summary>Returns the key of the first condition or, if there is none, of the first operation.</summary>
     public static ReadOnlyMemory<byte> KeyOf(TxnOperation operation) => operation switch
     {
         Txn { Conditions: [var first, ..] } => first.Keys.Start,
@@ -74,7 +74,7 @@ internal sealed class StoreMethods
         _ => default,
     };
 
-    /// <param name="command">Without its session.</param>
+    /// <param name="command">The command, without its session header.</param>
     public RequestMethod OfCommand(ReadOnlySpan<byte> command)
     {
         _ = CallerMark.Take(ref command);

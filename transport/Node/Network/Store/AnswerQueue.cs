@@ -4,12 +4,13 @@ using DEngine.Threads;
 namespace DEngine.Network.Service;
 
 /// <summary>
-/// Takes the answers of a pass off the loop in one piece. One by one, each would wake a thread that preempts the loop. They go to the pool, where their callers
-/// go on. If the pool leaves them waiting, a thread of the node's own stands in, for the pool's threads may all be blocked on these very answers.
+/// Moves the responses of a pass off the event loop as one batch, because each would otherwise wake a thread that preempts the loop. They go to the thread
+/// pool, where their callers continue. If the pool leaves them waiting, a fallback thread of the node delivers them, because all pool threads may be blocked on
+/// these very responses.
 /// </summary>
 internal sealed class AnswerQueue : IThreadPoolWorkItem
 {
-    /// <summary>Then the thread goes back to the pool, which has other work too.</summary>
+    /// <summary>After this many responses, the thread returns to the thread pool, which has other work too.</summary>
     private const int AnswersInTurnMax = 256;
 
     private const int StandInsMax = 16;
@@ -24,17 +25,17 @@ internal sealed class AnswerQueue : IThreadPoolWorkItem
     private int _isWatched;
     private int _standIns;
 
-    /// <summary>The answer that was first in the queue at the last look.</summary>
+    /// <summary>The response that was first in the queue at the last check.</summary>
     private IDecidedAnswer? _oldest;
 
-    /// <summary>Loop thread; <see cref="Flush"/> follows.</summary>
+    /// <summary>Queues a response. Call it only on the event loop, and call <see cref="Flush"/> afterwards.</summary>
     public void Add(IDecidedAnswer answer)
     {
         _answers.Enqueue(answer);
         _isDirty = true;
     }
 
-    /// <summary>Loop thread: what was added goes to its callers.</summary>
+    /// <summary>Starts delivering the responses that were added. Call it only on the event loop.</summary>
     public void Flush()
     {
         if (!_isDirty) return;
@@ -42,14 +43,14 @@ internal sealed class AnswerQueue : IThreadPoolWorkItem
         RequestThread();
     }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Queues a response, and starts delivering it. Thread-safe.</summary>
     public void Post(IDecidedAnswer answer)
     {
         _answers.Enqueue(answer);
         RequestThread();
     }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Makes sure that a thread will deliver the queued responses. Thread-safe.</summary>
     public void RequestThread()
     {
         if (Interlocked.Exchange(ref _isThreadRequested, 1) == 0) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
@@ -60,7 +61,7 @@ internal sealed class AnswerQueue : IThreadPoolWorkItem
 
     void IThreadPoolWorkItem.Execute()
     {
-        // A full fence: an answer that is added from here on is found below, or gets a thread of its own.
+        // This is a full fence, so a response that is added from here on is either found below, or gets its own thread.
         Interlocked.Exchange(ref _isThreadRequested, 0);
         RunAnswers();
     }
@@ -69,7 +70,7 @@ internal sealed class AnswerQueue : IThreadPoolWorkItem
     {
         for (int left = AnswersInTurnMax; left > 0 && _answers.TryDequeue(out IDecidedAnswer? answer); left--)
         {
-            // This one may be a long read, which must hold up no other.
+            // This response may involve a long read, which must not delay the others.
             if (Volatile.Read(ref _isThreadRequested) == 0 && !_answers.IsEmpty) RequestThread();
             answer.Run();
         }
@@ -88,12 +89,15 @@ internal sealed class AnswerQueue : IThreadPoolWorkItem
 
         _oldest = first;
 
-        // A full fence: an answer that is added from here on is found below, or sets the timer itself.
+        // This is a full fence, so a response that is added from here on is either found below, or sets the timer itself.
         Interlocked.Exchange(ref _isWatched, 0);
         if (!_answers.IsEmpty && Interlocked.Exchange(ref _isWatched, 1) == 0) LookLater();
     }
 
-    /// <summary>Until the pool is back, or nothing comes any more. What it misses as it leaves, the next look finds.</summary>
+    /// <summary>
+    /// Delivers responses on a fallback thread until the thread pool runs again, or no more arrive. The next check finds any response that it misses while
+    /// exiting.
+    /// </summary>
     private void StandIn()
     {
         bool hasWork = true;
@@ -107,9 +111,9 @@ internal sealed class AnswerQueue : IThreadPoolWorkItem
     }
 }
 
-/// <summary>An answer that its caller has not been given yet.</summary>
+/// <summary>A response that has been decided, but not yet delivered to its caller.</summary>
 internal interface IDecidedAnswer
 {
-    /// <summary>Reads what is to be read, and completes the caller's task. Never throws.</summary>
+    /// <summary>Performs any pending read, and completes the caller's task. Never throws.</summary>
     void Run();
 }

@@ -4,20 +4,23 @@ using DEngine.Tracing;
 
 namespace DEngine.Network.Service;
 
-/// <summary>A request whose caller holds a task for it. It is never used again, and leaves nothing registered at the caller's token.</summary>
+/// <summary>A request whose caller holds a task for it. The object is never reused, and leaves no registration on the caller's cancellation token.</summary>
 internal abstract class PendingCall<T>(CancellationToken cancellationToken) : CallSource<T>
 {
     private CancellationTokenRegistration _registration;
 
-    /// <summary>The answer may come before the registration is stored. The second of the two ends it.</summary>
+    /// <summary>
+    /// Counts two steps: storing the registration, and ending the call. The response may arrive before the registration is stored, so whichever step comes
+    /// second unregisters it.
+    /// </summary>
     private int _steps;
 
     protected CancellationToken CancellationToken => cancellationToken;
 
-    /// <summary>Null: no listener wants it.</summary>
+    /// <summary>The tracing span, or null if no listener wants one.</summary>
     protected Activity? Span { get; set; }
 
-    /// <summary>Once, when the loop has the request.</summary>
+    /// <summary>Starts listening for cancellation. Call it only once, when the event loop has accepted the request.</summary>
     protected void Listen()
     {
         if (!cancellationToken.CanBeCanceled) return;
@@ -25,13 +28,13 @@ internal abstract class PendingCall<T>(CancellationToken cancellationToken) : Ca
         if (Interlocked.Increment(ref _steps) == 2) _registration.Unregister();
     }
 
-    /// <summary>Once, before the caller is given the last answer.</summary>
+    /// <summary>Stops the span, and stops listening for cancellation. Call it only once, before the caller gets the final response.</summary>
     protected void End()
     {
         EngineActivities.Stop(Span);
         if (cancellationToken.CanBeCanceled && Interlocked.Increment(ref _steps) == 2) _registration.Unregister();
     }
 
-    /// <summary>On the thread that cancels.</summary>
+    /// <summary>Handles a cancellation. Called on the thread that cancels.</summary>
     protected abstract void OnCancelled();
 }

@@ -13,7 +13,7 @@ using DEngine.Tracing;
 
 namespace DEngine.Network.Service;
 
-/// <summary>A read that the <see cref="StoreService"/> is working on. It is told once for each step: by the loop, or at once.</summary>
+/// <summary>A read that the <see cref="StoreService"/> is working on. It is notified once for each step, either by the event loop or immediately.</summary>
 internal interface IPendingRead : IReadReceiver
 {
     Caller Caller { get; }
@@ -22,22 +22,27 @@ internal interface IPendingRead : IReadReceiver
 
     ReadConsistency Consistency { get; set; }
 
-    /// <summary>As <see cref="IReadReceiver.OnReadResult"/>, but not on the loop.</summary>
+    /// <summary>Like <see cref="IReadReceiver.OnReadResult"/>, but not called on the event loop.</summary>
     void OnDecided(ReadStatus status);
 
-    /// <summary>Ends a read whose caller this node cannot authorize at present. On the wire, that is the status that sends a client to another node.</summary>
+    /// <summary>
+    /// Ends a read whose caller this node cannot authorize at present. The default reports the status that sends a native client to another node.
+    /// </summary>
     void OnUnconfirmed(DEngineException error) => OnDecided(ReadStatus.NoLeader);
 }
 
-/// <summary>What has been read: the record of a get, null if the key is absent, or the answer to a query. A get with a scope may have an answer too.</summary>
+/// <summary>
+/// The result of a read: either the record of a get, which is null if the key is absent, or the response to a query. A get with a scope may have a response
+/// too.
+/// </summary>
 internal readonly record struct ReadResult(KeyValueRecord? Record, StoreAnswer? Answer)
 {
     public RequestOutcome Outcome => RequestOutcomes.Of(Answer?.Status ?? StoreStatus.Ok);
 
-    /// <summary>Of a get. Null: the key is absent, or its page is unread.</summary>
+    /// <summary>The entry of a get, or null if the key is absent or its page is unread.</summary>
     public KeyValueEntry? Entry => Answer?.Pages[0].Entries is [var entry] ? entry : Record?.ToEntry();
 
-    /// <summary>Of its keys and values.</summary>
+    /// <summary>The total size of the result's keys and values.</summary>
     public long Bytes
     {
         get
@@ -54,7 +59,7 @@ internal readonly record struct ReadResult(KeyValueRecord? Record, StoreAnswer? 
     }
 }
 
-/// <summary>A read whose caller holds a task. It is asked again while there is no leader, until its deadline.</summary>
+/// <summary>A read whose caller holds a task. While there is no leader, it is retried until its deadline.</summary>
 internal sealed class PendingQuery<T>(
     StoreService service, Caller caller, StoreRequest request, ReadConsistency consistency, Func<ReadResult, T> resultOf, CancellationToken cancellationToken)
     : PendingCall<T>(cancellationToken), IPendingRead, IAbandonable, IDecidedAnswer
@@ -63,7 +68,7 @@ internal sealed class PendingQuery<T>(
 
     private readonly TimeSpan _deadline = service.NextDeadline;
 
-    /// <summary>Null: the pause before the next try is over.</summary>
+    /// <summary>The status that the event loop has decided, or null if the read is to be retried when it next runs.</summary>
     private ReadStatus? _status;
 
     public Caller Caller => caller;
@@ -74,10 +79,10 @@ internal sealed class PendingQuery<T>(
 
     public ReadConsistency Consistency { get; set; } = consistency;
 
-    /// <summary>It is a request of the embedding application.</summary>
+    /// <summary>Whether this object records the request in the metrics, as it does for a request of the embedding application.</summary>
     public bool IsCounted { get; init; }
 
-    /// <summary>Null: all entries are read.</summary>
+    /// <summary>The scope of a streamed response, or null if all entries are read into memory.</summary>
     public AnswerScope? Scope { get; init; }
 
     public Call<T> Begin()
@@ -107,7 +112,7 @@ internal sealed class PendingQuery<T>(
         EngineActivities.End(Span, status, ReadStatus.Ready);
         try
         {
-            // A caller that has cancelled may be using its key's buffer again.
+            // A caller that has canceled may be reusing its key's buffer.
             if (Task.IsCompleted) EndCancelled();
             else if (status == ReadStatus.Ready) Read();
             else if (!WaitsForLeader(status)) Fail(ErrorOf(status), status);

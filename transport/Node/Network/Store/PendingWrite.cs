@@ -12,20 +12,22 @@ using DEngine.Tracing;
 
 namespace DEngine.Network.Service;
 
-/// <summary>What a caller wants of the reply to its command.</summary>
-/// <param name="Read">On the loop; total. Gets nothing if the command was not applied.</param>
+/// <summary>Specifies what a caller wants from the reply to its command.</summary>
+/// <param name="Read">
+/// Converts the reply. It runs on the event loop, and must accept any input without throwing. It gets an empty span if the command was not applied.
+/// </param>
 internal sealed record ReplyForm<T>(Func<ReadOnlySpan<byte>, T> Read)
 {
-    /// <summary>The caller reads the store's refusals itself, and takes a "malformed" without a cause for an answer.</summary>
+    /// <summary>Whether the caller interprets the store's rejections itself, and treats a "malformed" status without a cause as a response.</summary>
     public bool IsRaw { get; init; }
 
-    /// <summary>The application's state machine that the command is for; null: the store.</summary>
+    /// <summary>The application's state machine that the command is for, or null for the store.</summary>
     public string? Machine { get; init; }
 
-    /// <summary>The command is a call of a service from the network.</summary>
+    /// <summary>Whether the command is a remote caller's call to a service.</summary>
     public bool IsRemoteCall { get; init; }
 
-    /// <summary>The state machine whose handler sends the command; null: a caller does.</summary>
+    /// <summary>The state machine whose handler sends the command, or null if an ordinary caller sends it.</summary>
     public string? Sender { get; init; }
 
     /// <summary>How long the command may take, or null for the node's request timeout.</summary>
@@ -34,16 +36,16 @@ internal sealed record ReplyForm<T>(Func<ReadOnlySpan<byte>, T> Read)
     /// <summary>Turns the outcome into what the caller gets. If it is null, the caller gets what <see cref="Read"/> has returned.</summary>
     public IReplyInterpreter<T>? Interpreter { get; init; }
 
-    /// <summary>Whether the command needs a right. Those that only the embedding application can send to its state machines need none.</summary>
+    /// <summary>Whether the command needs a permission. Commands that only the embedding application can send to its state machines need none.</summary>
     public bool IsJudged => Machine is null || IsRemoteCall;
 }
 
-/// <summary>A command in the node's own session, from its admission to its answer.</summary>
+/// <summary>A command in the node's own session, from its admission to its response.</summary>
 [SuppressMessage("Design", "CA1031", Justification = "Every exception is passed on to the caller's task.")]
 internal sealed class PendingWrite<T>(StoreService service, RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken)
     : PendingCall<T>(cancellationToken), IOperationReceiver, IAbandonable, IDecidedAnswer, IRequestSubject, IUnappliedWrite
 {
-    /// <summary>A loop that has not answered a cancellation by then hangs, and the outcome is unknown.</summary>
+    /// <summary>If the event loop has not responded to a cancellation within this time, it is hung, and the outcome is unknown.</summary>
     private static readonly TimeSpan CancelPatience = TimeSpan.FromSeconds(1);
 
     private readonly TimeSpan _startedAt = service.Now;
@@ -175,7 +177,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
 
     private async Call<bool> ExplainAsync(IReplyInterpreter<T> interpreter, OperationOutcome outcome, Exception error)
     {
-        // An async method gives its thread the previous context back when it returns or waits.
+        // Restoring the context is safe, because an async method restores its thread's previous context when it returns or waits.
         if (_callerContext is not null) ExecutionContext.Restore(_callerContext);
         try
         {
@@ -195,7 +197,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         if (!Task.IsCompleted) Fail(ErrorOf(refusal: null));
     }
 
-    /// <param name="refusal">Null: the outcome is unknown.</param>
+    /// <param name="refusal">The rejection, or null if the outcome is unknown.</param>
     private Exception ErrorOf(Refusal? refusal)
     {
         if (refusal is null) return RequestErrors.UnknownOutcome(context.Fence, CancellationToken);

@@ -4,35 +4,46 @@ using DEngine.Network.Requests;
 
 namespace DEngine.Network.Service;
 
-/// <summary>All that a face adds to a request.</summary>
-/// <param name="Caller">Who sends it.</param>
+/// <summary>The context that a front end adds to a request.</summary>
+/// <param name="Caller">The caller that sends the request.</param>
 internal readonly record struct RequestContext(Caller Caller)
 {
-    /// <summary>Of the application that embeds the node.</summary>
+    /// <summary>The context of the application that embeds the node.</summary>
     public static RequestContext Embedded => new(Caller.Trusted) { CountedAs = RequestFace.Embedded };
 
-    /// <summary>A step of an administrator's request, which its own face has counted.</summary>
+    /// <summary>The context for a step of an admin request, which its own front end has already counted.</summary>
     public static RequestContext Internal => new(Caller.Trusted);
 
-    /// <summary>The face for which the service counts the request. Null: the face counts it, for one of its requests may be several of the service's.</summary>
+    /// <summary>
+    /// The front end under which the service counts the request. If it is null, the front end counts the request itself, because one of its requests may
+    /// consist of several of the service's.
+    /// </summary>
     public RequestFace? CountedAs { get; init; }
 
-    /// <summary>Shared by the steps of one request of a face, so that its caller's rate counts it once and never ends it halfway. Null: each step counts.</summary>
+    /// <summary>
+    /// A flag that the steps of one front end request share, so that the caller's rate limit counts the request once, and never rejects it halfway. If it is
+    /// null, each step counts.
+    /// </summary>
     public StrongBox<bool>? IsWithinRate { get; init; }
 
-    /// <summary>The term in which this node must lead for a write to be proposed; 0: any leader takes it.</summary>
+    /// <summary>The term in which this node must be the leader for a write to be proposed, or 0 if any leader may accept it.</summary>
     public long Fence { get; init; }
 
-    /// <summary>The caller can go to another node, so its watches end when this one falls behind.</summary>
+    /// <summary>Whether the caller can switch to another node. If so, its watches end when this node falls behind.</summary>
     public bool IsRemote { get; init; }
 
-    /// <summary>Equal for the requests of one connection, whose watches count together when the node's watches run out. Null: the embedding application.</summary>
+    /// <summary>
+    /// Identifies the connection, whose watches are counted together when the node reaches its watch limit. It is null for the embedding application.
+    /// </summary>
     public object? Connection { get; init; }
 
-    /// <summary>The caller's watches never give way. A native client of 0.3 or older would not notice, and would rely on a stale view or a lost lock.</summary>
+    /// <summary>
+    /// Whether the caller's watches are never evicted. A native client of 0.3 or older would not notice an eviction, and would rely on a stale view or a lost
+    /// lock.
+    /// </summary>
     public bool KeepsWatches { get; init; }
 
-    /// <summary>Reads get the consistency that they ask for, whatever <c>allow_client_override</c> says.</summary>
+    /// <summary>Whether reads get the consistency that they request, regardless of <c>allow_client_override</c>.</summary>
     public bool InsistsOnConsistency { get; init; }
 
     /// <summary>

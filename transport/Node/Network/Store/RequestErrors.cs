@@ -4,11 +4,11 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Network.Service;
 
-/// <summary>Says why a request has failed, by what the node knows of itself. Any thread.</summary>
+/// <summary>Creates the errors that explain why a request has failed, based on what the node knows about itself. Thread-safe.</summary>
 /// <param name="timeout">How long a request waits for a leader.</param>
-/// <param name="whyRefused">Why waiting at this node does not help; gives null while requests are taken.</param>
-/// <param name="whyNotReady">Why they are kept waiting; gives null if the node knows no reason.</param>
-/// <param name="leader">As the node knows it.</param>
+/// <param name="whyRefused">Returns why waiting on this node does not help, or null while requests are accepted.</param>
+/// <param name="whyNotReady">Returns why requests are kept waiting, or null if the node knows no reason.</param>
+/// <param name="leader">Returns the leader that the node knows.</param>
 internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, Func<string?> whyNotReady, Func<LeaderInfo?> leader)
 {
     public const string Stopped = "This node is stopping or has stopped.";
@@ -20,14 +20,17 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
 
     public static InvalidRequestException NoStore() => new("This node has no key-value store: storage.state_machine is \"none\".");
 
-    /// <summary>Null: the loop has the request.</summary>
+    /// <summary>Returns the error for a request that could not be posted, or null if the event loop has accepted it.</summary>
     public static DEngineException? Of(PostResult posted) =>
         posted == PostResult.Accepted ? null
         : posted == PostResult.Full ? new OverloadedException(
             "Too many requests are waiting on this node. Nothing was written. Send fewer concurrent requests, and retry.")
         : new NotReadyException(Stopped);
 
-    /// <summary>Null: requests are taken. Else the loop would refuse too, and say less: callers would ask again until their time is over.</summary>
+    /// <summary>
+    /// Returns the error for a node that rejects requests, or null if it accepts them. The event loop would reject them too, but without the reason, and
+    /// callers would retry until they time out.
+    /// </summary>
     public DEngineException? Refusal() => whyRefused() is { } reason ? new NotReadyException(reason) : null;
 
     public DEngineException Of(ReadStatus status) => status switch
@@ -37,9 +40,9 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
         _ => NotTaken("read"),
     };
 
-    /// <param name="refusal">Of a write.</param>
+    /// <param name="refusal">The rejection of a write.</param>
     /// <param name="fence">See <see cref="RequestContext.Fence"/>.</param>
-    /// <param name="cancellationToken">The caller's.</param>
+    /// <param name="cancellationToken">The caller's cancellation token.</param>
     public Exception Of(Refusal refusal, long fence, CancellationToken cancellationToken)
     {
         if (refusal.Status != CommandStatus.NoLeader) return refusal.ToException();
@@ -47,7 +50,7 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
             return new OperationCanceledException(
                 "The write was canceled before a leader accepted it. It was not applied, and will not be.", cancellationToken);
 
-        // The refusal is that of the last attempt. What has become of this node since then outranks it.
+        // The rejection is from the last attempt. Whatever has happened to this node since then takes precedence.
         if (fence != 0 && (refusal.IsOfNoLeader() || leader()?.Term != fence))
         {
             return new NoLeaderException(

@@ -19,19 +19,19 @@ using DEngine.Tracing;
 namespace DEngine.Network.Service;
 
 /// <summary>
-/// The one way from a face to the loop and the store: execute, query, watch. The loop decides when a state may be read, and another thread reads it. No call
-/// needs a free thread of the pool to complete. Any thread.
+/// The request service through which every front end reaches the event loop and the store, to execute commands, run queries and watch. The loop decides when a
+/// state may be read, and another thread reads it. No call needs a free thread pool thread to complete. Thread-safe.
 /// </summary>
 internal sealed class StoreService
 {
     private readonly IKeyValueReader _reader;
     private readonly MonotonicClock _clock;
 
-    /// <param name="loop">Not started yet.</param>
-    /// <param name="reader">For gets and scans.</param>
-    /// <param name="clock">The loop's.</param>
-    /// <param name="errors">Has the time limit of requests.</param>
-    /// <param name="audit">Is told of every login and refusal.</param>
+    /// <param name="loop">The event loop, which must not have been started yet.</param>
+    /// <param name="reader">Serves gets and scans.</param>
+    /// <param name="clock">The event loop's clock.</param>
+    /// <param name="errors">Creates the exceptions for failed requests, and holds the request timeout.</param>
+    /// <param name="audit">Is notified of every authentication and every denied request.</param>
     public StoreService(NodeLoop loop, IKeyValueReader reader, MonotonicClock clock, RequestErrors errors, AuditLog audit)
     {
         (Loop, _reader, _clock, Errors) = (loop, reader, clock, errors);
@@ -56,48 +56,53 @@ internal sealed class StoreService
     /// <summary>The index of the store's state that readers see.</summary>
     public long AppliedIndex => Store?.Newest.AppliedIndex ?? 0;
 
-    /// <summary>For spans.</summary>
+    /// <summary>The node's ID, which is added to trace spans as a tag.</summary>
     public uint Node { get; init; }
 
-    /// <summary>For all other queries; null: the node has no store.</summary>
+    /// <summary>The store, which serves the queries other than gets and scans, or null if the node has no store.</summary>
     public IStore? Store { get; init; }
 
-    /// <summary>The node's limits of keys, values and transactions.</summary>
+    /// <summary>The node's limits on keys, values and transactions.</summary>
     public KeyValueRequests Limits { get; init; } = new(KeyValueLimits.MaxKeyBytes, KeyValueLimits.DefaultValueBytesMax);
 
-    /// <summary>The same, for requests that arrive encoded.</summary>
+    /// <summary>The same limits as <see cref="Limits"/>, for requests that arrive already encoded.</summary>
     public RequestLimits Encoded => field ??= new RequestLimits(Limits.Rules);
 
     public ReadRule Reads { get; init; } = new(ReadConsistency.Linearizable, AllowsOverride: true);
 
-    /// <summary>Counts the requests of every face.</summary>
+    /// <summary>Counts the requests of every front end.</summary>
     public RequestMeter Requests { get; init; } = new();
 
-    /// <summary>Reads so far, by their consistency, but for <see cref="RequestMeter.GetsAtOnce"/>.</summary>
+    /// <summary>The number of reads so far, indexed by consistency. It excludes those counted in <see cref="RequestMeter.GetsAtOnce"/>.</summary>
     public long[] ReadCounts { get; init; } = new long[Enum.GetValues<ReadConsistency>().Length];
 
-    /// <summary>Told the revision of a range that was broken off while it was being sent, because its view was revoked and its revision compacted.</summary>
+    /// <summary>
+    /// Called with the revision of a range response that was aborted while it was being sent, because its read view was revoked and its revision was compacted.
+    /// </summary>
     public Action<long>? OnAnswerOvertaken { get; init; }
 
     /// <summary>Runs a watch, which ends only with an exception.</summary>
     public Func<StoreService, RequestContext, WatchRequest, CancellationToken, IAsyncEnumerable<WatchBatch>> Watches { get; init; } =
         static (_, _, _, _) => throw RequestErrors.NoStore();
 
-    /// <summary>False below feature level 0.2.</summary>
+    /// <summary>Whether the store keeps a history. It is false below feature level 0.2.</summary>
     public bool HasHistory => Store?.Newest.Header.HasHistory == true;
 
     public TimeSpan Now => _clock.Now;
 
-    /// <summary>Of a request that begins now.</summary>
+    /// <summary>The deadline of a request that starts now.</summary>
     public TimeSpan NextDeadline => _clock.Now + Errors.Timeout;
 
-    /// <summary>Carries a command through the node's own session, with its caller in front while logins are required.</summary>
+    /// <summary>Executes a command through the node's own session. While authentication is enabled, the command is prefixed with its caller.</summary>
     public Call<T> ExecuteAsync<T>(in RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken) =>
         Access.IsEnabled && form.IsJudged
             ? AdmitAndExecuteAsync(context, command, form, cancellationToken)
             : new PendingWrite<T>(this, context, command, form, cancellationToken).Submit();
 
-    /// <summary>The log has refused a command. It is sent again, with its caller, if this node had not heard that logins are required.</summary>
+    /// <summary>
+    /// Handles a command that was denied when it was applied. If the command had no caller, because this node did not know that authentication is enabled, it
+    /// is submitted again with its caller.
+    /// </summary>
     public async Call<T> ExecuteAgainAsync<T>(RequestContext context, CommandBuffer command, AccessVerdict verdict, ReplyForm<T> form, CancellationToken cancellationToken)
     {
         if (CallerMark.IsIn(command.Span)) throw Access.Refuse(context.Caller, verdict, RequestOf(command));
@@ -106,16 +111,16 @@ internal sealed class StoreService
         return await Submit(context, mark, command, form, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Answers a get or a query.</summary>
-    /// <param name="context">Of the caller.</param>
-    /// <param name="request">Its bytes stay as they are until the call has completed.</param>
-    /// <param name="asked">Null: the node's default.</param>
-    /// <param name="resultOf">Runs on the thread that has read.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <summary>Executes a get or a query.</summary>
+    /// <param name="context">The caller's request context.</param>
+    /// <param name="request">The request. Its bytes must not change until the call has completed.</param>
+    /// <param name="asked">The requested consistency, or null for the node's default.</param>
+    /// <param name="resultOf">Converts the result. It runs on the thread that performed the read.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Call<T> QueryAsync<T>(in RequestContext context, in StoreRequest request, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
         QueryInAsync(context, request, (AnswerScope?)request.Query?.Memory, asked, resultOf, cancellationToken);
 
-    /// <summary>The same for a face that sends from the store what its scope does not hold.</summary>
+    /// <summary>Executes a get or a query for a front end that streams from the store whatever its scope does not hold in memory.</summary>
     public Call<T> QueryInAsync<T>(
         in RequestContext context, in StoreRequest request, AnswerScope? scope, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
         Rates.Count(context) is { } refusal ? Rates.RefuseAsync<T>(refusal, PausedRefusals.BytesOf(request), cancellationToken)
@@ -127,14 +132,14 @@ internal sealed class StoreService
             Scope = scope,
         }.Begin();
 
-    /// <summary>A get that needs neither the loop nor a disk. False: it needs <see cref="QueryAsync"/>.</summary>
+    /// <summary>Tries to serve a get without the event loop or the disk. Returns false if the get needs <see cref="QueryAsync"/>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool TryGet(in RequestContext context, ReadOnlyMemory<byte> key, ReadConsistency? asked, out KeyValueRecord? found)
     {
         ReadConsistency consistency = Reads.Of(asked, context.InsistsOnConsistency);
         found = null;
 
-        // What is in memory cannot fail, so the callers need no try block.
+        // A read from memory cannot fail, so the callers need no try block.
         if (Store is not { } store || !Loop.Admits(consistency) || !store.TryGetAtOnce(key.Span, out found)) return false;
         if (Access.State is { IsEnabled: true } rights && (!Admission.Of(rights, context.Caller, StoreRequest.Get(key)).IsAllowed || Rates.Count(context) is not null)) return false;
         if (context.CountedAs is null) Counted(consistency);
@@ -142,12 +147,12 @@ internal sealed class StoreService
         return true;
     }
 
-    /// <summary>Counts an embedded request that is no command and no query of the store, or that was refused before it became one.</summary>
-    /// <param name="context">Nothing is counted for a face that counts by itself.</param>
-    /// <param name="method">Of the embedded face.</param>
-    /// <param name="error">Null: it has succeeded.</param>
-    /// <param name="startedAt">By <see cref="Now"/>.</param>
-    /// <param name="key">That it names.</param>
+    /// <summary>Counts an embedded request that is neither a command nor a query of the store, or that was rejected before it became one.</summary>
+    /// <param name="context">The request's context. Nothing is counted for a front end that counts its own requests.</param>
+    /// <param name="method">The method of the embedded front end that was called.</param>
+    /// <param name="error">The error, or null if the request succeeded.</param>
+    /// <param name="startedAt">When the request started, as given by <see cref="Now"/>.</param>
+    /// <param name="key">The key that the request names.</param>
     public void Count(in RequestContext context, RequestMethod method, Exception? error, TimeSpan startedAt, ReadOnlyMemory<byte> key = default)
     {
         if (context.CountedAs == RequestFace.Embedded)
@@ -157,11 +162,14 @@ internal sealed class StoreService
     public IAsyncEnumerable<WatchBatch> WatchAsync(in RequestContext context, WatchRequest request, CancellationToken cancellationToken) =>
         Watches(this, context, request, cancellationToken);
 
-    /// <summary>Completes when the published state is recent enough for such a read, which the caller makes itself.</summary>
+    /// <summary>Completes when the published state is recent enough for a read with the given consistency. The caller then performs the read itself.</summary>
     public Call<bool> ConfirmAsync(ReadConsistency consistency, CancellationToken cancellationToken) =>
         Loop.Admits(Counted(consistency)) ? new(true) : WaitForLoopAsync(consistency, cancellationToken);
 
-    /// <summary>Completes when this node has applied what was committed when this was called. Not by the lease, which outlasts the majority.</summary>
+    /// <summary>
+    /// Completes when this node has applied everything that was committed at the time of the call. It does not use the read lease, because a lease can remain
+    /// valid after the majority is lost.
+    /// </summary>
     public Call<bool> CatchUpAsync(CancellationToken cancellationToken) => WaitForLoopAsync(ReadConsistency.Linearizable, cancellationToken);
 
     public ReadConsistency Counted(ReadConsistency consistency)
@@ -170,8 +178,11 @@ internal sealed class StoreService
         return consistency;
     }
 
-    /// <summary>First step of a read. When it is told <see cref="ReadStatus.Ready"/>, <see cref="Read"/> and <see cref="Conclude"/> follow, whenever its owner has room.</summary>
-    /// <returns>Completes when the caller has been judged.</returns>
+    /// <summary>
+    /// Starts a read. After the read has been notified with <see cref="ReadStatus.Ready"/>, its owner calls <see cref="Read"/> and <see cref="Conclude"/> as
+    /// soon as it has capacity.
+    /// </summary>
+    /// <returns>A call that completes when the caller's permissions have been checked.</returns>
     public Call<bool> BeginRead(IPendingRead read)
     {
         if (Access.IsEnabled && read.Caller != Caller.Trusted) return AdmitAndConfirmAsync(read);
@@ -185,9 +196,11 @@ internal sealed class StoreService
         else if (Loop.TrySubmitRead(read, read.Consistency) is not PostResult.Accepted and var posted) read.OnDecided(posted == PostResult.Full ? ReadStatus.Overloaded : ReadStatus.Stopping);
     }
 
-    /// <summary>Answers a get or a query from the newest published state. With a scope, pages may be left unread. Never on the loop.</summary>
+    /// <summary>
+    /// Executes a get or a query against the newest published state. With a scope, pages may be left unread. Never call it on the event loop.
+    /// </summary>
     /// <exception cref="NotReadyException">The store has been closed.</exception>
-    /// <exception cref="IOException">A value is on a disk and cannot be read.</exception>
+    /// <exception cref="IOException">A value is on disk and cannot be read.</exception>
     public ReadResult Read(Caller caller, in StoreRequest request, AnswerScope? scope = null)
     {
         try
@@ -210,7 +223,10 @@ internal sealed class StoreService
         }
     }
 
-    /// <summary>Last step of a read. Ready: the result may be shown. Null: the read will be told again.</summary>
+    /// <summary>
+    /// Finishes a read. Returns <see cref="ReadStatus.Ready"/> if the result may be returned to the caller, or null if the read must be repeated, in which case
+    /// it will be notified again.
+    /// </summary>
     public ReadStatus? Conclude(IPendingRead read, in ReadResult result)
     {
         Admission admission = Access.State is { IsEnabled: true } rights ? Admission.Of(rights, read.Caller, read.Request, result.Answer) : default;
@@ -235,7 +251,9 @@ internal sealed class StoreService
         Answers.Flush();
     }
 
-    /// <summary>A value that is in memory needs no view, unless it has to be sent from there.</summary>
+    /// <summary>
+    /// Gets a key within a scope. A value that is in memory needs no read view, unless the scope cannot hold it, so that it must be sent from a view.
+    /// </summary>
     private ReadResult Get(ReadOnlyMemory<byte> key, AnswerScope scope) =>
         Store!.TryGetAtOnce(key.Span, out KeyValueRecord? found) && (found is null || scope.TryHold(RangeReader.EntryBytes + key.Length + found.Value.Length))
             ? new(found, null)

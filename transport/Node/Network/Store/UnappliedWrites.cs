@@ -4,8 +4,8 @@ using DEngine.Core.EventLoop;
 namespace DEngine.Network.Service;
 
 /// <summary>
-/// Holds the writes that the leader has answered until this node has applied them too. A follower usually receives the commit index before the answer, so
-/// most writes are released at the end of the pass that added them. Loop thread only, except for <see cref="Peek"/>.
+/// Holds the writes that the leader has responded to until this node has applied them too. A follower usually receives the commit index before the response, so
+/// most writes are released at the end of the pass that added them. Use it only on the event loop, except for <see cref="Peek"/>.
 /// </summary>
 /// <remarks>Each write belongs to an open call, so the limits on calls also limit this list.</remarks>
 internal sealed class UnappliedWrites

@@ -10,20 +10,20 @@ using DEngine.Tls;
 
 namespace DEngine.Network.Tls;
 
-/// <summary>The accepting side of TLS: who gets in, and who is a member. Any thread.</summary>
-/// <param name="certificates">The node's.</param>
-/// <param name="hostsOf">Where a node is known to be; none for one that may be about to join.</param>
+/// <summary>The server side of TLS. It decides which connections are accepted, and whether a certificate belongs to a member. Thread-safe.</summary>
+/// <param name="certificates">The node's certificates.</param>
+/// <param name="hostsOf">Returns the known hosts of a node, or none for an unknown node, which may be about to join.</param>
 internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IReadOnlyCollection<string>> hostsOf)
 {
-    /// <summary>A hello and a long chain of certificates fit.</summary>
+    /// <summary>The size limit of a handshake, which is enough for a hello message and a long certificate chain.</summary>
     public const int HandshakeBytesMax = 64 << 10;
 
-    /// <summary>Handshakes that wait for the other side; one more closes the oldest.</summary>
+    /// <summary>The maximum number of handshakes that wait for the remote side. A further handshake closes the oldest one.</summary>
     private const int HandshakesMax = 1024;
 
     private readonly Places _handshakes = new(HandshakesMax);
 
-    /// <summary>Whether clients must show a certificate. Peers always must.</summary>
+    /// <summary>Whether clients must present a certificate. Peers always must.</summary>
     public bool RequiresCertificate { get; init; }
 
     /// <summary>Whether connections without TLS are served too.</summary>
@@ -32,14 +32,16 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
     public TlsVersions Versions { get; init; }
 
     /// <summary>
-    /// Does the handshake, and reads the first bytes into the buffer. A bad certificate does not fail the handshake: the result has a <see cref="TlsConnection.Refusal"/>
-    /// then, so that the other side can be told why.
+    /// Performs the handshake, and reads the first bytes into the buffer. A bad certificate does not fail the handshake. Instead, the result has a
+    /// <see cref="TlsConnection.Refusal"/>, so that the reason can be sent to the remote side.
     /// </summary>
-    /// <param name="socket">Nothing of it has been read.</param>
-    /// <param name="first">The buffer.</param>
-    /// <param name="prefersHttp2">For a client that offers both versions of HTTP. A proxy does, and can pass gRPC only over HTTP/2.</param>
-    /// <param name="deadline">For the handshake and the first bytes.</param>
-    /// <exception cref="TlsException">The handshake has failed, or nothing has followed it.</exception>
+    /// <param name="socket">The accepted socket, from which nothing has been read yet.</param>
+    /// <param name="first">The buffer that receives the first bytes.</param>
+    /// <param name="prefersHttp2">
+    /// Whether to choose HTTP/2 if the client offers both HTTP versions. A proxy offers both, and can forward gRPC only over HTTP/2.
+    /// </param>
+    /// <param name="deadline">Limits the time for the handshake and the first bytes.</param>
+    /// <exception cref="TlsException">The handshake failed, or no data followed it.</exception>
     public async Task<TlsConnection> AcceptAsync(Socket socket, Memory<byte> first, bool prefersHttp2, CancellationToken deadline)
     {
         MeteredStream wire = new(socket) { BytesLeft = HandshakeBytesMax };
@@ -66,7 +68,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
         }
     }
 
-    /// <summary>Why a connection cannot be that of this peer; null: it can.</summary>
+    /// <summary>Returns the reason why a connection with this certificate cannot belong to the given peer, or null if it can.</summary>
     public string? CheckPeer(NodeId peer, X509Certificate2? certificate) =>
         certificate is null ? $"node {peer.Value} did not present a certificate"
         : (CertificateChecks.CheckMark(certificate) ?? CertificateChecks.CheckHosts(certificate, hostsOf(peer))) is { } problem
@@ -92,10 +94,10 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
                     ? [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11]
                     : [SslApplicationProtocol.Http11, SslApplicationProtocol.Http2],
 
-                // A resumed session would outlive its certificate and its authority.
+                // A resumed session would outlive its certificate and its certificate authority.
                 AllowTlsResume = false,
 
-                // This only asks for one: peers and clients cannot be told apart yet.
+                // This only requests a certificate, because peers and clients cannot be distinguished yet.
                 ClientCertificateRequired = true,
                 CertificateChainPolicy = set.CreatePolicy(),
                 RemoteCertificateValidationCallback = Judge,
@@ -119,18 +121,21 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
         }
     }
 
-    /// <summary>Ends a handshake that never stops sending, and notes the offer of HTTP/1.1, which <see cref="SslStream"/> does not tell.</summary>
+    /// <summary>
+    /// A stream that aborts a handshake which exceeds the size limit. It also detects whether the client offers HTTP/1.1, which <see cref="SslStream"/> does
+    /// not report.
+    /// </summary>
     private sealed class MeteredStream(Socket socket) : MovableStream(socket)
     {
         private int _matchedBytes;
 
-        /// <summary>The client's hello is in clear text. A wrong guess would only change the form of a refusal.</summary>
+        /// <summary>Whether the client's hello, which is not encrypted, offered HTTP/1.1. A wrong guess would change only the format of a rejection.</summary>
         public bool HasSeenHttp1 => _matchedBytes == Http1Offer.Length;
 
-        /// <summary><see cref="long.MaxValue"/>: not counted any more.</summary>
+        /// <summary>The number of bytes that may still be read, or <see cref="long.MaxValue"/> if bytes are no longer counted.</summary>
         public long BytesLeft { get; set; }
 
-        /// <summary>With its length, as ALPN lists it (RFC 7301).</summary>
+        /// <summary>The protocol name with its length prefix, as ALPN lists it (RFC 7301).</summary>
         private static ReadOnlySpan<byte> Http1Offer => "\bhttp/1.1"u8;
 
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>

@@ -4,22 +4,25 @@ using System.Security.Cryptography.X509Certificates;
 namespace DEngine.Network.Tls;
 
 /// <summary>An accepted connection whose handshake is done.</summary>
-/// <param name="Socket">Holds the connection's place. Disposing of it ends the connection.</param>
-/// <param name="Stream">Decrypted.</param>
-/// <param name="Certificate">The other side's, verified; null: it has shown none.</param>
+/// <param name="Socket">The socket, which holds the connection's slot. Disposing of it closes the connection.</param>
+/// <param name="Stream">The decrypted stream.</param>
+/// <param name="Certificate">The remote side's verified certificate, or null if it presented no valid certificate.</param>
 internal sealed record TlsConnection(Socket Socket, Stream Stream, X509Certificate2? Certificate)
 {
-    /// <summary>What the port has read from the stream already.</summary>
+    /// <summary>The bytes that the port has already read from the stream.</summary>
     public ReadOnlyMemory<byte> Received { get; init; }
 
-    /// <summary>False: the node admits no peer, so no certificate is a member's, whatever its usages.</summary>
+    /// <summary>
+    /// Whether the certificate may be a member's. It is false if the node accepts no peers, in which case no certificate counts as a member's, whatever its
+    /// usages.
+    /// </summary>
     public bool MayBeMember { get; init; } = true;
 
     public bool IsHttp2 { get; init; }
 
-    /// <summary>The other side would have taken HTTP/1.1 too, as a client of gRPC would not.</summary>
+    /// <summary>Whether the remote side also offered HTTP/1.1, which a gRPC client does not.</summary>
     public bool OffersHttp1 { get; init; }
 
-    /// <summary>Why the other side is refused, which it is told before the connection is closed; null: it may stay.</summary>
+    /// <summary>The reason why the remote side is rejected, or null if it is accepted. The reason is sent to it before the connection is closed.</summary>
     public string? Refusal { get; init; }
 }
