@@ -8,7 +8,8 @@ using DEngine.Threads;
 namespace DEngine.Runtime.Disk;
 
 /// <summary>
-/// The disk's own thread, the lock that hands batches over to it, and its waiting. What it does with them, and when, is for <see cref="LogLoop"/> to say.
+/// Provides the disk thread, the lock through which batches are handed to it, and the wait for more work. <see cref="LogLoop"/> decides what the thread does
+/// with the batches, and when.
 /// </summary>
 internal sealed class DiskWorker<TThreads> : IPersistence, ILogLoopHost
     where TThreads : struct, IThreads
@@ -28,16 +29,16 @@ internal sealed class DiskWorker<TThreads> : IPersistence, ILogLoopHost
     private long _committed;
     private int _buffered;
 
-    /// <param name="storage">Used by this worker's thread alone until it has stopped.</param>
-    /// <param name="options">Limits of what it does.</param>
-    /// <param name="name">Of the thread.</param>
-    /// <param name="onDurable">Everything up to this ticket is durable. On the worker's thread.</param>
-    /// <param name="onFullChanged">Whether the disk is full now. On the worker's thread.</param>
-    /// <param name="onFailed">The disk cannot be used any more. On the worker's thread, which ends then.</param>
-    /// <param name="onSynced">Told how long each group commit took. On the worker's thread.</param>
-    /// <param name="onScrubbed">Told of each piece that has been read again. On the worker's thread.</param>
-    /// <param name="onRoom">Told how many bytes are free, when that is looked at. On the worker's thread.</param>
-    /// <param name="syncThreadName">Of the thread that syncs a memory-first log beside its writes; null: there is none.</param>
+    /// <param name="storage">The log storage. Only this worker's thread uses it until the worker has stopped.</param>
+    /// <param name="options">The limits on the worker's flushing and scrubbing.</param>
+    /// <param name="name">The name of the thread.</param>
+    /// <param name="onDurable">Called on the worker's thread with the ticket up to which everything is durable.</param>
+    /// <param name="onFullChanged">Called on the worker's thread when the disk becomes full (true) or is no longer full (false).</param>
+    /// <param name="onFailed">Called on the worker's thread when the disk can no longer be used. The thread then ends.</param>
+    /// <param name="onSynced">Called on the worker's thread with the duration of each group commit.</param>
+    /// <param name="onScrubbed">Called on the worker's thread for each piece of the log that has been scrubbed.</param>
+    /// <param name="onRoom">Called on the worker's thread with the number of free bytes, whenever the free space is checked.</param>
+    /// <param name="syncThreadName">The name of the thread that syncs a memory-first log concurrently with its writes, or null for no such thread.</param>
     public DiskWorker(
         ILogStorage storage, LogWorkOptions options, string name, Action<long> onDurable, Action<bool> onFullChanged, Action<Exception> onFailed,
         Action<TimeSpan>? onSynced = null, Action<ScrubStep>? onScrubbed = null, Action<long>? onRoom = null, string? syncThreadName = null)
@@ -53,10 +54,10 @@ internal sealed class DiskWorker<TThreads> : IPersistence, ILogLoopHost
         _thread = NodeThread.Create(name, Run);
     }
 
-    /// <summary>Syncs so far.</summary>
+    /// <summary>The number of syncs so far.</summary>
     public long Syncs => Volatile.Read(ref _syncs);
 
-    /// <summary>Entries written and not synced at this moment.</summary>
+    /// <summary>The number of entries that have been written but not synced yet.</summary>
     public int BufferedEntries => Volatile.Read(ref _buffered);
 
     public TimeSpan Now => Stopwatch.GetElapsedTime(_origin);
@@ -68,8 +69,8 @@ internal sealed class DiskWorker<TThreads> : IPersistence, ILogLoopHost
     /// <inheritdoc/>
     public void Submit(PersistBatch batch) => _submissions.Submit(batch);
 
-    /// <summary>Finishes what has been submitted before, and nothing else, and ends the thread; gives up on a disk that stays full.</summary>
-    /// <param name="committed">As <see cref="PersistBatch.Committed"/>, of the last batch or later.</param>
+    /// <summary>Finishes the batches that were already submitted, does no other work, and ends the thread. It gives up if the disk stays full.</summary>
+    /// <param name="committed">The value of <see cref="PersistBatch.Committed"/> as of the last batch or later.</param>
     public void Stop(long committed = 0)
     {
         Volatile.Write(ref _committed, committed);
@@ -78,7 +79,7 @@ internal sealed class DiskWorker<TThreads> : IPersistence, ILogLoopHost
         _thread.Join();
     }
 
-    /// <summary>The thread, from its beginning to its end.</summary>
+    /// <summary>The body of the disk thread.</summary>
     internal void Run()
     {
         try
@@ -87,7 +88,7 @@ internal sealed class DiskWorker<TThreads> : IPersistence, ILogLoopHost
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
-            // After any error it is unknown whether this log is durable from here on.
+            // After any error, it is unknown whether further writes to this log are durable.
             _onFailed(error);
         }
         finally

@@ -3,13 +3,13 @@ using System.Collections.Concurrent;
 namespace DEngine.Runtime.Disk;
 
 /// <summary>
-/// Takes the durations of syncs off the disk's thread: reporting them runs the application's meter listeners, which may block. They gather for a moment, so
-/// that a sync wakes no other thread.
+/// Reports sync durations away from the disk thread, because reporting runs the application's meter listeners, which may block. Durations are collected for a
+/// short time, so that a sync does not wake another thread.
 /// </summary>
-/// <param name="report">Called on the pool, one call at a time.</param>
+/// <param name="report">Called on the thread pool, one call at a time.</param>
 internal sealed class SyncReports(Action<TimeSpan> report)
 {
-    /// <summary>More are dropped.</summary>
+    /// <summary>The maximum number of queued durations. Further durations are dropped.</summary>
     private const int WaitingMax = 16_384;
 
     private static readonly TimeSpan GatherTime = TimeSpan.FromMilliseconds(200);
@@ -17,7 +17,7 @@ internal sealed class SyncReports(Action<TimeSpan> report)
     private readonly ConcurrentQueue<TimeSpan> _durations = new();
     private int _waiting;
 
-    /// <summary>Disk thread.</summary>
+    /// <summary>Queues a duration for reporting. Called on the disk thread.</summary>
     public void Add(TimeSpan duration)
     {
         if (Volatile.Read(ref _waiting) >= WaitingMax) return;

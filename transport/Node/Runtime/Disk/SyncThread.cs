@@ -5,9 +5,9 @@ using DEngine.Threads;
 
 namespace DEngine.Runtime.Disk;
 
-/// <summary>The thread on which a memory-first log is synced. It starts with the first such sync.</summary>
-/// <param name="name">Of the thread.</param>
-/// <param name="onDone">Called on it after each sync.</param>
+/// <summary>The thread that syncs a memory-first log. It starts with the first sync.</summary>
+/// <param name="name">The name of the thread.</param>
+/// <param name="onDone">Called on the sync thread after each sync.</param>
 internal sealed class SyncThread(string name, Action onDone) : ISyncThread
 {
     private readonly Submissions<Action, RealThreads> _syncs = new();
@@ -35,7 +35,7 @@ internal sealed class SyncThread(string name, Action onDone) : ISyncThread
         _failure?.Throw();
     }
 
-    /// <summary>Ends the thread after the sync that it is at, so that the log's files can be closed.</summary>
+    /// <summary>Ends the thread after the sync in progress, so that the log's files can be closed.</summary>
     public void Stop()
     {
         _syncs.Stop();

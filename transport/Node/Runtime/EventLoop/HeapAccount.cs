@@ -3,7 +3,7 @@ using DEngine.Core.Nodes;
 
 namespace DEngine.Runtime.EventLoop;
 
-/// <summary>What clients hold for as long as they like, so that a node can limit it only by rejecting or evicting it.</summary>
+/// <summary>The kinds of memory that clients can hold indefinitely, so that a node can limit them only by rejection or eviction.</summary>
 internal enum HeapUse
 {
     Connections,
@@ -19,7 +19,8 @@ internal enum HeapUse
 }
 
 /// <summary>
-/// Applies a node's <see cref="HeapPlan"/>: counts what clients hold, and publishes the limits that follow from that and from the store's size. Any thread.
+/// Applies a node's <see cref="HeapPlan"/>. It tracks the memory that clients hold, and publishes the limits that follow from that and from the store's size.
+/// Thread-safe.
 /// </summary>
 internal sealed class HeapAccount(HeapPlan plan)
 {
@@ -57,7 +58,10 @@ internal sealed class HeapAccount(HeapPlan plan)
         }
     }
 
-    /// <summary>The most that these uses can hold together now, while the others keep what they have. Not for <see cref="HeapUse.Windows"/>.</summary>
+    /// <summary>
+    /// Returns the most bytes that the given uses can hold together now, if the other uses keep what they have. It does not apply to
+    /// <see cref="HeapUse.Windows"/>.
+    /// </summary>
     public long LimitOf(params ReadOnlySpan<HeapUse> uses)
     {
         HeapShares shares = _shares;
@@ -66,23 +70,23 @@ internal sealed class HeapAccount(HeapPlan plan)
         return Math.Max(bytes, uses.Length * shares.ReservedBytes);
     }
 
-    /// <summary>Counts memory whether it fits or not. The caller gives it back with a negative number.</summary>
+    /// <summary>Adds bytes to a use, whether they fit or not. The caller releases them by passing a negative number.</summary>
     /// <returns>By how many bytes this use now exceeds its limit; 0 or less if it fits.</returns>
     public long Add(HeapUse use, long bytes) => ExcessOf(use, Interlocked.Add(ref _held[(int)use], bytes));
 
-    /// <summary>The same as <see cref="Add"/>, for a use whose total the caller knows.</summary>
+    /// <summary>Sets the total of a use, for a caller that knows the total. Returns the excess, as <see cref="Add"/> does.</summary>
     public long Set(HeapUse use, long bytes)
     {
         Volatile.Write(ref _held[(int)use], bytes);
         return ExcessOf(use, bytes);
     }
 
-    /// <summary>Lets <see cref="EvictExcess"/> take memory back from a use.</summary>
-    /// <param name="use">The use.</param>
-    /// <param name="evict">Closes holders of at least so many bytes.</param>
+    /// <summary>Registers the callback with which <see cref="EvictExcess"/> reclaims memory from a use.</summary>
+    /// <param name="use">The use to reclaim memory from.</param>
+    /// <param name="evict">Evicts enough holders to free at least the given number of bytes.</param>
     public void SetEvictor(HeapUse use, Action<long> evict) => Volatile.Write(ref _evictors[(int)use], evict);
 
-    /// <summary>Loop thread.</summary>
+    /// <summary>Periodically updates the limits and schedules a recount. Call it only on the event loop.</summary>
     public void OnPass(Node node, TimeSpan now)
     {
         if (now < _updateAt || node.Memory.Budget is not { } budget) return;
@@ -108,8 +112,8 @@ internal sealed class HeapAccount(HeapPlan plan)
     public void Update(HeapLoad load) => _shares = plan.Divide(load with { ClientBytes = HeldBytes });
 
     /// <summary>
-    /// Takes back what clients were given before the store grew. Each use loses the same fraction of what it holds above its guaranteed share. A use
-    /// without an evictor ends without help or has an operator's limit, so what it holds above its share evicts nothing else.
+    /// Reclaims memory that clients were given before the store grew. Each use loses the same fraction of what it holds above its guaranteed share. A use
+    /// without an evictor either ends by itself or is limited by the operator, so what it holds above its share does not cause other uses to be evicted.
     /// </summary>
     public void EvictExcess()
     {

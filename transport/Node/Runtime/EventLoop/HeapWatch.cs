@@ -3,27 +3,32 @@ using DEngine.Core.Nodes.Machines;
 namespace DEngine.Runtime.EventLoop;
 
 /// <summary>
-/// Tells a node when the heap has no room for its state machines to grow. A state may take twice the bytes of its snapshot or twenty times, so only a full
-/// collection knows. Without a large state machine it starts no collection. Loop thread.
+/// Notifies a node when the heap has no space left for its state machines to grow. A state may take twice or twenty times the size of its snapshot, so only a
+/// full garbage collection can measure it. No collection is started unless a state machine may be large. Use it only on the event loop.
 /// </summary>
 internal sealed class HeapWatch(MachineKeeper machines)
 {
-    /// <summary>Above the share at which <see cref="SharedHeap"/> stops the store, so that a full store stops no state machine.</summary>
+    /// <summary>
+    /// The fraction at which the heap counts as full. It is above the fraction at which <see cref="SharedHeap"/> stops the store from growing, so that a full
+    /// store does not stop any state machine.
+    /// </summary>
     private const double FullShare = 0.85;
 
-    /// <summary>A small heap needs more than its share for the commands under way, a snapshot, and the log at a restart.</summary>
+    /// <summary>
+    /// The minimum reserve. A small heap needs more than its proportional reserve for the commands in progress, a snapshot, and the log at a restart.
+    /// </summary>
     private const long ReserveBytesMin = 20 << 20;
 
-    /// <summary>Garbage alone starts a collection only when it has taken this part of the heap since the last one.</summary>
+    /// <summary>Garbage alone triggers a collection only when usage has grown by 1/N of the heap since the last full collection.</summary>
     private const int GrowthShare = 32;
 
-    /// <summary>From a quarter of the heap on, states are measured anew whenever this part of the heap has been added.</summary>
+    /// <summary>Once a quarter of the heap is in use, states are measured again whenever usage has grown by 1/N of the heap.</summary>
     private const int MeasureShare = 16;
 
-    /// <summary>A heap that was full has room again when this part of it has come free.</summary>
+    /// <summary>A full heap stops counting as full when its live data is 1/N of the heap below the threshold.</summary>
     private const int ReliefShare = 16;
 
-    /// <summary>While the heap is full, collections take at most this part of the time.</summary>
+    /// <summary>While the heap is full, collections take at most 1/N of the time.</summary>
     private const int TimeShare = 10;
 
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(10), PauseMin = TimeSpan.FromSeconds(1);
@@ -31,14 +36,14 @@ internal sealed class HeapWatch(MachineKeeper machines)
     private readonly long _heapBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
     private int _collections;
 
-    /// <summary>Of the heap after the last collection of any kind, with the garbage of older generations.</summary>
+    /// <summary>The heap usage after the last collection of any kind, including the garbage in older generations.</summary>
     private long _usedBytes;
     private long _usedBytesAtMeasure;
     private long _lastFull;
     private TimeSpan _lookAt;
     private TimeSpan _collectAgainAt;
 
-    /// <summary>When the collection was asked for whose result is awaited.</summary>
+    /// <summary>When the pending collection was requested, or null if none is pending.</summary>
     private TimeSpan? _askedAt;
 
     private long FullBytes => Math.Clamp(_heapBytes - ReserveBytesMin, _heapBytes / 2, (long)(_heapBytes * FullShare));
@@ -61,7 +66,7 @@ internal sealed class HeapWatch(MachineKeeper machines)
             (_askedAt, _usedBytes) = (null, UsedAfter(GC.GetGCMemoryInfo()));
         }
 
-        // A snapshot frees the log in memory, and that alone must not end the refusals.
+        // A snapshot frees the in-memory log, and that alone must not end the rejections.
         bool isFull = full.PromotedBytes > FullBytes - (machines.FullHeapBytes > 0 ? _heapBytes / ReliefShare : 0);
         machines.FullHeapBytes = isFull ? _heapBytes : 0;
 

@@ -1,6 +1,6 @@
 namespace DEngine.Runtime.EventLoop;
 
-/// <summary>Has gathered something to send during a pass of the loop.</summary>
+/// <summary>An object that buffers output during a pass of the event loop, and sends it when it is flushed.</summary>
 internal interface IFlushable
 {
     void Flush();

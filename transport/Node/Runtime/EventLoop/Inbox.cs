@@ -6,10 +6,10 @@ using DEngine.Threads;
 
 namespace DEngine.Runtime.EventLoop;
 
-/// <summary>The lock around an <see cref="InboxQueue"/>, and the waiting at it: many producers, one consumer.</summary>
-/// <param name="itemsMax">Places of peers, and of clients.</param>
-/// <param name="bytesMax">Bytes of each.</param>
-/// <param name="poller">The consumer sleeps there, and reads its sockets before it takes.</param>
+/// <summary>Adds locking and waiting to an <see cref="InboxQueue"/>, for many producers and one consumer.</summary>
+/// <param name="itemsMax">The maximum number of items from peers, and separately from clients.</param>
+/// <param name="bytesMax">The maximum number of bytes from peers, and separately from clients.</param>
+/// <param name="poller">The poller in which the consumer sleeps, if any. The consumer reads its sockets before it takes items.</param>
 internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? poller = null) : IInbox
     where TThreads : struct, IThreads
 {
@@ -27,7 +27,7 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? polle
     }
 
     /// <inheritdoc/>
-    /// <remarks>A poster that sees an old value holds the gate before the loop does, which then finds the item and does not sleep.</remarks>
+    /// <remarks>A producer that sees a stale value holds the lock before the loop does, so the loop then finds the item and does not sleep.</remarks>
     public bool WakesForDisk { get; set; } = true;
 
     /// <inheritdoc cref="InboxQueue.Load"/>
@@ -62,13 +62,13 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? polle
         }
     }
 
-    /// <summary>Of the items that wait, which stay where they are.</summary>
+    /// <summary>Returns the receivers of the queued items, without removing the items.</summary>
     public object?[] PeekReceivers()
     {
         using (_gate.Hold()) return _queue.PeekReceivers();
     }
 
-    /// <summary>Completes when something has been taken out, or the inbox is closed.</summary>
+    /// <summary>Completes when the consumer has taken items or the inbox is closed, or immediately if the inbox is not blocking peers.</summary>
     public Task WaitForRoomAsync()
     {
         using (_gate.Hold())
@@ -87,7 +87,7 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? polle
         if (poller is not null) Poll(poller, wait);
         using (_gate.Hold())
         {
-            // An event cuts its timeout down to whole milliseconds, and the loop would spin through the rest.
+            // An event truncates its timeout to whole milliseconds, and the loop would spin for the remainder.
             if (poller is null && _queue.LetsSleep(wait)) _gate.Wait(Waits.Round(wait, TimeSpan.MaxValue));
             count = _queue.Take(output);
             room = _room;

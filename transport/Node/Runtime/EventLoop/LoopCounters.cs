@@ -9,7 +9,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Runtime.EventLoop;
 
 /// <summary>
-/// What the loop shows of its node after every pass. Each number is as of some recent pass; two of them may be of neighbouring passes. Any thread reads.
+/// The values that the event loop publishes about its node after every pass. Each value is from a recent pass, but two values may be from adjacent passes. Any
+/// thread may read them.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LoopCounters
@@ -26,31 +27,33 @@ public sealed class LoopCounters
     private volatile string? _loneRepair;
     private volatile bool _refusesKeys;
 
-    /// <summary>A number of the node.</summary>
+    /// <summary>Gets the most recently published value of a number.</summary>
     public long this[NodeNumber number] => Volatile.Read(ref _numbers[number.Position]);
 
     /// <summary>Follower, candidate or leader.</summary>
     public Role Role => (Role)Volatile.Read(ref _role);
 
-    /// <summary>The leader, as known.</summary>
+    /// <summary>The leader, as far as this node knows.</summary>
     public NodeId Leader => new((uint)Volatile.Read(ref _leader));
 
     /// <summary>Running digest of what has been applied.</summary>
     public ulong Digest => (ulong)Volatile.Read(ref _digest);
 
-    /// <summary>What this node's directory is to the cluster. Unless it is a member's, requests are refused, but for eventual reads.</summary>
+    /// <summary>
+    /// The membership state of this node's data directory. Unless the directory is a member's, all requests except eventual reads are rejected.
+    /// </summary>
     public DirectoryStanding Standing => (DirectoryStanding)Volatile.Read(ref _standing);
 
-    /// <summary>Why this node may lack what it has acknowledged; none: it does not.</summary>
+    /// <summary>The reason why this node may be missing data that it has acknowledged, or none if it is missing nothing.</summary>
     public RecoveryReason Recovery => (RecoveryReason)Volatile.Read(ref _recovery);
 
-    /// <summary>The members in effect.</summary>
+    /// <summary>The current membership.</summary>
     public Membership Members => _members;
 
     /// <inheritdoc cref="Node.RefusedWrites"/>
     public long RefusedWrites => Volatile.Read(ref _refusedWrites);
 
-    /// <summary>Commands and operations that this node has taken on from clients.</summary>
+    /// <summary>The number of commands and operations that this node has accepted from clients.</summary>
     public long Proposals => Volatile.Read(ref _proposals);
 
     internal PublishedLag Lag { get; } = new();
@@ -61,17 +64,17 @@ public sealed class LoopCounters
     /// <inheritdoc cref="Node.RefusesKeys"/>
     internal bool RefusesKeys => _refusesKeys;
 
-    /// <summary>Loop thread.</summary>
+    /// <summary>Counts one proposal. Call it only on the event loop.</summary>
     internal void CountProposal() => Volatile.Write(ref _proposals, _proposals + 1);
 
-    /// <summary>Loop thread, which ends: the other numbers stay as they were.</summary>
+    /// <summary>Publishes that the node is a follower without a leader, and leaves the other values unchanged. Called on the event loop when it ends.</summary>
     internal void Close()
     {
         Volatile.Write(ref _role, (long)Role.Follower);
         Volatile.Write(ref _leader, NodeId.None.Value);
     }
 
-    /// <summary>Loop thread.</summary>
+    /// <summary>Publishes the node's current values. Call it only on the event loop.</summary>
     internal void Update(Node node)
     {
         RaftNode raft = node.Raft;

@@ -1,12 +1,12 @@
 namespace DEngine.Runtime.EventLoop;
 
-/// <summary>What has held a loop up.</summary>
+/// <summary>The cause of an event loop stall.</summary>
 internal enum StallCause
 {
-    /// <summary>A call of a state machine, which has returned.</summary>
+    /// <summary>A slow call to a state machine, which has returned.</summary>
     StateMachine,
 
-    /// <summary>A call of a state machine, which has not returned yet.</summary>
+    /// <summary>A call to a state machine that has not returned yet.</summary>
     StateMachineHangs,
 
     GarbageCollection,
@@ -14,17 +14,17 @@ internal enum StallCause
     /// <summary>The thread woke late.</summary>
     NotScheduled,
 
-    /// <summary>The pass took long, outside the application's state machines.</summary>
+    /// <summary>The pass spent a long time outside the application's state machines.</summary>
     LongPass,
 
-    /// <summary>The loop runs, but what it leaves to the thread pool does not.</summary>
+    /// <summary>The loop is running, but the work that it queues to the thread pool is not.</summary>
     BlockedPool,
 }
 
-/// <summary>A loop was held up for so long that heartbeats were late.</summary>
-/// <param name="Cause">What took at least half of the time.</param>
-/// <param name="Duration">How long.</param>
+/// <summary>Describes an event loop stall that was long enough to delay heartbeats.</summary>
+/// <param name="Cause">The cause that accounts for at least half of the time.</param>
+/// <param name="Duration">The duration of the stall.</param>
 /// <param name="Member">The member of the state machine that was called, if that is the cause.</param>
-/// <param name="Machine">That state machine's name; null: all were called.</param>
-/// <param name="Index">The entry that the call was about; 0: none.</param>
+/// <param name="Machine">The name of that state machine, or null if all state machines were called.</param>
+/// <param name="Index">The index of the entry that the call was for, or 0 if there is none.</param>
 internal readonly record struct LoopStall(StallCause Cause, TimeSpan Duration, string? Member = null, string? Machine = null, long Index = 0);

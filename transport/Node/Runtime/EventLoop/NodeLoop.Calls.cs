@@ -4,7 +4,7 @@ using DEngine.Core.Nodes;
 
 namespace DEngine.Runtime.EventLoop;
 
-/// <content>Functions of the host that run on the loop.</content>
+/// <content>Runs the host's functions on the event loop.</content>
 [SuppressMessage("Design", "CA1001", Justification = "Any thread may call a loop that has ended. The semaphore holds no handle.")]
 public sealed partial class NodeLoop
 {
@@ -12,12 +12,12 @@ public sealed partial class NodeLoop
 
     private readonly SemaphoreSlim _calls = new(CallsMax);
 
-    /// <summary>Runs an action on the loop, or drops it when the inbox is full. Any thread.</summary>
+    /// <summary>Runs an action on the event loop, or drops it if the inbox is full. Thread-safe.</summary>
     internal void TryPost(Action<Node?, TimeSpan> action) => _inbox.TryPost(InboxItem.Action(action));
 
     /// <summary>
-    /// Runs a function on the loop, between passes, and gives back its result. For what is rare: status, transfer. Any thread.
-    /// Few calls are in the inbox at once (S3); one that is cancelled while it waits for a place leaves nothing behind.
+    /// Runs a function on the event loop, between passes, and returns its result. It is meant for rare operations, such as status queries and leadership
+    /// transfers. Only a few calls are in the inbox at a time (S3), and a call that is canceled while it waits for a slot leaves nothing behind. Thread-safe.
     /// </summary>
     /// <exception cref="ObjectDisposedException">The loop has ended.</exception>
     public async Task<T> CallAsync<T>(Func<Node, TimeSpan, T> function, CancellationToken cancellationToken = default)
@@ -41,13 +41,13 @@ public sealed partial class NodeLoop
             {
                 T answer = function(node, now);
 
-                // What the caller reads from the counters next is no older than this answer.
+                // Ensure that the counters which the caller reads next are no older than this result.
                 Counters.Update(node);
                 result.SetResult(answer);
             }
             catch (Exception error)
             {
-                // The exception ends the loop. The caller is told, so that it does not wait for ever.
+                // The exception ends the loop. Notify the caller, so that it does not wait forever.
                 result.SetException(new ObjectDisposedException($"The event loop stopped because an operation on it failed: {error.Message}", error));
                 throw;
             }

@@ -5,10 +5,13 @@ using DEngine.Threads;
 
 namespace DEngine.Runtime.EventLoop;
 
-/// <content>The application's services that run on the leader only. Any thread.</content>
+/// <content>Support for the application's leader services. Thread-safe.</content>
 public sealed partial class NodeLoop
 {
-    /// <summary>The term, and <see cref="Core.Orders.LeaderServices.Renew"/>; no tenure once the loop has ended. It completes on the loop, so it needs no thread of the pool.</summary>
+    /// <summary>
+    /// Returns the current term and the result of <see cref="Core.Orders.LeaderServices.Renew"/>, or no tenure if the loop has ended. The call completes on the
+    /// event loop, so it needs no thread pool thread.
+    /// </summary>
     internal Call<(long Term, TimeSpan? Until)> RenewServiceAsync(object service)
     {
         var tenure = new CallSource<(long, TimeSpan?)>();
@@ -31,7 +34,7 @@ public sealed partial class NodeLoop
         }
     }
 
-    /// <summary>Says of a command, before it is submitted, that a handler of a state machine sends it.</summary>
+    /// <summary>Marks a command as sent by one of a state machine's handlers. Call it before the command is submitted.</summary>
     internal void MarkAsHandlers(CommandBuffer command, string machine) => _node.Machines?.Feeds.Mark(command.Payload, machine);
 
     /// <inheritdoc cref="Core.Orders.LeaderServices.OnEnded"/>

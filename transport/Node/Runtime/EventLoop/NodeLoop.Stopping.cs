@@ -11,13 +11,14 @@ public sealed partial class NodeLoop
     private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>
-    /// Completes after a stop, when no thread of this loop uses log and snapshots any more: only then may they be disposed of. Never if the disk hangs on.
+    /// Completes after a stop, once no thread of this loop uses the log or the snapshots. Only then may they be disposed of. It never completes if the disk
+    /// remains hung.
     /// </summary>
     public Task StorageReleased => _released.Task;
 
     /// <summary>
-    /// Refuses new work, stops the node in the order that costs clients least (<see cref="StopSequence"/>), ends the threads. Never throws. Ends always, within
-    /// the limits of <see cref="NodeLoopOptions"/>, also when the disk hangs; nothing is acknowledged afterwards.
+    /// Rejects new work, stops the node in the order that disrupts clients least (<see cref="StopSequence"/>), and ends the threads. It never throws, and
+    /// always completes within the limits of <see cref="NodeLoopOptions"/>, even if the disk hangs. Nothing is acknowledged afterwards.
     /// </summary>
     public async Task StopAsync()
     {
@@ -31,7 +32,7 @@ public sealed partial class NodeLoop
             }
             catch (ObjectDisposedException)
             {
-                // The loop has failed before: what is left is to end the threads.
+                // The loop has already failed, so only the threads remain to be ended.
             }
 
             _endRequested = true;
@@ -46,7 +47,9 @@ public sealed partial class NodeLoop
         await Task.WhenAny(ReleaseStorageAsync(), Task.Delay(_options.ThreadsEnd)).ConfigureAwait(false);
     }
 
-    /// <summary>After a stop that has given up waiting for the loop: no caller is to wait for that either.</summary>
+    /// <summary>
+    /// Abandons the pending requests after a stop has given up waiting for the loop, so that their callers do not keep waiting for it either.
+    /// </summary>
     /// <param name="answered">The requests that have left the reply table, but still wait for the loop.</param>
     internal void ReleaseCallers(IEnumerable<IAbandonable?> answered)
     {

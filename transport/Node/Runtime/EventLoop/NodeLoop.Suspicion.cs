@@ -4,6 +4,9 @@ namespace DEngine.Runtime.EventLoop;
 
 public sealed partial class NodeLoop
 {
-    /// <summary>A connection from a peer has ended, so its process may be gone. Any thread, after the last frames of that connection were posted.</summary>
+    /// <summary>
+    /// Reports that a connection from a peer has ended, so the peer's process may be gone. Call it from any thread, after the connection's last frames have
+    /// been posted.
+    /// </summary>
     internal void PostSuspicion(NodeId peer) => _body.PostSuspicion(peer);
 }

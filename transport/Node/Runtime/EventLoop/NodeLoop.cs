@@ -24,15 +24,18 @@ using DEngine.Threads;
 namespace DEngine.Runtime.EventLoop;
 
 /// <summary>
-/// Runs one <see cref="Node"/> on a thread of its own, with a second thread for its log and a third for its snapshots. What the first one does is
-/// for <see cref="LoopBody"/> to say.
+/// Runs one <see cref="Node"/> on a dedicated thread, with a second thread for its log and a third for its snapshots. <see cref="LoopBody"/> defines what the
+/// first thread does.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The loop goes on without the thread pool, so nothing else would name a blocked pool as the cause of late watches and connections.</summary>
+    /// <summary>
+    /// How long the thread pool may be blocked before that is reported. The loop keeps running without the pool, so nothing else would identify a blocked pool
+    /// as the cause of delayed watches and connections.
+    /// </summary>
     private static readonly TimeSpan PoolPatience = TimeSpan.FromSeconds(3);
 
     private readonly NodeLoopOptions _options;
@@ -54,10 +57,10 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     private volatile bool _endRequested;
     private int _failed;
 
-    /// <param name="start">What the node starts from; the log as it was recovered from the storage.</param>
-    /// <param name="ports">The world outside.</param>
-    /// <param name="options">Limits.</param>
-    /// <param name="seed">Of the node's random stream.</param>
+    /// <param name="start">The node's initial state, including the log as it was recovered from storage.</param>
+    /// <param name="ports">The node's connections to the network, the storage and its host.</param>
+    /// <param name="options">The loop's limits.</param>
+    /// <param name="seed">The seed of the node's random number generator.</param>
     public NodeLoop(in NodeStart start, in NodeLoopPorts ports, NodeLoopOptions options, ulong seed)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -101,63 +104,74 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
         ClusterClock.Update(_node, _clock.Now);
     }
 
-    /// <summary>Numbers about the node, for any thread.</summary>
+    /// <summary>The node's published counters, which any thread may read.</summary>
     public LoopCounters Counters { get; } = new();
 
-    /// <summary>Null: the node has no memory budget.</summary>
+    /// <summary>The node's heap accounting, or null if the node has no memory budget.</summary>
     internal HeapAccount? Heap { get; }
 
-    /// <summary>The cluster's time and date, for any thread.</summary>
+    /// <summary>The cluster's time and date, which any thread may read.</summary>
     internal PublishedClock ClusterClock { get; }
 
-    /// <summary>Told what has held the loop up for half an election timeout, on the loop or on the pool. Set it before <see cref="Start"/>.</summary>
+    /// <summary>
+    /// Called, on the event loop or on the thread pool, with the cause of a stall that has lasted half an election timeout. Set it before <see cref="Start"/>.
+    /// </summary>
     internal Action<LoopStall>? OnStall { get; set; }
 
     /// <inheritdoc cref="StallWatcher.Hanging"/>
     internal MachineCall? HangingCall => _stalls.Hanging;
 
-    /// <summary>Whether it takes no more requests, for good. Any thread.</summary>
+    /// <summary>Whether the loop has permanently stopped accepting requests. Thread-safe.</summary>
     internal bool IsClosed => _refusing;
 
-    /// <summary>Told how long a sync took, on the disk's thread and before it is acknowledged. Runs no code of the application. Add before <see cref="Start"/>.</summary>
+    /// <summary>
+    /// Raised on the disk thread with the duration of a sync, before the sync is acknowledged. Handlers must not run application code. Subscribe before
+    /// <see cref="Start"/>.
+    /// </summary>
     internal event Action<TimeSpan>? OnSynced;
 
-    /// <summary>On the loop, when a pass ends and before the application's code runs, which may wait for a caller. Add before <see cref="Start"/>.</summary>
+    /// <summary>
+    /// Raised on the event loop at the end of a pass, and before it runs application code, which may wait for a caller. Subscribe before <see cref="Start"/>.
+    /// </summary>
     internal event Action? OnAnswersDue;
 
-    /// <summary>Other threads may read what it has published.</summary>
+    /// <summary>The node's access control. Other threads may read the state that it has published.</summary>
     internal AccessControl Access => _node.Access;
 
-    /// <summary>Any thread may ask it for an answer.</summary>
+    /// <summary>The node's timeline of revisions and times. Any thread may query it.</summary>
     internal TimelineKeeper Times => _node.Times;
 
-    /// <summary>To read, on any thread.</summary>
+    /// <summary>The node's authentication proofs. Any thread may read them.</summary>
     internal LoginProofs LoginProofs => _node.SharedLogins.Proofs;
 
-    /// <summary>What waits for the loop, and how long. Any thread.</summary>
+    /// <summary>How much is queued for the event loop, and how long it waits. Thread-safe.</summary>
     public InboxLoad InboxLoad => _inbox.Load;
 
-    /// <summary>Syncs of the log so far.</summary>
+    /// <summary>The number of log syncs so far.</summary>
     public long DiskSyncs => _disk.Syncs;
 
     /// <summary>Entries acknowledged by this node and not synced yet; 0 unless persistence is memory-first.</summary>
     public int BufferedEntries => _disk.BufferedEntries;
 
     /// <summary>
-    /// Whether a read may be served from the published state at this moment, without asking the loop. Any thread: ask first, read the published state after.
+    /// Returns whether a read may be served from the published state right now, without going through the event loop. Call it before reading the published
+    /// state, not after. Thread-safe.
     /// </summary>
     public bool Admits(ReadConsistency consistency) => _node.Gate.Admits(consistency, NowFor(consistency));
 
-    /// <summary>Reads a value from the published state if that may be done without asking the loop; false if not. Any thread.</summary>
+    /// <summary>Reads a value from the published state. Returns false if the read has to go through the event loop instead. Thread-safe.</summary>
     public bool TryGet(IKeyValueReader store, ReadConsistency consistency, ReadOnlySpan<byte> key, out KeyValueRecord? record) =>
         _node.Gate.TryGet(store, consistency, NowFor(consistency), key, out record);
 
     TimeSpan ILoopHost.Now => _clock.Now;
 
-    /// <summary>What the node says of its directory when it starts. Before <see cref="Start"/> only; then it is told.</summary>
+    /// <summary>
+    /// The stamp with which the node describes its data directory at startup. Read it only before <see cref="Start"/>. Later changes are reported through a
+    /// callback.
+    /// </summary>
     public DirectoryStamp Directory => _body.Directory;
 
-    /// <summary>Starts the threads. Once.</summary>
+    /// <summary>Starts the threads. Call it only once.</summary>
     public void Start()
     {
         _disk.Start();
@@ -165,51 +179,60 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
         _thread.Start();
     }
 
-    /// <summary>A command for the node's own session: applied exactly once, answered by the deadline at the latest. Any thread.</summary>
-    /// <param name="receiver">Answered once if, and only if, accepted.</param>
-    /// <param name="command">Belongs to the loop from now on, if accepted.</param>
-    /// <param name="deadline">On the loop's clock.</param>
+    /// <summary>Submits a command through the node's own session, which applies it exactly once and responds no later than the deadline. Thread-safe.</summary>
+    /// <param name="receiver">Receives exactly one response if the command is accepted, and none otherwise.</param>
+    /// <param name="command">The command. If it is accepted, the loop takes ownership of it.</param>
+    /// <param name="deadline">The deadline, on the loop's clock.</param>
     public PostResult TrySubmitOperation(IOperationReceiver receiver, CommandBuffer command, TimeSpan deadline) =>
         TrySubmitFenced(receiver, command, deadline, fence: 0);
 
-    /// <summary>The same with a fence: unless that is 0, the command is proposed only while this node leads in that term.</summary>
+    /// <summary>
+    /// Submits a command through the node's own session, with a fence. Unless the fence is 0, the command is proposed only while this node is the leader in
+    /// that term.
+    /// </summary>
     internal PostResult TrySubmitFenced(IOperationReceiver receiver, CommandBuffer command, TimeSpan deadline, long fence) =>
         _refusing ? PostResult.Closed : _inbox.TryPost(InboxItem.Operation(receiver, command, deadline, fence));
 
-    /// <summary>Has an accepted operation answered in the next pass, unless it has been answered. Its receiver is not used again. Any thread.</summary>
+    /// <summary>
+    /// Cancels an accepted operation, so that it gets its response in the next pass unless it already has one. Its receiver must not be reused. Thread-safe.
+    /// </summary>
     public void Cancel(IOperationReceiver receiver) => _body.PostCancel(receiver);
 
-    /// <summary>One attempt at a command of a client's own session. Any thread.</summary>
-    /// <param name="receiver">Answered once if, and only if, accepted.</param>
-    /// <param name="id">Given back with the answer.</param>
-    /// <param name="kind">What kind of entry it becomes.</param>
-    /// <param name="payload">Kept; must not change any more.</param>
+    /// <summary>Submits one attempt of a command that belongs to a client's own session. Thread-safe.</summary>
+    /// <param name="receiver">Receives exactly one response if the command is accepted, and none otherwise.</param>
+    /// <param name="id">An ID that is returned with the response.</param>
+    /// <param name="kind">The kind of log entry that the command becomes.</param>
+    /// <param name="payload">The payload. The loop keeps a reference to it, so it must not change afterwards.</param>
     public PostResult TrySubmitCommand(ICommandReceiver receiver, ulong id, EntryKind kind, ReadOnlyMemory<byte> payload) =>
         _refusing ? PostResult.Closed : _inbox.TryPost(InboxItem.Command(receiver, id, kind, payload));
 
-    /// <summary>Asks when a read may be served from the published state. Any thread.</summary>
-    /// <param name="receiver">Answered once if, and only if, accepted.</param>
+    /// <summary>Asks to be notified when a read may be served from the published state. Thread-safe.</summary>
+    /// <param name="receiver">Receives exactly one response if the read is accepted, and none otherwise.</param>
     /// <param name="consistency">How recent the state has to be.</param>
     public PostResult TrySubmitRead(IReadReceiver receiver, ReadConsistency consistency) =>
         _refusing ? PostResult.Closed : _inbox.TryPost(InboxItem.Read(receiver, consistency));
 
-    /// <summary>Frames of a peer; the array is returned to the pool after delivery. Any thread.</summary>
+    /// <summary>Posts frames that were received from a peer. The array is returned to the pool after delivery. Thread-safe.</summary>
     internal PostResult TryPostFrames(NodeId from, in DirectoryStamp sender, byte[] frames, int length) =>
         _inbox.TryPost(InboxItem.PeerFrames(from, sender, frames, length));
 
-    /// <summary>A peer has said in a greeting what its directory is. Any thread; dropped when the inbox is full, for peers greet again.</summary>
+    /// <summary>
+    /// Posts the directory stamp that a peer sent in its handshake. It is dropped if the inbox is full, because peers repeat their handshakes. Thread-safe.
+    /// </summary>
     public void PostGreeting(NodeId from, DirectoryStamp sender) => _body.PostGreeting(from, sender);
 
     /// <inheritdoc cref="Poller.Adopt"/>
     internal Stream Adopt(Stream stream, bool isPeer) => _poller?.Adopt(stream, isPeer) ?? stream;
 
-    /// <summary>Completes when the inbox has room again.</summary>
+    /// <summary>Completes when the inbox has capacity again.</summary>
     internal Task WaitForRoomAsync() => _inbox.WaitForRoomAsync();
 
-    /// <summary>Has a receiver flushed once at the end of this pass. Loop thread, from within an answer.</summary>
+    /// <summary>Schedules a receiver to be flushed once at the end of this pass. Call it only on the event loop, from within a response callback.</summary>
     internal void FlushAfterPass(IFlushable receiver) => _dirty.Add(receiver);
 
-    /// <summary>Only a lease depends on the time, and the clock costs a good part of a local read.</summary>
+    /// <summary>
+    /// Reads the clock only for a lease read. No other read depends on the time, and reading the clock is a large part of the cost of a local read.
+    /// </summary>
     private TimeSpan NowFor(ReadConsistency consistency) => consistency == ReadConsistency.Lease ? _clock.Now : TimeSpan.MaxValue;
 
     private void Run()
@@ -285,7 +308,9 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
         _body.PostScrubbed(step);
     }
 
-    /// <summary>The node cannot go on: once, from the loop's, the log's or the snapshots' thread.</summary>
+    /// <summary>
+    /// Ends the loop after a fatal error, and reports only the first such error. Called on the event loop, the disk thread or the snapshot thread.
+    /// </summary>
     private void Fail(Exception error)
     {
         _endRequested = true;
@@ -294,16 +319,19 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     }
 }
 
-/// <summary>The world outside a <see cref="NodeLoop"/>.</summary>
-/// <param name="Network">To the peers.</param>
-/// <param name="Storage">Opened already; used by the disk thread alone until the loop has stopped. Its creator disposes of it.</param>
-/// <param name="Snapshots">The same for the snapshots' thread.</param>
-/// <param name="Observer">Told on the loop thread.</param>
-/// <param name="Clock">The node's.</param>
-/// <param name="OnFatal">The node cannot go on: a broken invariant, or a disk that failed. Once, on the loop's or the disk's thread.</param>
-/// <param name="OnDiskSync">Told how long each group commit took, a moment later, on the pool. Must not throw.</param>
-/// <param name="OnScrubbed">Told of each piece of log and snapshots that has been read again, on the disk's and the snapshots' thread.</param>
-/// <param name="OnDirectory">Told what the node says of its directory whenever that changes, on the loop thread.</param>
+/// <summary>The external dependencies of a <see cref="NodeLoop"/>.</summary>
+/// <param name="Network">The network that connects the node to its peers.</param>
+/// <param name="Storage">The log storage, already open. Only the disk thread uses it until the loop has stopped. Its creator disposes of it.</param>
+/// <param name="Snapshots">The snapshot storage, already open. Only the snapshot thread uses it until the loop has stopped. Its creator disposes of it.</param>
+/// <param name="Observer">The observer, which is notified on the event loop.</param>
+/// <param name="Clock">The node's clock.</param>
+/// <param name="OnFatal">
+/// Called once if the node cannot continue, because an invariant was violated or a disk failed. It runs on the event loop, the disk thread or the snapshot
+/// thread.
+/// </param>
+/// <param name="OnDiskSync">Called on the thread pool with the duration of each group commit, after a short delay. It must not throw.</param>
+/// <param name="OnScrubbed">Called for each piece of the log or of a snapshot that has been scrubbed, on the disk thread or the snapshot thread.</param>
+/// <param name="OnDirectory">Called on the event loop whenever the stamp that describes the node's data directory changes.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct NodeLoopPorts(
     INodeNetwork Network, ILogStorage Storage, ISnapshotStorage Snapshots, INodeObserver Observer, MonotonicClock Clock, Action<Exception> OnFatal,

@@ -4,7 +4,9 @@ using DEngine.Core.Nodes;
 
 namespace DEngine.Runtime.EventLoop;
 
-/// <summary>A number of a node that people are shown. A line here is all that a new one needs to be in <c>GET /cluster</c> and in <c>/metrics</c>.</summary>
+/// <summary>
+/// A numeric value that a node reports to operators. One definition in this class is enough to add a value to both <c>GET /cluster</c> and <c>/metrics</c>.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeNumber
 {
@@ -13,16 +15,16 @@ public sealed class NodeNumber
     /// <summary>The node's term.</summary>
     public static readonly NodeNumber Term = new("term", "Current term", static node => node.Raft.Term);
 
-    /// <summary>Everything up to here is on a majority for good, as far as this node knows.</summary>
+    /// <summary>The highest index that this node knows to be committed.</summary>
     public static readonly NodeNumber CommitIndex = new("commit_index", "Highest committed index", static node => node.Raft.CommitIndex);
 
-    /// <summary>Everything up to here can be read here.</summary>
+    /// <summary>The highest applied index. Everything up to it can be read on this node.</summary>
     public static readonly NodeNumber AppliedIndex = new("applied_index", "Highest applied index", static node => node.AppliedIndex);
 
-    /// <summary>End of the log.</summary>
+    /// <summary>The last index of the log.</summary>
     public static readonly NodeNumber LastIndex = new("last_index", "Last index of the log", static node => node.Raft.Log.LastIndex);
 
-    /// <summary>Everything up to here is on this node's own disk.</summary>
+    /// <summary>The highest index that is durable on this node's own disk.</summary>
     public static readonly NodeNumber DurableIndex = new("durable_index", "Highest index on this node's disk", static node => node.Raft.DurableIndex);
 
     /// <summary>First index that the log still has.</summary>
@@ -34,49 +36,50 @@ public sealed class NodeNumber
     /// <summary>Size of the newest snapshot in bytes; 0 without one.</summary>
     public static readonly NodeNumber SnapshotBytes = new("snapshot_bytes", "Size of the newest snapshot", static node => node.Raft.Snapshot.Bytes, unit: "By");
 
-    /// <summary>The highest entry up to which a majority of the voters is known to have applied the same; 0 as long as none is.</summary>
+    /// <summary>The highest index up to which a majority of the voters is known to have the same applied state, or 0 if there is none yet.</summary>
     public static readonly NodeNumber ConfirmedDigestIndex = new(
         "confirmed_digest_index", "Highest index up to which a majority is confirmed to have the same state", static node => node.ConfirmedDigestIndex,
         metric: "state_confirmed_index");
 
     /// <summary>
-    /// The entry at which this node and another differ, while no majority has decided which is right; 0: there is none. Else nothing may be served.
+    /// The index at which this node's state differs from another node's while no majority has decided which is correct, or 0 if there is no such mismatch.
+    /// While it is not 0, nothing may be served.
     /// </summary>
     public static readonly NodeNumber DoubtIndex = new(
         "doubt_index", "Index at which this node's state differs from another node's, until a majority resolves it; 0 if none",
         static node => node.DoubtIndex, metric: "state_doubt_index");
 
-    /// <summary>The application's state machines that serve nothing on this node.</summary>
+    /// <summary>The number of the application's state machines that have halted on this node.</summary>
     public static readonly NodeNumber HaltedStateMachines = new(
         "halted_state_machines", "State machines of the application that have halted on this node", static node => node.Machines?.HaltedCount ?? 0);
 
-    /// <summary>1 at a witness, else 0.</summary>
+    /// <summary>1 on a witness, and 0 otherwise.</summary>
     public static readonly NodeNumber Witness = new("witness", "1 if this node is a witness", static node => node.Raft.IsWitness ? 1 : 0);
 
-    /// <summary>1 at a leader that may hold the only full copy of new writes, else 0.</summary>
+    /// <summary>1 on a leader that may hold the only full copy of new writes, and 0 otherwise.</summary>
     public static readonly NodeNumber ReliesOnWitness = new(
         "relies_on_witness", "1 while this leader's quorum relies on a witness in place of a server", static node => node.Raft.ReliesOnWitness ? 1 : 0);
 
-    /// <summary>Commands that wait.</summary>
+    /// <summary>The number of pending writes.</summary>
     public static readonly NodeNumber PendingWrites = new("pending_writes", "Pending writes", static node => node.PendingWrites);
 
-    /// <summary>Their bytes.</summary>
+    /// <summary>The size of the pending writes, in bytes.</summary>
     public static readonly NodeNumber PendingWriteBytes = new(
         "pending_write_bytes", "Size of the pending writes", static node => node.PendingWriteBytes, unit: "By");
 
     /// <summary>Bytes of the entries that are in memory.</summary>
     public static readonly NodeNumber LogBytes = new("log_bytes", "Size of the entries in memory", static node => node.Raft.Log.Bytes, unit: "By");
 
-    /// <summary>Open sessions of clients.</summary>
+    /// <summary>The number of open client sessions.</summary>
     public static readonly NodeNumber Sessions = new("sessions", "Open client sessions", static node => node.Sessions);
 
-    /// <summary>Reads that wait.</summary>
+    /// <summary>The number of pending reads.</summary>
     public static readonly NodeNumber PendingReads = new("pending_reads", "Pending reads", static node => node.PendingReads);
 
-    /// <summary>Voters of the membership in effect.</summary>
+    /// <summary>The number of voters in the current membership.</summary>
     public static readonly NodeNumber Voters = new("voters", "Members that vote", static node => node.Raft.Membership.Voters.Length);
 
-    /// <summary>Its other members.</summary>
+    /// <summary>The number of members without a vote in the current membership.</summary>
     public static readonly NodeNumber Learners = new(
         "learners", "Members without a vote", static node => node.Raft.Membership.Members.Length - node.Raft.Membership.Voters.Length);
 
@@ -197,27 +200,27 @@ public sealed class NodeNumber
         Defined.Add(this);
     }
 
-    /// <summary>All of them.</summary>
+    /// <summary>All the defined numbers.</summary>
     public static ReadOnlySpan<NodeNumber> All => CollectionsMarshal.AsSpan(Defined);
 
-    /// <summary>In JSON.</summary>
+    /// <summary>The number's name in JSON.</summary>
     public string Name { get; }
 
-    /// <summary>What it is, in a line.</summary>
+    /// <summary>A one-line description of the number.</summary>
     public string Help { get; }
 
-    /// <summary>Of the metric, as in UCUM; null: it is a count or an index.</summary>
+    /// <summary>The metric's unit in UCUM notation, or null for a count or an index.</summary>
     public string? Unit { get; }
 
     /// <summary>Name of the metric.</summary>
     public string Metric { get; }
 
-    /// <summary>Its place in <see cref="All"/>.</summary>
+    /// <summary>The number's position in <see cref="All"/>.</summary>
     public int Position { get; }
 
-    /// <summary>The metric is a counter of the number times this; null: it is a gauge.</summary>
+    /// <summary>The factor by which the number is multiplied if the metric is a counter, or null if the metric is a gauge.</summary>
     internal double? CounterScale { get; }
 
-    /// <summary>The number now. Loop thread.</summary>
+    /// <summary>Returns the number's current value. Call it only on the event loop.</summary>
     public long Of(Node node) => _read(node);
 }

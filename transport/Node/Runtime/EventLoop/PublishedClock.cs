@@ -4,7 +4,10 @@ using DEngine.Threads;
 
 namespace DEngine.Runtime.EventLoop;
 
-/// <summary>The cluster's time and date for threads beside the loop. They are offsets from the node's clock, so they go on between passes.</summary>
+/// <summary>
+/// Publishes the cluster's time and date to threads other than the event loop. Both are stored as offsets from the node's clock, so they keep advancing between
+/// passes.
+/// </summary>
 internal sealed class PublishedClock(MonotonicClock clock)
 {
     private const long NoDate = long.MinValue;
@@ -12,7 +15,10 @@ internal sealed class PublishedClock(MonotonicClock clock)
     private long _timeOffsetTicks;
     private long _dateOffsetMs = NoDate;
 
-    /// <summary>In whole milliseconds. Below feature level 0.4 the log has no date, and this machine's stands in for it. Any thread.</summary>
+    /// <summary>
+    /// Returns the cluster's time, in whole milliseconds, and its date. Below feature level 0.4 the log has no date, so this machine's date is used instead.
+    /// Thread-safe.
+    /// </summary>
     public (TimeSpan Time, DateTimeOffset UtcNow) Read()
     {
         var time = TimeSpan.FromMilliseconds((Volatile.Read(ref _timeOffsetTicks) + clock.Now.Ticks) / TimeSpan.TicksPerMillisecond);
@@ -20,7 +26,7 @@ internal sealed class PublishedClock(MonotonicClock clock)
         return (time, dateOffsetMs == NoDate ? DateTimeOffset.UtcNow : DateTimeOffset.FromUnixTimeMilliseconds(new RecordedDate(dateOffsetMs).DateMsAt(time)));
     }
 
-    /// <summary>Loop thread.</summary>
+    /// <summary>Publishes the node's current offsets. Call it only on the event loop.</summary>
     public void Update(Node node, TimeSpan now)
     {
         (TimeSpan time, RecordedDate? date) = node.TimesAt(now);

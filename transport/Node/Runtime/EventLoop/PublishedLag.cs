@@ -3,7 +3,7 @@ using DEngine.Core.Snapshots;
 
 namespace DEngine.Runtime.EventLoop;
 
-/// <summary>Shows the node's <see cref="LagTracker"/> to any thread. Two values may be of neighbouring passes.</summary>
+/// <summary>Publishes the node's <see cref="LagTracker"/> to other threads. Two values may be from adjacent passes.</summary>
 internal sealed class PublishedLag
 {
     private volatile LagStage _stage;
@@ -20,12 +20,12 @@ internal sealed class PublishedLag
     /// <inheritdoc cref="LagTracker.ReceivedBytes"/>
     public long ReceivedBytes => Volatile.Read(ref _receivedBytes);
 
-    /// <summary>How much of the received state has been read.</summary>
+    /// <summary>The number of bytes of the received state that the restore has read.</summary>
     public long BuiltBytes => Volatile.Read(ref _builtBytes);
 
     public long StateBytes => Volatile.Read(ref _stateBytes);
 
-    /// <summary>Counts the bytes that a restore reads. The snapshots' thread.</summary>
+    /// <summary>Tracks the number of bytes that a restore reads. Called on the snapshot thread.</summary>
     public SnapshotRestore Follow(SnapshotRestore restore)
     {
         Volatile.Write(ref _builtBytes, 0);
@@ -33,7 +33,7 @@ internal sealed class PublishedLag
         return restore;
     }
 
-    /// <summary>Loop thread.</summary>
+    /// <summary>Publishes the tracker's current values. Call it only on the event loop.</summary>
     public void Update(LagTracker lag)
     {
         Volatile.Write(ref _targetIndex, lag.TargetIndex);

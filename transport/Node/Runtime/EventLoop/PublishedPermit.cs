@@ -2,12 +2,12 @@ using DEngine.Core.Reads;
 
 namespace DEngine.Runtime.EventLoop;
 
-/// <summary>The permit of the gate of reads, under threads.</summary>
+/// <summary>The thread-safe implementation of the read gate's permit.</summary>
 /// <remarks>
-/// A full fence on the writing side, an acquire on the reading side. The loop withdraws by <see cref="Interlocked.Exchange(ref long, long)"/> before it appends
-/// the frame that discloses a commit index (a later write, which the fence keeps later), so a thread that has learned of that index by whatever way finds the
-/// permit withdrawn. The loop grants after the store has published its root: a thread that gets the new number sees that root or a newer one, because its read
-/// of the number is not moved behind its read of the root.
+/// The writer uses a full fence, and the reader an acquiring read. The loop withdraws the permit with <see cref="Interlocked.Exchange(ref long, long)"/> before
+/// it appends the frame that discloses a commit index. The fence keeps those two writes in order, so a thread that has learned of that index in any way finds
+/// the permit withdrawn. The loop grants the permit after the store has published its root. A thread that reads the new value therefore sees that root or a
+/// newer one, because its read of the value cannot be reordered after its read of the root.
 /// </remarks>
 internal sealed class PublishedPermit : IPublishedPermit
 {

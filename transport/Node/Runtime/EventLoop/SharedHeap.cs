@@ -3,15 +3,15 @@ using DEngine.Core.Memory;
 namespace DEngine.Runtime.EventLoop;
 
 /// <summary>
-/// Gives a node inside an application the room that is left on the heap, as each full collection finds it. So it refuses data only when the process is about
-/// to run out of memory. Loop thread.
+/// Gives a node that is embedded in an application the heap space that is still free, as measured by each full garbage collection. The node therefore rejects
+/// data only when the process is about to run out of memory. Use it only on the event loop.
 /// </summary>
 internal sealed class SharedHeap : IDisposable
 {
-    /// <summary>Data may fill the heap up to the first share. What gathers beside it is held within the second.</summary>
+    /// <summary>Data may fill the heap up to the first fraction. The node's other memory is limited so that the total stays within the second.</summary>
     private const double DataShare = 0.8, UsableShare = 0.95;
 
-    /// <summary>With less, a write of a usual size may be refused.</summary>
+    /// <summary>With less free capacity than this, a write of typical size may be rejected.</summary>
     private const long RoomBytesMin = 2 << 20;
 
     private const long BudgetBytesMin = 16 << 20;
@@ -29,7 +29,10 @@ internal sealed class SharedHeap : IDisposable
     private TimeSpan _forcedAt;
     private TimeSpan _pause = PauseMin;
 
-    /// <summary>A collection in the background is counted when it begins, and has its result when it ends.</summary>
+    /// <summary>
+    /// The measurement that is waiting for a collection's result. A background collection is counted when it begins, but its result is available only when it
+    /// ends.
+    /// </summary>
     private (long DataBytes, TimeSpan LookAt)? _awaited;
 
     public SharedHeap(MemoryKeeper memory, MemoryBudget whole)
@@ -57,7 +60,7 @@ internal sealed class SharedHeap : IDisposable
         if (_refusals != (_refusals = _memory.Refusals) || !IsCrowdedOut) _pause = PauseMin;
         if (now - _forcedAt < _pause || !IsCrowdedOut) return;
 
-        // The application may have let go of its memory, and only a collection shows that. Without refusals there is less and less hurry.
+        // The application may have released memory, which only a collection reveals. While no writes are rejected, the interval between collections grows.
         (_forcedAt, _pause) = (now, _pause * 2 < PauseMax ? _pause * 2 : PauseMax);
         BeginFullCollection();
     }

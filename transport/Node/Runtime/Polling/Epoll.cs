@@ -5,13 +5,13 @@ using Microsoft.Win32.SafeHandles;
 
 namespace DEngine.Runtime.Polling;
 
-/// <summary>Linux's epoll, edge-triggered, with an eventfd by which any thread ends a wait.</summary>
+/// <summary>Wraps Linux's epoll in edge-triggered mode, with an eventfd through which any thread can interrupt a wait.</summary>
 internal sealed partial class Epoll : IDisposable
 {
     public const uint Readable = 0x1;
     public const uint Writable = 0x4;
 
-    /// <summary>An error, or the other side has closed.</summary>
+    /// <summary>An error occurred, or the remote side closed the connection.</summary>
     public const uint Ended = 0x8 | 0x10 | 0x2000;
 
     private const uint EdgeTriggered = 1u << 31;
@@ -23,14 +23,16 @@ internal sealed partial class Epoll : IDisposable
     /// <summary>The kernel packs <c>epoll_event</c> on x86 only.</summary>
     private static readonly int EventBytes = RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.X86 ? 12 : 16;
 
-    /// <summary>The runtime makes its polls with the first socket that waits, which a node's listener is, and never closes them.</summary>
+    /// <summary>
+    /// The epoll instances of this process. The runtime creates its own when the first socket waits, as a node's listener does, and never closes them.
+    /// </summary>
     private static readonly Lazy<SafeFileHandle[]> PollsOfProcess = new(FindPolls);
 
     private readonly SafeFileHandle _poll = new(Create(CloseOnExec), ownsHandle: true);
     private readonly SafeFileHandle _alarm = new(CreateEventFd(0, CloseOnExec), ownsHandle: true);
     private readonly byte[] _events = new byte[EventsMax * EventBytes];
 
-    /// <summary>Null: this is not Linux, or it has no descriptors left.</summary>
+    /// <summary>Creates an instance, or returns null if this is not Linux or no file descriptors are left.</summary>
     public static Epoll? TryCreate()
     {
         if (!OperatingSystem.IsLinux()) return null;
@@ -41,22 +43,23 @@ internal sealed partial class Epoll : IDisposable
     }
 
     /// <summary>
-    /// Reports the socket under this id, which is not 0, until it is closed. A socket that has ever waited, as in a handshake, stays in the runtime's poll, where
-    /// each packet wakes two threads for nothing. The runtime has no call that ends this, so it is taken out here, and must not wait there again.
+    /// Registers the socket under the given nonzero ID until it is closed. A socket that has ever waited, for example in a handshake, stays in the runtime's
+    /// epoll instance, where each packet needlessly wakes two threads. The runtime has no API to unregister it, so it is removed here, and must not wait
+    /// through the runtime again.
     /// </summary>
     public bool TryAdd(Socket socket, long id)
     {
         if (!TryAdd(socket.SafeHandle, Readable | Writable | Ended, id)) return false;
         foreach (SafeFileHandle other in PollsOfProcess.Value)
         {
-            // It fails for all polls that do not have the socket.
+            // This fails for every epoll instance that does not contain the socket.
             if (other.DangerousGetHandle() != _poll.DangerousGetHandle()) _ = Control(other, DeleteOperation, socket.SafeHandle, pollEvent: []);
         }
 
         return true;
     }
 
-    /// <summary>Waits for events, at most that long; how many there are. One thread.</summary>
+    /// <summary>Waits for events for at most the given time, and returns their number. Only one thread may call it.</summary>
     public int Wait(TimeSpan time)
     {
         if (time.Ticks % TimeSpan.TicksPerMillisecond != 0 && WaitUntilReady(time) is >= 0 and var ready) return ready == 0 ? 0 : Wait(TimeSpan.Zero);
@@ -65,14 +68,14 @@ internal sealed partial class Epoll : IDisposable
         return Math.Max(count, 0);
     }
 
-    /// <summary>An event of the last wait; id 0 is <see cref="Interrupt"/>.</summary>
+    /// <summary>Returns an event of the last wait. ID 0 means that <see cref="Interrupt"/> was called.</summary>
     public (long Id, uint Events) EventAt(int index)
     {
         ReadOnlySpan<byte> bytes = _events.AsSpan(index * EventBytes, EventBytes);
         return (MemoryMarshal.Read<long>(bytes[^sizeof(long)..]), MemoryMarshal.Read<uint>(bytes));
     }
 
-    /// <summary>Ends the present or the next wait. Each write is an edge, so the counter is never read. Any thread.</summary>
+    /// <summary>Ends the current or the next wait. Each write triggers an edge, so the eventfd's counter never needs to be read. Thread-safe.</summary>
     public void Interrupt()
     {
         try
@@ -81,7 +84,7 @@ internal sealed partial class Epoll : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            // No wait is left to end.
+            // The instance is disposed, so there is no wait to interrupt.
         }
     }
 
@@ -105,10 +108,10 @@ internal sealed partial class Epoll : IDisposable
     }
 
     /// <summary>
-    /// Waits for a time that is no whole number of milliseconds, which <c>epoll_wait</c> cannot do. <c>epoll_pwait2</c> could, but old kernels lack it, and some
-    /// sandboxes end a process that calls it. The poll is closed by the thread that waits, so its descriptor stays valid here.
+    /// Waits for a time that is not a whole number of milliseconds, which <c>epoll_wait</c> cannot do. <c>epoll_pwait2</c> could, but old kernels lack it, and
+    /// some sandboxes kill a process that calls it. The waiting thread is also the one that closes the epoll instance, so its descriptor stays valid here.
     /// </summary>
-    /// <returns>1: there are events. 0: the time is over. Below 0: the call failed or was interrupted.</returns>
+    /// <returns>1 if there are events, 0 on a timeout, or a negative number if the call failed or was interrupted.</returns>
     private int WaitUntilReady(TimeSpan time)
     {
         (long seconds, long ticks) = Math.DivRem(time.Ticks, TimeSpan.TicksPerSecond);

@@ -6,8 +6,9 @@ using DEngine.Tls;
 namespace DEngine.Runtime.Polling;
 
 /// <summary>
-/// A connection in the loop's <see cref="Poller"/>. A read completes on the loop, and its reader goes on there. A write is tried at once on the caller's
-/// thread, and the loop sends what did not fit. One read and one write at a time; a cancellation closes the connection.
+/// A connection that is served by the loop's <see cref="Poller"/>. A read completes on the event loop, and its continuation runs there. A write is attempted
+/// immediately on the caller's thread, and the loop sends whatever did not fit. Only one read and one write may be in progress at a time. Cancellation closes
+/// the connection.
 /// </summary>
 internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stream
 {
@@ -19,11 +20,13 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
     private Memory<byte> _space;
     private ReadOnlyMemory<byte> _unsent;
 
-    /// <summary>Events are edges: these say that one has come, and no call has found the socket empty, or full, since.</summary>
+    /// <summary>
+    /// Events are edge-triggered, so these flags record that an event has arrived, and that no call has found the socket empty (or full) since.
+    /// </summary>
     private bool _mayRead = true;
     private bool _mayWrite;
 
-    /// <summary>The end may come with the last bytes, in one event.</summary>
+    /// <summary>Whether the connection has ended. The end may arrive in the same event as the last bytes.</summary>
     private bool _hasEnded;
     private bool _isQueued;
     private bool _isClosed;
@@ -32,7 +35,7 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
 
     public Poller Poller => poller;
 
-    /// <summary>Peers are read before clients, and without a limit of time.</summary>
+    /// <summary>Whether this is a peer's connection. Peers are read before clients, and without a time limit.</summary>
     public bool IsPeer { get; init; }
 
     public override bool CanRead => true;
@@ -49,17 +52,20 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
         set => throw new NotSupportedException();
     }
 
-    /// <summary>The polled stream that this one is, or is laid over; null: the pool reads it.</summary>
+    /// <summary>Returns the polled stream that the given stream is or wraps, or null if the thread pool reads the stream.</summary>
     public static PolledStream? Under(Stream stream) => (stream is TlsStream tls ? tls.Wire.Driver : stream) as PolledStream;
 
-    /// <summary>Closes any socket. The poll says nothing of one that is closed behind its back, and its reader would wait for ever.</summary>
+    /// <summary>
+    /// Closes a socket and its polled stream, if it has one. epoll does not report a socket that was closed directly, so its reader would otherwise wait
+    /// forever.
+    /// </summary>
     public static void Close(Socket socket)
     {
         socket.Dispose();
         if (OfSocket.TryGetValue(socket, out PolledStream? stream)) stream.Dispose();
     }
 
-    /// <summary>False: the socket stays as it was.</summary>
+    /// <summary>Registers the socket with epoll. Returns false if that fails, in which case the socket is unchanged.</summary>
     public bool TryBegin(Epoll epoll)
     {
         OfSocket.AddOrUpdate(socket, this);
@@ -71,14 +77,14 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
         }
         catch (ObjectDisposedException)
         {
-            // Its owner finds that out at the first read.
+            // The socket's owner finds out on its first read that the socket is closed.
         }
 
         OfSocket.Remove(socket);
         return false;
     }
 
-    /// <summary>With an empty buffer, completes when bytes or the end may have come.</summary>
+    /// <summary>Reads from the socket. With an empty buffer, it completes when data or the end of the stream may have arrived.</summary>
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         short version = _read.Begin(this, cancellationToken);
@@ -117,7 +123,7 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
         return new ValueTask(_write, version);
     }
 
-    /// <summary>Loop thread.</summary>
+    /// <summary>Handles the socket's epoll events. Call it only on the event loop.</summary>
     public void OnEvents(uint events)
     {
         bool reads, writes;
@@ -133,7 +139,7 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
         if (reads) poller.OnReady(this);
     }
 
-    /// <summary>Completes the read that waits, if something has come. Loop thread.</summary>
+    /// <summary>Completes the pending read, if anything has arrived. Call it only on the event loop.</summary>
     public void Read()
     {
         int count;
@@ -172,7 +178,7 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
 
     public override void SetLength(long value) => throw new NotSupportedException();
 
-    /// <summary>Any thread. Needs nothing of the loop, which may hang.</summary>
+    /// <summary>Closes the connection without involving the event loop, which may be hung. Thread-safe.</summary>
     protected override void Dispose(bool disposing)
     {
         lock (_gate)
@@ -190,7 +196,7 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
 
     private static IOException Closed() => new("the connection has been closed");
 
-    /// <summary>Under the gate. Whether the stream is to join the poll's queue, which holds it once.</summary>
+    /// <summary>Returns whether the stream must be added to the poller's ready queue, which contains it at most once. The caller must hold the lock.</summary>
     private bool BecomesReady() => !_isQueued && (_isQueued = _mayRead && _read.IsWaiting);
 
     private void Write()
@@ -208,7 +214,9 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
         else _write.Fail(error);
     }
 
-    /// <summary>Under the gate. Negative without an error: nothing has come.</summary>
+    /// <summary>
+    /// Receives into the pending read's buffer. A negative result without an error means that no data has arrived. The caller must hold the lock.
+    /// </summary>
     private int Receive(out Exception? error)
     {
         error = null;
@@ -227,7 +235,7 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
         }
     }
 
-    /// <summary>Under the gate. Sends as much as the socket takes.</summary>
+    /// <summary>Sends as much as the socket accepts. The caller must hold the lock.</summary>
     private Exception? Send()
     {
         try
@@ -249,13 +257,13 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
         }
     }
 
-    /// <summary>A read or a write that waits. Its caller goes on in place after a success, and on the pool after a failure.</summary>
+    /// <summary>A pending read or write. Its continuation runs inline after a success, and on the thread pool after a failure.</summary>
     private sealed class Operation : IValueTaskSource<int>, IValueTaskSource
     {
         private ManualResetValueTaskSourceCore<int> _core;
         private CancellationTokenRegistration _cancellation;
 
-        /// <summary>Under the stream's gate. Whoever clears it completes the operation.</summary>
+        /// <summary>Whether the operation is pending. It is guarded by the stream's lock, and the code that clears it must complete the operation.</summary>
         public bool IsWaiting { get; set; }
 
         public short Begin(PolledStream stream, CancellationToken cancellationToken)

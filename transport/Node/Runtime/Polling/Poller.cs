@@ -7,15 +7,17 @@ using DEngine.Tls;
 namespace DEngine.Runtime.Polling;
 
 /// <summary>
-/// The loop's own poll. The loop sleeps here, reads the sockets that are ready, and runs their readers on its thread, so a frame reaches its pass without
-/// the thread pool.
+/// The event loop's own socket poller. The loop sleeps here, reads the sockets that are ready, and runs their readers on its own thread, so a frame reaches its
+/// pass without the thread pool.
 /// </summary>
 internal sealed class Poller : IAlarm
 {
-    /// <summary>Reads of one connection before a pass: a busy one fills a batch, and cannot keep the pass from beginning.</summary>
+    /// <summary>The maximum number of reads per connection before a pass. A busy connection can fill a batch, but cannot keep the pass from starting.</summary>
     private const int RoundsMax = 16;
 
-    /// <summary>For reading clients before a pass. Those that are left have the next turn, so many clients cannot hold up heartbeats.</summary>
+    /// <summary>
+    /// The time limit for reading clients before a pass. The remaining clients are read in the next turn, so a large number of clients cannot delay heartbeats.
+    /// </summary>
     private static readonly TimeSpan ClientsTime = TimeSpan.FromMilliseconds(2);
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
@@ -28,7 +30,7 @@ internal sealed class Poller : IAlarm
     private readonly ConcurrentDictionary<long, PolledStream> _streams = new();
     private readonly ConcurrentDictionary<long, Action> _ticking = new();
 
-    /// <summary>Streams whose reader waits while bytes may be there.</summary>
+    /// <summary>The streams that have a pending read and may have data available.</summary>
     private readonly ConcurrentQueue<PolledStream> _readyPeers = new(), _readyClients = new();
     private long _lastId;
     private long _tickedAt;
@@ -39,27 +41,33 @@ internal sealed class Poller : IAlarm
 
     private Poller(Epoll epoll) => _epoll = epoll;
 
-    /// <summary>Whether the calling thread is a node's loop, with a poll or without.</summary>
+    /// <summary>Whether the calling thread is a node's event loop, with or without a poller.</summary>
     public static bool IsOnLoop
     {
         get => _isOnLoop;
         set => _isOnLoop = value;
     }
 
-    /// <summary>For how long the loop has been too busy to look at its sockets. Any thread.</summary>
+    /// <summary>How long the loop has been too busy to poll its sockets. Thread-safe.</summary>
     public TimeSpan Absence => _isWaiting ? TimeSpan.Zero : Stopwatch.GetElapsedTime(Volatile.Read(ref _polledAt));
 
-    /// <summary>Null: the system has no such poll.</summary>
+    /// <summary>Creates a poller, or returns null if epoll is not available.</summary>
     public static Poller? TryCreate() => Epoll.TryCreate() is { } epoll ? new Poller(epoll) : null;
 
-    /// <summary>The same connection, read by the loop from now on; the stream itself if that cannot be. No read or write may be under way. Any thread.</summary>
+    /// <summary>
+    /// Hands a connection over to the event loop, and returns the stream to use from now on. If the loop cannot read the connection, the original stream is
+    /// returned. No read or write may be in progress. Thread-safe.
+    /// </summary>
     public Stream Adopt(Stream stream, bool isPeer)
     {
         if (stream is TlsStream { Wire: var wire }) wire.Driver = TryAdd(wire.Socket, isPeer);
         return (stream is NetworkStream plain ? TryAdd(plain.Socket, isPeer) : null) ?? stream;
     }
 
-    /// <summary>Calls back on the loop about ten times a second while the stream is open, as far as the loop wakes. Any thread.</summary>
+    /// <summary>
+    /// Registers a callback that runs on the event loop about ten times a second while the stream is open, provided that the loop wakes up that often.
+    /// Thread-safe.
+    /// </summary>
     public void AddTicks(PolledStream stream, Action tick)
     {
         lock (_gate)
@@ -68,7 +76,7 @@ internal sealed class Poller : IAlarm
         }
     }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Unregisters a closed stream. Thread-safe.</summary>
     public void OnClosed(PolledStream stream)
     {
         lock (_gate)
@@ -79,7 +87,7 @@ internal sealed class Poller : IAlarm
         }
     }
 
-    /// <summary>Has the stream read in the next turn. Any thread.</summary>
+    /// <summary>Queues the stream to be read in the next turn. Thread-safe.</summary>
     public void OnReady(PolledStream stream)
     {
         (stream.IsPeer ? _readyPeers : _readyClients).Enqueue(stream);
@@ -89,7 +97,7 @@ internal sealed class Poller : IAlarm
     /// <inheritdoc/>
     public void Set() => _epoll.Interrupt();
 
-    /// <summary>Sleeps until a socket is ready or <see cref="Set"/> is called; <see cref="Turn"/> follows.</summary>
+    /// <summary>Sleeps until a socket is ready, <see cref="Set"/> is called or the time has elapsed. Call <see cref="Turn"/> next.</summary>
     public void Wait(TimeSpan time)
     {
         _isWaiting = true;
@@ -116,7 +124,7 @@ internal sealed class Poller : IAlarm
         foreach (KeyValuePair<long, Action> ticking in _ticking) ticking.Value();
     }
 
-    /// <summary>The loop has ended. Serves the connections until their owners have closed them, so that the last answers leave.</summary>
+    /// <summary>Serves the connections after the loop has ended, until their owners have closed them, so that the last responses are sent.</summary>
     public void Drain()
     {
         lock (_gate) _isDraining = true;

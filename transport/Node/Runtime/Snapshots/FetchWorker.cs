@@ -6,8 +6,8 @@ using DEngine.Threads;
 namespace DEngine.Runtime.Snapshots;
 
 /// <summary>
-/// Reads the values that the loop's next entry needs. All writes wait for that, so it does not wait for a turn behind a snapshot's syncs and rests, nor for the
-/// application's thread pool.
+/// Reads the values that the loop's next entry needs. All writes wait for those reads, so they have their own thread, and wait neither for a snapshot's syncs
+/// and pauses nor for the application's thread pool.
 /// </summary>
 internal sealed class FetchWorker
 {
@@ -16,9 +16,9 @@ internal sealed class FetchWorker
     private readonly ParallelReaders _readers;
     private volatile bool _isStopping;
 
-    /// <param name="name">Of the thread, which starts at once.</param>
-    /// <param name="onResult">On the worker's thread.</param>
-    /// <param name="onFailed">The same; the thread ends then.</param>
+    /// <param name="name">The name of the thread, which starts immediately.</param>
+    /// <param name="onResult">Called on the worker's thread with each result.</param>
+    /// <param name="onFailed">Called on the worker's thread if a read throws. The thread then ends.</param>
     public FetchWorker(string name, Action<SnapshotResult> onResult, Action<Exception> onFailed)
     {
         _readers = new ParallelReaders(name);

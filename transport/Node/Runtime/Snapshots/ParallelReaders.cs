@@ -6,17 +6,17 @@ using DEngine.Runtime.Threads;
 namespace DEngine.Runtime.Snapshots;
 
 /// <summary>
-/// Reads side by side, and begins no read after a step's time is over. The calling thread reads too. Helper threads join it only when a read has had to wait
-/// for the device, and they end when they have been idle for a while. One caller at a time.
+/// Runs reads in parallel, and starts no read after a step's time limit has expired. The calling thread reads too. Helper threads join it only when a read has
+/// had to wait for the device, and they end when they have been idle for a while. It supports one caller at a time.
 /// </summary>
-/// <param name="name">Of the helper threads.</param>
+/// <param name="name">The name of the helper threads.</param>
 internal sealed class ParallelReaders(string name) : Readers
 {
     private const int HelpersMax = 15;
 
     private static readonly TimeSpan StepTime = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>A read from the system's cache is quicker than this, and not worth waking a thread for.</summary>
+    /// <summary>A read from the operating system's cache is faster than this, and not worth waking a thread for.</summary>
     private static readonly TimeSpan ColdReadTime = TimeSpan.FromMicroseconds(400);
 
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(2);
@@ -31,7 +31,7 @@ internal sealed class ParallelReaders(string name) : Readers
     private int _helpersReading;
     private bool _wantsHelp;
 
-    /// <summary>The caller's last read was a cold one, so the next step begins with helpers.</summary>
+    /// <summary>Whether the caller's last read had to wait for the device. If so, the next step starts with helper threads.</summary>
     private bool _isCold;
 
     public override int Read(int first, int end, Action<int> read)
@@ -85,7 +85,7 @@ internal sealed class ParallelReaders(string name) : Readers
         }
     }
 
-    /// <returns>Null: the helper is to end.</returns>
+    /// <returns>The next read to run, or null if the helper thread should end.</returns>
     private (Action<int> Read, int Number)? WaitForRead()
     {
         lock (_gate)

@@ -9,7 +9,8 @@ using DEngine.Threads;
 namespace DEngine.Runtime.Snapshots;
 
 /// <summary>
-/// The snapshots' own thread, and its waiting. Neither the loop nor the log waits for it. What it does, and when, is for <see cref="SnapshotLoop"/> to say.
+/// Provides the snapshot thread and its wait for more work. Neither the event loop nor the log waits for this thread. <see cref="SnapshotLoop"/> decides what
+/// it does, and when.
 /// </summary>
 internal sealed class SnapshotWorker : ISnapshotPort, ISnapshotLoopHost
 {
@@ -23,11 +24,11 @@ internal sealed class SnapshotWorker : ISnapshotPort, ISnapshotLoopHost
     private readonly ParallelReaders _readers;
     private FetchWorker? _fetches;
 
-    /// <param name="work">Made with the instant of the start. Used by this worker's thread alone until it has stopped.</param>
-    /// <param name="name">Of the thread.</param>
-    /// <param name="onResult">On the worker's thread.</param>
-    /// <param name="onFailed">The disk cannot be used any more. On the worker's thread, which ends then.</param>
-    /// <param name="onScrubbed">Told of each piece that has been read again. On the worker's thread.</param>
+    /// <param name="work">Creates the snapshot work, given the start time. Only this worker's thread uses the result until the worker has stopped.</param>
+    /// <param name="name">The name of the thread.</param>
+    /// <param name="onResult">Called with each result, on the snapshot thread or on the thread that fetches values.</param>
+    /// <param name="onFailed">Called when the disk can no longer be used, on the thread that failed, which then ends.</param>
+    /// <param name="onScrubbed">Called on the worker's thread for each piece that has been scrubbed.</param>
     public SnapshotWorker(
         Func<TimeSpan, SnapshotWork> work, string name, Action<SnapshotResult> onResult, Action<Exception> onFailed, Action<ScrubStep>? onScrubbed = null)
     {
@@ -41,7 +42,7 @@ internal sealed class SnapshotWorker : ISnapshotPort, ISnapshotLoopHost
 
     public TimeSpan Now => Stopwatch.GetElapsedTime(_origin);
 
-    /// <summary>Gives the node's applied index, on the worker's thread.</summary>
+    /// <summary>Returns the node's applied index. It is called on the worker's thread.</summary>
     public Func<long>? ReadAppliedIndex { get; init; }
 
     long ISnapshotLoopHost.AppliedIndex => ReadAppliedIndex?.Invoke() ?? 0;
@@ -56,7 +57,7 @@ internal sealed class SnapshotWorker : ISnapshotPort, ISnapshotLoopHost
         else _submissions.Submit(request);
     }
 
-    /// <summary>Ends the thread after the step that it is at: a snapshot that is not whole is not needed.</summary>
+    /// <summary>Ends the thread after its current step, because an incomplete snapshot is not needed.</summary>
     public void Stop()
     {
         _submissions.Stop();
@@ -73,7 +74,7 @@ internal sealed class SnapshotWorker : ISnapshotPort, ISnapshotLoopHost
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
-            // What a device that fails has kept of the log is as unknown as what it has kept of a snapshot.
+            // If the device is failing, the state of the log on it is as unknown as the state of a snapshot.
             _onFailed(error);
         }
     }

@@ -3,15 +3,15 @@ using System.Runtime.InteropServices;
 namespace DEngine.Runtime.Threads;
 
 /// <summary>
-/// Sleeps on a futex of Linux. The runtime's events take a lock of the whole process and a condition variable, so that a thread which has just been woken often
-/// sleeps again at once, for the lock that its waker holds.
+/// An alarm that sleeps on a Linux futex. The runtime's events use a process-wide lock and a condition variable, so a thread that has just been woken often
+/// blocks again immediately, on the lock that the waking thread holds.
 /// </summary>
 internal sealed partial class FutexAlarm : IAlarm
 {
     /// <summary><c>FUTEX_WAIT</c> and <c>FUTEX_WAKE</c>, within one process.</summary>
     private const int WaitOperation = 128, WakeOperation = 129;
 
-    /// <summary>The number of the system call; 0: not known here.</summary>
+    /// <summary>The number of the futex system call, or 0 if it is not known for this platform.</summary>
     private static readonly long Call = !OperatingSystem.IsLinux() ? 0 : RuntimeInformation.ProcessArchitecture switch
     {
         Architecture.X64 => 202,
@@ -19,14 +19,14 @@ internal sealed partial class FutexAlarm : IAlarm
         _ => 0,
     };
 
-    /// <summary>1: set. The kernel knows it by its address, so it never moves.</summary>
+    /// <summary>The futex word, which is 1 while the alarm is set. The kernel identifies it by its address, so it is pinned.</summary>
     private readonly int[] _word = GC.AllocateArray<int>(1, pinned: true);
 
     private FutexAlarm()
     {
     }
 
-    /// <summary>Null: the system has none.</summary>
+    /// <summary>Creates an alarm, or returns null if futexes are not available on this platform.</summary>
     public static FutexAlarm? TryCreate() => Call == 0 ? null : new FutexAlarm();
 
     /// <inheritdoc/>
@@ -34,7 +34,7 @@ internal sealed partial class FutexAlarm : IAlarm
     {
         (long seconds, long ticks) = Math.DivRem(time.Ticks, TimeSpan.TicksPerSecond);
 
-        // It returns at once if the word is set. Whatever else ends it is an early return.
+        // The call returns immediately if the word is set. Any other reason for it to end counts as an early return.
         _ = Futex(Call, ref _word[0], WaitOperation, value: 0, [seconds, ticks * TimeSpan.NanosecondsPerTick]);
         Interlocked.Exchange(ref _word[0], 0);
     }

@@ -5,8 +5,8 @@ using DEngine.Threads;
 namespace DEngine.Runtime.Threads;
 
 /// <summary>
-/// A lock that one thread can wait at. What is done under it is one step for every other thread. The waiter is woken after the lock is released: the system
-/// often runs it at once in place of the waker, and it would spin for a lock that the waker still holds.
+/// A lock on which one thread can wait. What is done under the lock is atomic to every other thread. The waiter is woken only after the lock is released,
+/// because the operating system often runs it immediately in place of the waking thread, and it would spin on a lock which that thread still holds.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "A caller may post at any time, also after the node has stopped. The event holds no descriptor.")]
 internal sealed class Gate<TThreads>(IAlarm? alarm = null)
@@ -16,7 +16,7 @@ internal sealed class Gate<TThreads>(IAlarm? alarm = null)
     private bool _hasWaiter;
     private bool _isWakeDue;
 
-    /// <summary>Takes the gate until the result is disposed of.</summary>
+    /// <summary>Acquires the lock until the result is disposed of.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Held Hold([CallerMemberName] string at = "")
     {
@@ -24,7 +24,10 @@ internal sealed class Gate<TThreads>(IAlarm? alarm = null)
         return new Held(this);
     }
 
-    /// <summary>Releases the gate until <see cref="Wake"/>, at most that long; may return early. Holder only, and always the same thread.</summary>
+    /// <summary>
+    /// Releases the lock and waits for <see cref="Wake"/>, for at most the given time. It may return early. The caller must hold the lock, and must always be
+    /// the same thread.
+    /// </summary>
     public void Wait(TimeSpan time)
     {
         if (alarm is null) _signal ??= new AutoResetEvent(initialState: false);
@@ -36,7 +39,7 @@ internal sealed class Gate<TThreads>(IAlarm? alarm = null)
         _hasWaiter = false;
     }
 
-    /// <summary>Wakes the waiter, if there is one, when the gate is released. Holder only.</summary>
+    /// <summary>Wakes the waiter, if there is one, when the lock is released. The caller must hold the lock.</summary>
     public void Wake()
     {
         _isWakeDue |= _hasWaiter;
@@ -53,7 +56,7 @@ internal sealed class Gate<TThreads>(IAlarm? alarm = null)
         else alarm.Set();
     }
 
-    /// <summary>The gate is held.</summary>
+    /// <summary>Releases the lock when it is disposed of.</summary>
     internal readonly ref struct Held(Gate<TThreads> gate)
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]

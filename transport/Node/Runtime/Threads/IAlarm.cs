@@ -1,11 +1,11 @@
 namespace DEngine.Runtime.Threads;
 
-/// <summary>Where the waiter at a gate sleeps, if not at an event of the gate's own.</summary>
+/// <summary>A sleep and wake-up mechanism that a gate's waiter can use instead of the gate's own event.</summary>
 internal interface IAlarm
 {
-    /// <summary>Sleeps until <see cref="Set"/>, at most that long; may return early. Always the same thread.</summary>
+    /// <summary>Sleeps until <see cref="Set"/> is called, for at most the given time. It may return early. Always call it on the same thread.</summary>
     void Wait(TimeSpan time);
 
-    /// <summary>Ends the present or the next wait. Any thread.</summary>
+    /// <summary>Ends the current or the next wait. Thread-safe.</summary>
     void Set();
 }

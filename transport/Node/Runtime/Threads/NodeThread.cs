@@ -1,15 +1,17 @@
 namespace DEngine.Runtime.Threads;
 
-/// <summary>The threads of a node's loop, log and snapshots. They must not wait for the application's loggers and listeners.</summary>
+/// <summary>
+/// Creates and identifies the threads that run a node's event loop, log and snapshots. These threads must not wait for the application's loggers and listeners.
+/// </summary>
 internal static class NodeThread
 {
     [ThreadStatic]
     private static bool _isCurrent;
 
-    /// <summary>Whether the calling thread is one of them.</summary>
+    /// <summary>Whether the calling thread is a node thread.</summary>
     public static bool IsCurrent => _isCurrent;
 
-    /// <summary>Makes one, not started yet.</summary>
+    /// <summary>Creates a node thread without starting it.</summary>
     public static Thread Create(string name, Action body) => new(() =>
     {
         _isCurrent = true;

@@ -3,20 +3,18 @@ using DEngine.Threads;
 
 namespace DEngine.Runtime.Threads;
 
-/// <summary>
-/// Hands work over to a thread that does nothing else: the loop submits and goes on, the worker takes all that has gathered.
-/// </summary>
+/// <summary>Hands work to a dedicated worker thread. The loop submits work without waiting, and the worker takes everything that has accumulated.</summary>
 internal sealed class Submissions<TWork, TThreads>
     where TThreads : struct, IThreads
 {
-    /// <summary>Longer waits are not taken by the runtime.</summary>
+    /// <summary>The upper limit of one wait, because the runtime does not accept arbitrarily long timeouts.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromHours(1);
 
     /// <summary>Threads that a test schedules have to wait through <typeparamref name="TThreads"/>.</summary>
     private readonly Gate<TThreads> _gate = new(typeof(TThreads) == typeof(RealThreads) ? FutexAlarm.TryCreate() : null);
     private readonly WorkQueue<TWork> _queue = new();
 
-    /// <summary>Any thread. What comes after <see cref="Stop"/> is dropped.</summary>
+    /// <summary>Queues work for the worker. Work that is submitted after <see cref="Stop"/> is dropped. Thread-safe.</summary>
     public void Submit(TWork work)
     {
         using (_gate.Hold())
@@ -25,13 +23,13 @@ internal sealed class Submissions<TWork, TThreads>
         }
     }
 
-    /// <summary>The worker's time to wait has changed. Any thread.</summary>
+    /// <summary>Wakes the worker because its time to wait has changed. Thread-safe.</summary>
     public void Wake()
     {
         using (_gate.Hold()) _gate.Wake();
     }
 
-    /// <summary>Nothing more will be submitted. Any thread.</summary>
+    /// <summary>Signals that no more work will be submitted. Thread-safe.</summary>
     public void Stop()
     {
         using (_gate.Hold())
@@ -41,10 +39,10 @@ internal sealed class Submissions<TWork, TThreads>
         }
     }
 
-    /// <summary>Waits until there is something to take, a stop has begun, or the worker has something else to do. The worker's thread only.</summary>
-    /// <param name="timeToWait">Until the worker has something else to do; asked again after each wait.</param>
-    /// <param name="isStopping">Whether this was the last that there will be.</param>
-    /// <returns>In the order of submission; the worker's until it takes again.</returns>
+    /// <summary>Waits until there is work to take, a stop has begun, or the worker has something else to do. Call it only on the worker's thread.</summary>
+    /// <param name="timeToWait">Returns the time until the worker has something else to do. It is called again after each wait.</param>
+    /// <param name="isStopping">Whether this is the last work that will ever be returned.</param>
+    /// <returns>The work, in the order of submission. The worker owns the list until it calls this method again.</returns>
     public List<TWork> Take(Func<TimeSpan> timeToWait, out bool isStopping)
     {
         _queue.Release();
@@ -56,8 +54,8 @@ internal sealed class Submissions<TWork, TThreads>
         }
     }
 
-    /// <summary>Waits for so long, whatever is submitted, unless a stop begins.</summary>
-    /// <param name="timeLeft">Asked again after each wait.</param>
+    /// <summary>Waits for the given time, regardless of any submitted work, unless a stop begins.</summary>
+    /// <param name="timeLeft">Returns the remaining time. It is called again after each wait.</param>
     public void Rest(Func<TimeSpan> timeLeft)
     {
         using (_gate.Hold())
