@@ -7,7 +7,7 @@ using DEngine.Server.Running;
 
 if (args is [Supervisor.Name, string orders, string reports]) return Supervisor.Run(orders, reports);
 
-// S3 and the export of traces use TLS without certificates of ours.
+// S3 and the trace exporter use TLS without our own certificates.
 HomeDirectory.Ensure();
 
 // The AWS SDK's credential lookups and the export of traces use the default proxy. Connections to nodes use none.

@@ -9,7 +9,7 @@ using DEngine.Server.CommandLine.Quotas;
 
 namespace DEngine.Server.CommandLine;
 
-/// <summary>What the commands send.</summary>
+/// <summary>A request body that the commands send, as are the records below.</summary>
 internal sealed record WriteRequest(string Key, byte[] Value, double? TtlSecs, string? Lease, string Encoding = "base64");
 
 internal sealed record DeleteRequest(string? Key = null, string? Prefix = null, int? Limit = null);
@@ -24,7 +24,7 @@ internal sealed record JoinRequest(uint NodeId, string? Address);
 
 internal sealed record MembersRequest(uint[] NodeIds, uint[]? Remove = null);
 
-/// <summary>A switch that is off is left out, because a node of release 0.3.0 refuses fields that it does not know.</summary>
+/// <summary>The body of an accept-loss request. A flag that is off is omitted, because a node of release 0.3.0 rejects fields that it does not know.</summary>
 internal sealed record AcceptLossRequest(uint[] GiveUp, bool? EmptyStore, bool? DryRun);
 
 [JsonSourceGenerationOptions(

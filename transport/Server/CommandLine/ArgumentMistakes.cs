@@ -6,10 +6,10 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine;
 
-/// <summary>Says what is wrong with a command line, including what the parser would take for something that was not meant.</summary>
+/// <summary>Reports the errors in a command line, including arguments that the parser would accept with an unintended meaning.</summary>
 internal static class ArgumentMistakes
 {
-    /// <summary>One line for each mistake; none: the command may run.</summary>
+    /// <summary>Returns one line for each error. If the list is empty, the command may run.</summary>
     public static IReadOnlyList<string> Of(ParseResult parsed, IReadOnlyList<string> arguments)
     {
         Command command = parsed.CommandResult.Command;
@@ -28,7 +28,10 @@ internal static class ArgumentMistakes
             : [];
     }
 
-    /// <summary>In <c>put key "$value"</c> the value may be -h. Help and exit code 0 would tell a script that it was written.</summary>
+    /// <summary>
+    /// Detects a help flag that may have been meant as data. In <c>put key "$value"</c> the value may be -h, and printing help with exit code 0 would make a
+    /// script believe that the value was written.
+    /// </summary>
     private static string? AmbiguousHelp(ParseResult parsed)
     {
         Command command = parsed.CommandResult.Command;
@@ -40,7 +43,7 @@ internal static class ArgumentMistakes
             : null;
     }
 
-    /// <summary>The parser takes an unknown option for a key or a value.</summary>
+    /// <summary>Detects an unknown option, which the parser would treat as a key or a value.</summary>
     private static string? UnknownOption(ParseResult parsed)
     {
         Token? unknown = parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash)
@@ -72,7 +75,7 @@ internal static class ArgumentMistakes
         return $"{NameOf(parsed)} has no option {ScreenText.Show(System.Text.Encoding.UTF8.GetBytes(name))}{reason}{escape}";
     }
 
-    /// <summary>The parser reads <c>scan --json=1</c> as a scan of the prefix 1.</summary>
+    /// <summary>Detects a value that is attached to a flag. The parser would read <c>scan --json=1</c> as a scan of the prefix 1.</summary>
     private static string? FlagWithValue(Command command, IReadOnlyList<string> arguments) => arguments.TakeWhile(argument => argument != "--")
         .Select(argument => argument.Split(['=', ':'], 2))
         .Where(parts => parts.Length == 2 && !bool.TryParse(parts[1], out _) && command.Options.Any(option => option is Option<bool> && option.Name == parts[0]))

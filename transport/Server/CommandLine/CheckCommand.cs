@@ -8,7 +8,9 @@ using DEngine.Tls;
 
 namespace DEngine.Server.CommandLine;
 
-/// <summary>Reads a node's configuration and certificates as the start does. It opens no port and no data directory, so the node may be running.</summary>
+/// <summary>
+/// Reads a node's configuration and certificates in the same way as startup does. It opens no port and no data directory, so the node may be running.
+/// </summary>
 internal sealed class CheckCommand(Terminal terminal)
 {
     private readonly StartArguments _arguments = new(terminal);
@@ -44,7 +46,9 @@ internal sealed class CheckCommand(Terminal terminal)
         return ExitCode.Done;
     }
 
-    /// <summary>A root that has come along in a bundle is no mistake, but admits more than its owner may think.</summary>
+    /// <summary>
+    /// Prints the certificate and every trusted CA. A root that came with a bundle is not an error, but it trusts more certificates than its owner may expect.
+    /// </summary>
     private void Describe(CertificateSet set)
     {
         terminal.Out.WriteLine($"presents the certificate {Show(set.Own!.TargetCertificate)}");

@@ -10,10 +10,10 @@ using DEngine.Tls;
 namespace DEngine.Server.CommandLine;
 
 /// <summary>The options of every command that talks to a cluster.</summary>
-/// <param name="terminal">Has the environment, and gets the warnings.</param>
-/// <param name="oneNode">Whether it is meant for one node, which has to be named: no other one is asked in its place.</param>
-/// <param name="isLengthy">Whether the longest timeout is the default.</param>
-/// <param name="withoutTimeout">For a command that sets no limit unless it is given one: how long it waits then.</param>
+/// <param name="terminal">Provides the environment variables, and receives the warnings.</param>
+/// <param name="oneNode">Whether the command targets one node, which must be specified. No other node is tried in its place.</param>
+/// <param name="isLengthy">Whether the timeout defaults to its maximum.</param>
+/// <param name="withoutTimeout">For a command that has no timeout by default, the help text that says how long it waits.</param>
 internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLengthy = false, string? withoutTimeout = null)
 {
     private const string EndpointsVariable = "DENGINE_ENDPOINTS";
@@ -79,13 +79,15 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLeng
         };
     }
 
-    /// <summary>The timeout, unless it was left out.</summary>
+    /// <summary>Returns the timeout, or null if the option was omitted.</summary>
     public TimeSpan? GivenTimeout(ParseResult parsed) => parsed.GetResult(_timeout) is { Implicit: false } ? TimeSpan.FromSeconds(parsed.GetValue(_timeout)) : null;
 
-    /// <summary>The same cluster over the native protocol.</summary>
+    /// <summary>Connects to the same cluster over the native protocol.</summary>
     /// <param name="parsed">The command's arguments.</param>
-    /// <param name="hasLimits">False: only the nodes judge the sizes of keys and values, for their limits may be above the defaults.</param>
-    /// <exception cref="CommandFailedException">The login is incomplete.</exception>
+    /// <param name="hasLimits">
+    /// Whether the client checks size limits. If false, only the nodes check the sizes of keys and values, because their limits may be above the defaults.
+    /// </param>
+    /// <exception cref="CommandFailedException">The credentials are incomplete.</exception>
     public DEngineClient Connect(ParseResult parsed, bool hasLimits = true)
     {
         Login? login = LoginOf(parsed);

@@ -4,7 +4,7 @@ using DEngine.Server.CommandLine.Access;
 
 namespace DEngine.Server.CommandLine;
 
-/// <content>Logs in before the first request, and again when the token has expired.</content>
+/// <content>Authenticates before the first request, and again when the token has expired.</content>
 internal sealed partial class ClusterClient
 {
     private const string LoginPath = "/login";
@@ -12,7 +12,7 @@ internal sealed partial class ClusterClient
     private string? _token;
     private bool _hasLoggedIn;
 
-    /// <summary>Null: requests go without a token.</summary>
+    /// <summary>The credentials, or null to send requests without a token.</summary>
     public Login? Login { get; set; }
 
     /// <inheritdoc cref="SendAsItIsAsync"/>
@@ -21,21 +21,21 @@ internal sealed partial class ClusterClient
     {
         if (Login is not null && !_hasLoggedIn && await LogInAsync(Login, cancellationToken).ConfigureAwait(false) is { } refusal) return refusal;
 
-        // A request that is refused for its token has done nothing.
+        // A request that is rejected because of its token has had no effect.
         ClusterReply reply = await SendAsItIsAsync(method, path, json, mayRepeat, receive, cancellationToken).ConfigureAwait(false);
         if (Login is null || reply.Status != HttpStatusCode.Unauthorized) return reply;
         return await LogInAsync(Login, cancellationToken).ConfigureAwait(false)
             ?? await SendAsItIsAsync(method, path, json, mayRepeat, receive, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <returns>The error response, or null if the login succeeded or is not required.</returns>
+    /// <returns>The error response, or null if authentication succeeded or is not required.</returns>
     private async Task<ClusterReply?> LogInAsync(Login login, CancellationToken cancellationToken)
     {
         byte[] json = JsonSerializer.SerializeToUtf8Bytes(login, ApiJson.Default.Login);
         ClusterReply reply = await SendAsItIsAsync(HttpMethod.Post, LoginPath, json, mayRepeat: true, receive: null, cancellationToken).ConfigureAwait(false);
         (_hasLoggedIn, _token) = (true, reply.Status == HttpStatusCode.OK ? TokenIn(reply) : null);
 
-        // A node of a release without logins does not know the path.
+        // A node of a release without authentication does not know the path.
         return _token is not null || ReadError(reply).Error is ErrorCodes.AuthNotEnabled or "not_found" ? null
             : reply with { Status = reply.Status == HttpStatusCode.OK ? HttpStatusCode.BadGateway : reply.Status };
     }

@@ -16,24 +16,24 @@ using DEngine.Tls;
 
 namespace DEngine.Server.CommandLine;
 
-/// <summary>What came back: the status and the body as it was.</summary>
+/// <summary>A response from the cluster, with its status and its unmodified body.</summary>
 internal readonly record struct ClusterReply(HttpStatusCode Status, byte[] Body)
 {
-    /// <summary>The end of a command that has printed its answers as they came.</summary>
+    /// <summary>The result of a command that has printed its responses as they arrived.</summary>
     public static ClusterReply Printed { get; } = new(HttpStatusCode.OK, []) { IsPrinted = true };
 
     public bool IsPrinted { get; private init; }
 }
 
 /// <summary>
-/// Asks the cluster over HTTP: any node will do, the next one when one cannot be reached. A request is only repeated while it is certain that it has not been
-/// carried out.
+/// Sends requests to the cluster over HTTP. Any node can serve them, and the next one is tried when a node cannot be reached. A request that is not safe to
+/// repeat is retried only while it is certain that it has not been executed.
 /// </summary>
 internal sealed partial class ClusterClient : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(150);
 
-    /// <summary>Nodes that have just started get so long to connect to each other.</summary>
+    /// <summary>The time that newly started nodes get to connect to each other.</summary>
     private static readonly TimeSpan ConnectingTime = TimeSpan.FromMilliseconds(500);
 
     private readonly HttpClient _http;
@@ -42,7 +42,7 @@ internal sealed partial class ClusterClient : IDisposable
     private readonly Action<string> _warn;
     private bool _hasWarnedOfSilence;
 
-    /// <summary>For each step of connecting. It grows with the patience of the surveys, and stays above it.</summary>
+    /// <summary>The timeout of each step of connecting. It grows with the surveys' timeout, and stays above it.</summary>
     private TimeSpan _connectTime = TimeSpan.FromSeconds(2);
 
     public ClusterClient(IReadOnlyList<NodeAddress> endpoints, TimeSpan timeout, Action<string> warn)
@@ -51,7 +51,7 @@ internal sealed partial class ClusterClient : IDisposable
         _endpoints = endpoints;
         _timeout = timeout;
 
-        // What is left out is what no node needs, and what each command would spend time on.
+        // Disable the features that no node needs, and that would cost every command time.
         SocketsHttpHandler handler = new()
         {
             UseProxy = false,
@@ -64,33 +64,33 @@ internal sealed partial class ClusterClient : IDisposable
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
     }
 
-    /// <summary>Whether to go on until the time is over although no node runs, or no majority.</summary>
+    /// <summary>Whether to keep trying until the timeout, even if no node or no majority is running.</summary>
     public bool Waits { get; set; }
 
-    /// <summary>A refusal that contains these words reports progress, and the time allowed begins anew; null: none does.</summary>
+    /// <summary>A rejection that contains this text reports progress, and restarts the timeout. If it is null, no rejection does.</summary>
     public string? ProgressWords { get; set; }
 
-    /// <summary>The revision up to which a watch has its events; further requests resume behind it.</summary>
+    /// <summary>The revision up to which a watch has received its events. Further requests resume after it.</summary>
     public long? LastEventId { get; set; }
 
-    /// <summary>The history in which a watch has begun.</summary>
+    /// <summary>The lineage in which a watch started.</summary>
     private string? WatchedHistory { get; set; }
 
-    /// <summary>Goes with every request that has a body, but the login; null: none does.</summary>
+    /// <summary>The idempotency key that is sent with every request that has a body, except the authentication request, or null for none.</summary>
     public string? IdempotencyKey { get; set; }
 
     public ConnectionOptions Dialing { get; init; } = new();
 
-    /// <summary>The last one; null before the first request.</summary>
+    /// <summary>The most recent survey, or null before the first request.</summary>
     public ClusterSurvey? Survey { get; private set; }
 
-    /// <summary>What is true of a request that ends now without an answer.</summary>
+    /// <summary>A sentence that describes the outcome of a request that ends now without a response.</summary>
     public string Outcome => !MayHaveChanged ? "Nothing was changed."
         : IdempotencyKey is null ? "The outcome is unknown: the request may or may not have been applied."
         : "The outcome is unknown: the request may or may not have been applied. "
             + $"To apply it exactly once, retry it with --idempotency-key {ScreenText.Quote(IdempotencyKey)}.";
 
-    /// <summary>A request that changes something has left, and was not refused.</summary>
+    /// <summary>Whether a request that changes something has been sent, and was not rejected.</summary>
     public bool MayHaveChanged { get; private set; }
 
     public void Dispose() => _http.Dispose();
@@ -101,18 +101,19 @@ internal sealed partial class ClusterClient : IDisposable
     public Task<ClusterReply> PostAsync(string path, byte[] json, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Post, path, json, mayRepeat: false, receive: null, cancellationToken);
 
-    /// <summary>An order that goes on where it was when it is given again: it is, until it is over or the time is.</summary>
+    /// <summary>Posts an admin request that resumes where it left off when it is sent again. It is retried until it completes or the timeout expires.</summary>
     public Task<ClusterReply> PostUntilDoneAsync(string path, byte[] json, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Post, path, json, mayRepeat: true, receive: null, cancellationToken);
 
     /// <summary>
-    /// Asks for what may be large: it is handed on as it comes, and the time allowed is that between two pieces. An answer of status 200 has no body then.
+    /// Requests a response that may be large. The body is passed on as it arrives, and the timeout applies to the time between two chunks. A response with
+    /// status 200 is therefore returned without a body.
     /// </summary>
-    /// <exception cref="UnreachableException">Also when the connection broke off in the middle.</exception>
+    /// <exception cref="UnreachableException">The cluster could not be reached, or the connection broke in the middle of the response.</exception>
     public Task<ClusterReply> DownloadAsync(string path, Action<ReadOnlyMemory<byte>> receive, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Get, path, null, mayRepeat: true, receive, cancellationToken);
 
-    /// <exception cref="UnreachableException">No certain answer in time; the message names the node and says what to do.</exception>
+    /// <exception cref="UnreachableException">No definite response arrived in time. The message names the node and says what to do.</exception>
     private async Task<ClusterReply> SendAsItIsAsync(
         HttpMethod method, string path, byte[]? json, bool mayRepeat, Action<ReadOnlyMemory<byte>>? receive, CancellationToken cancellationToken)
     {
@@ -149,11 +150,12 @@ internal sealed partial class ClusterClient : IDisposable
                 if (ProgressWords is not null && failure.Contains(ProgressWords, StringComparison.Ordinal))
                     start = Stopwatch.GetTimestamp();
 
-                // A node that knows no leader may be cut off, or no member at all: what the others said counts.
+                // A node that knows no leader may be partitioned, or not a member at all, so prefer what the other nodes reported.
                 if (hint is null && !((isLeaderKnown || refusal.Length > 0) && ReadError(answered).Error == ErrorCodes.NoLeader))
                     refusal = failure;
 
-                // The node holds back what exceeds a rate. A try that ended meanwhile would make this refusal an unknown outcome.
+                // The node delays its rejection of a request that exceeds a rate limit. If the next attempt timed out during that delay, this rejection would
+                // turn into an unknown outcome.
                 TimeSpan answeredAt = Stopwatch.GetElapsedTime(start);
                 if (answered.Status == HttpStatusCode.TooManyRequests && (answeredAt - now).TotalMilliseconds >= RequestRates.RefusalPauseMsMin
                     && (_timeout - answeredAt - (Pause * 2)).TotalMilliseconds < RequestRates.RefusalPauseMsMax)
@@ -174,7 +176,7 @@ internal sealed partial class ClusterClient : IDisposable
                     await WarnOfSilenceAsync(survey).ConfigureAwait(false);
                     await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
 
-                    // With too little time left, healthy nodes would be called silent.
+                    // With too little time left, healthy nodes would be reported as unresponsive.
                     if (_timeout - Stopwatch.GetElapsedTime(start) is var left && left > Pause * 2)
                         survey = Survey = BeginSurvey(tries.PatienceWith(_timeout - left), cancellationToken);
                     break;
@@ -187,7 +189,10 @@ internal sealed partial class ClusterClient : IDisposable
         }
     }
 
-    /// <summary>A process's first TLS handshake also loads the cryptography, which takes longer than the round trips.</summary>
+    /// <summary>
+    /// Starts a survey. With TLS it allows more time, because a process's first TLS handshake also loads the cryptography library, which takes longer than the
+    /// round trips.
+    /// </summary>
     private ClusterSurvey BeginSurvey(TimeSpan patience, CancellationToken cancellationToken)
     {
         if (patience * 2 > _connectTime)
@@ -196,8 +201,8 @@ internal sealed partial class ClusterClient : IDisposable
     }
 
     /// <summary>
-    /// How long an endpoint gets for the request; 0: it is not asked, so the outcome stays certain. Without a leader a node can still say what it knows, accept
-    /// a loss, and read eventually, which may be how it is configured to read.
+    /// Returns how long an endpoint gets for the request. Zero means that the request is not sent there, so the outcome stays certain. Without a leader, a node
+    /// can still report what it knows, accept a data loss, and serve eventual reads, which may be its configured default.
     /// </summary>
     private async Task<TimeSpan> PatienceAsync(ClusterSurvey survey, int endpoint, string path)
     {
@@ -210,7 +215,7 @@ internal sealed partial class ClusterClient : IDisposable
         return path.Split('?')[0] is "/get" or "/scan" ? Pause * 2 : TimeSpan.Zero;
     }
 
-    /// <summary>An election is waited for; nodes that have to be started are not.</summary>
+    /// <summary>Throws if waiting is pointless. The client waits for an election, but not for nodes that someone has to start.</summary>
     private async Task ThrowIfHopelessAsync(ClusterSurvey survey, TimeSpan now)
     {
         if (Waits)
@@ -226,7 +231,7 @@ internal sealed partial class ClusterClient : IDisposable
                 "none of the nodes that responded counts as a cluster member: specify another node with --endpoints").ConfigureAwait(false);
     }
 
-    /// <summary>A frozen node cannot be told from a slow one, so it is waited for.</summary>
+    /// <summary>Warns once if no endpoint responds. A frozen node cannot be distinguished from a slow one, so the client keeps waiting.</summary>
     private async Task WarnOfSilenceAsync(ClusterSurvey survey)
     {
         if (Waits || _hasWarnedOfSilence || !await survey.IsSilentAsync().ConfigureAwait(false))
@@ -251,7 +256,7 @@ internal sealed partial class ClusterClient : IDisposable
         {
             using HttpRequestMessage request = new(method, TcpDialer.UrlOf(endpoint, path)) { Content = content };
 
-            // A node that refuses a long body may hang up in the middle of it, and its certain answer would be lost.
+            // A node that rejects a large body may close the connection in the middle of it, and its definite response would be lost.
             request.Headers.ExpectContinue = json?.Length > ByteBudget.FreeBytes;
             if (_token is not null)
                 request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", _token);
@@ -342,8 +347,11 @@ internal sealed partial class ClusterClient : IDisposable
         }
     }
 
-    /// <summary>Refusals that promise that nothing was done, and that may go away: no leader, not ready, overloaded; "ask the leader" of what only it can
-    /// do. An order that goes on where it was may be under way as well.</summary>
+    /// <summary>
+    /// Returns whether a response is worth retrying. That is true of transient rejections which guarantee that nothing was done: no leader, not ready,
+    /// overloaded, or a redirect to the leader for a request that only the leader can handle. It is also true of a resumable admin request that may still be in
+    /// progress.
+    /// </summary>
     private static bool IsWorthRepeating(ClusterReply reply, string path, bool goesOn, ref NodeAddress? hint, ref string failure)
     {
         bool isNotLeader = reply.Status == HttpStatusCode.Conflict && NeedsLeader(path);
@@ -376,7 +384,7 @@ internal sealed partial class ClusterClient : IDisposable
         }
     }
 
-    /// <summary>Knows whether any of it has left: a connection that was never made has carried nothing.</summary>
+    /// <summary>A request body that records whether any of it has been sent, because a connection that was never established has carried nothing.</summary>
     private sealed class JsonBody : HttpContent
     {
         private readonly byte[] _json;

@@ -7,10 +7,10 @@ using DEngine.Server.CommandLine.Cluster;
 
 namespace DEngine.Server.CommandLine;
 
-/// <summary>One command that asks the cluster something: options, errors and exit codes are the same for all.</summary>
-/// <param name="terminal">Where it speaks.</param>
-/// <param name="oneNode">Whether it is an order to one node, which cannot be taken back.</param>
-/// <param name="isLengthy">Whether its answer takes as long as the data needs.</param>
+/// <summary>The base class of a command that sends a request to the cluster. All such commands share their options, error handling and exit codes.</summary>
+/// <param name="terminal">The terminal that the command writes to.</param>
+/// <param name="oneNode">Whether the command is an admin request to one node, which cannot be undone.</param>
+/// <param name="isLengthy">Whether the response time depends on the amount of data.</param>
 /// <param name="withoutTimeout">See <see cref="ClientOptions"/>.</param>
 internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false, bool isLengthy = false, string? withoutTimeout = null)
 {
@@ -28,23 +28,23 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false, 
         return command;
     }
 
-    /// <summary>Name, description, arguments.</summary>
+    /// <summary>Defines the command's name, description and arguments.</summary>
     protected abstract Command Define();
 
     protected abstract Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken);
 
-    /// <summary>Prints an answer of status 200 for people.</summary>
+    /// <summary>Prints a response with status 200 in human-readable form.</summary>
     /// <returns>The exit code.</returns>
     protected abstract int Show(ParseResult parsed, byte[] body);
 
-    /// <summary>The exit code of an answer of status 200; for --json, where the answer itself is printed.</summary>
+    /// <summary>Returns the exit code for a response with status 200. It is used with --json, where the response itself is printed.</summary>
     protected virtual int Judge(byte[] body) => ExitCode.Done;
 
     protected bool IsTimeoutGiven(ParseResult parsed) => _options.GivenTimeout(parsed) is not null;
 
     protected bool IsJson(ParseResult parsed) => _options.IsJson(parsed);
 
-    /// <summary>Prints an answer of status 200, for people or as JSON.</summary>
+    /// <summary>Prints a response with status 200, in human-readable form or as JSON.</summary>
     /// <returns>The exit code.</returns>
     protected int Print(ParseResult parsed, byte[] body)
     {

@@ -5,54 +5,62 @@ using DEngine.Server.CommandLine.Cluster;
 
 namespace DEngine.Server.CommandLine;
 
-/// <summary>What came of one request to one endpoint.</summary>
-/// <param name="Reply">Null: none.</param>
-/// <param name="Failure">Why not, with the endpoint.</param>
-/// <param name="End">What may have happened.</param>
+/// <summary>The result of one request to one endpoint.</summary>
+/// <param name="Reply">The response, or null if there was none.</param>
+/// <param name="Failure">Why there was no response, including the endpoint.</param>
+/// <param name="End">How the attempt ended, which says whether the request may have been executed.</param>
 internal readonly record struct Attempt(ClusterReply? Reply, string Failure, TryEnd End);
 
-/// <summary>All endpoints, asked side by side whether they are ready. It changes nothing, so a command that ends after it has certainly done nothing.</summary>
+/// <summary>
+/// Asks all endpoints in parallel whether they are ready. A survey changes nothing, so a command that ends after it has certainly had no effect.
+/// </summary>
 internal sealed class ClusterSurvey
 {
     private readonly IReadOnlyList<NodeAddress> _endpoints;
     private readonly Task<Sign>[] _signs;
 
-    /// <param name="endpoints">In the user's order.</param>
-    /// <param name="get">Asks an endpoint for a path, with little patience.</param>
+    /// <param name="endpoints">The endpoints, in the order that the user gave.</param>
+    /// <param name="get">Requests a path from an endpoint, with a short timeout.</param>
     public ClusterSurvey(IReadOnlyList<NodeAddress> endpoints, Func<NodeAddress, string, Task<Attempt>> get)
     {
         _endpoints = endpoints;
         _signs = [.. endpoints.Select(endpoint => AskAsync(endpoint, get))];
     }
 
-    /// <summary>Whether it answers, and no other one is ready, or counts as a member, where it does not.</summary>
+    /// <summary>
+    /// Returns whether an endpoint is worth sending the request to. It must respond, and no other endpoint may be ready, or count as a member, while this one
+    /// does not.
+    /// </summary>
     public async Task<bool> IsWorthAskingAsync(int endpoint)
     {
         Sign sign = await _signs[endpoint].ConfigureAwait(false);
         return sign.IsReady || (sign.Attempt.Reply is not null && IsAmongBest(sign, await AllAsync().ConfigureAwait(false)));
     }
 
-    /// <summary>Whether it would keep a request waiting for a leader.</summary>
+    /// <summary>Returns whether the endpoint would keep a request waiting for a leader.</summary>
     public async Task<bool> LacksLeaderAsync(int endpoint) =>
         (await _signs[endpoint].ConfigureAwait(false)).View is { Standing: EngineStatus.MemberStanding } view
         && (view.Leader is null || MissingOf(view, await AllAsync().ConfigureAwait(false)) is not null);
 
-    /// <summary>Whether no process takes a connection at any endpoint.</summary>
+    /// <summary>Returns whether no process accepts a connection at any endpoint.</summary>
     public async Task<bool> IsDesertedAsync() => (await AllAsync().ConfigureAwait(false)).All(sign => sign.Attempt.End == TryEnd.NotSent);
 
     public async Task<bool> IsSilentAsync() => (await AllAsync().ConfigureAwait(false)).All(sign => sign.Attempt.Reply is null);
 
-    /// <summary>Whether every endpoint that takes a connection says that it does not count.</summary>
+    /// <summary>Returns whether every endpoint that accepts a connection reports that it does not count as a member.</summary>
     public async Task<bool> HasNoMemberAsync() =>
         (await AllAsync().ConfigureAwait(false)).All(sign => sign.CountsForNothing || sign.Attempt.End == TryEnd.NotSent);
 
-    /// <summary>Why a request was not served, for programs.</summary>
+    /// <summary>Returns the machine-readable error code that says why a request was not served.</summary>
     public async Task<string> ErrorCodeAsync() =>
         await IsSilentAsync().ConfigureAwait(false) ? UnreachableException.Unreachable
         : await MissingMajorityAsync().ConfigureAwait(false) is not null ? ErrorCodes.NoLeader
         : await HasNoMemberAsync().ConfigureAwait(false) ? ErrorCodes.NotReady : "timeout";
 
-    /// <summary>Which voters are missing for a majority and what to do, if every node that answers lacks one; else null.</summary>
+    /// <summary>
+    /// Returns a message that names the voters missing from a majority and says what to do, if every node that responds lacks a majority. Otherwise, returns
+    /// null.
+    /// </summary>
     public async Task<string?> MissingMajorityAsync()
     {
         Sign[] signs = await AllAsync().ConfigureAwait(false);
@@ -61,7 +69,7 @@ internal sealed class ClusterSurvey
         return missing.Contains(null) ? null : missing.FirstOrDefault();
     }
 
-    /// <summary>A line for each endpoint that is not ready, each with a line break in front.</summary>
+    /// <summary>Returns a line for each endpoint that is not ready, each preceded by a line break.</summary>
     public async Task<string> DescribeAsync() => string.Concat((await AllAsync().ConfigureAwait(false)).Select((sign, place) => sign switch
     {
         { IsReady: true } => "",
@@ -77,7 +85,10 @@ internal sealed class ClusterSurvey
 
     private Task<Sign[]> AllAsync() => Task.WhenAll(_signs);
 
-    /// <summary>A voter that has just frozen is still connected to the others. That it is silent here counts too.</summary>
+    /// <summary>
+    /// Describes the missing voters, or returns null if a majority is available. A voter that has just frozen is still connected to the others, so it also
+    /// counts as missing if it did not respond to this survey.
+    /// </summary>
     private string? MissingOf(ClusterAnswer view, Sign[] signs)
     {
         MemberAnswer[] voters = [.. view.Members.Where(member => member.Voter)];
@@ -119,11 +130,11 @@ internal sealed class ClusterSurvey
         };
     }
 
-    /// <param name="Attempt">At /readyz.</param>
-    /// <param name="View">Of a node that is not ready.</param>
+    /// <param name="Attempt">The result of the request to /readyz.</param>
+    /// <param name="View">The node's own view of the cluster, if the node is not ready.</param>
     private sealed record Sign(Attempt Attempt, ClusterAnswer? View)
     {
-        /// <summary>The node cannot even show its view, for example because it is starting or has no users to check the caller against.</summary>
+        /// <summary>Whether the node cannot even report its view, for example because it is starting or has no users to check the caller against.</summary>
         public bool IsUnavailable { get; init; }
 
         public bool IsReady => Attempt.Reply is { Status: HttpStatusCode.OK };

@@ -1,6 +1,6 @@
 namespace DEngine.Server.CommandLine;
 
-/// <summary>A command cannot be carried out, for a reason on this side.</summary>
+/// <summary>The exception that is thrown when a command cannot be executed for a local reason.</summary>
 internal sealed class CommandFailedException(int exitCode, string message) : Exception(message)
 {
     /// <summary>See <see cref="CommandLine.ExitCode"/>.</summary>

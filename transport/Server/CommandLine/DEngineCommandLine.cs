@@ -20,7 +20,7 @@ using DEngine.Server.CommandLine.Snapshots;
 
 namespace DEngine.Server.CommandLine;
 
-/// <summary>All commands, and what is the same for all: one line for each mistake, exit code 2.</summary>
+/// <summary>Defines all the commands and their common behavior. Usage errors are printed one per line, and result in exit code 2.</summary>
 internal static class DEngineCommandLine
 {
     public static async Task<int> RunAsync(IReadOnlyList<string> arguments, Terminal terminal)
@@ -31,7 +31,7 @@ internal static class DEngineCommandLine
             return ExitCode.WrongUse;
         }
 
-        // The runtime has put this in place of bytes that are no UTF-8: different keys would become one.
+        // The runtime has replaced bytes that are not valid UTF-8 with this character, so different keys would become the same key.
         if (arguments.Any(argument => argument.Contains('\uFFFD', StringComparison.Ordinal)))
             return terminal.Fail(ExitCode.WrongUse, "an argument is not valid UTF-8; pass a binary value on standard input (-) or with --file");
 
@@ -41,7 +41,7 @@ internal static class DEngineCommandLine
             return await new EtcdCommand(terminal).RunAsync([.. arguments.Skip(1)]).ConfigureAwait(false);
         ParseResult parsed = Parse(arguments, terminal);
 
-        // A flag takes a following true or false for its own. In "cas key --absent true" that word is the value.
+        // A flag consumes a following true or false as its own value. In "cas key --absent true", that word is the key's value.
         if (parsed.Action is ParseErrorAction && arguments.Any(argument => bool.TryParse(argument, out _))
             && Parse(arguments, terminal, flagsTakeValues: false) is { Action: not ParseErrorAction } plain)
             parsed = plain;
@@ -63,7 +63,7 @@ internal static class DEngineCommandLine
         if (PrefixStar.WarningOf(parsed) is { } warning)
             terminal.Warn(warning);
 
-        // A node stops by its own rules (NodeProcess), and a lock has to outlive its program; every other command just ends.
+        // A node has its own shutdown logic (NodeProcess), and a lock has to outlive the program that it runs. Every other command simply ends.
         bool handlesSignals = parsed.CommandResult.Command.Name is "start" or "dev" or "lock";
         InvocationConfiguration configuration = new()
         {
@@ -162,10 +162,10 @@ internal static class DEngineCommandLine
 
         return root.Parse(arguments, new ParserConfiguration
         {
-            // A value may begin with @, and names no file then.
+            // A value may begin with @, and must not be treated as a response file.
             ResponseFileTokenReplacer = null,
 
-            // The value -hello is not -h -e llo. Only -cFILE and -eHOST:PORT join an option to its value.
+            // The value -hello must not be read as -h -e llo. Only -cFILE and -eHOST:PORT join an option to its value.
             EnablePosixBundling = arguments[0] is "start" or "check"
                 || arguments.Any(argument => argument is ['-', 'e', .. var rest] && ConnectionString.TryParseEndpoints(rest, out _, out _)),
         });

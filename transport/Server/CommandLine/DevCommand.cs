@@ -7,10 +7,10 @@ using DEngine.Server.Running;
 
 namespace DEngine.Server.CommandLine;
 
-/// <summary>Runs one node without a file, in a temporary directory that ends with it.</summary>
+/// <summary>Runs one node without a configuration file, in a temporary directory that is deleted on exit.</summary>
 internal sealed class DevCommand(Terminal terminal)
 {
-    /// <summary>The first of the endpoints that other commands ask by default.</summary>
+    /// <summary>The first of the endpoints that other commands use by default.</summary>
     private const string AddressDefault = "127.0.0.1:9081";
 
     private readonly Option<string> _listen = new("--listen")
@@ -53,7 +53,7 @@ internal sealed class DevCommand(Terminal terminal)
 
     private async Task<int> RunAsync(string address, string directory)
     {
-        // A member's address is one that can be dialled.
+        // A member's address must be one that can be connected to, so replace a wildcard.
         int colon = address.LastIndexOf(':');
         string host = address[..colon] switch { "0.0.0.0" => "127.0.0.1", "[::]" => "[::1]", var named => named };
         ClusterMember member = new() { Id = 1, Address = host + address[colon..] };

@@ -4,12 +4,12 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine;
 
-/// <summary>Names the command that someone meant. It is never run in the place of what was typed, because its arguments may differ.</summary>
+/// <summary>Suggests the command that the user probably meant. It is never run in place of what was typed, because its arguments may differ.</summary>
 internal static class NearMisses
 {
     private const int TyposMax = 2;
 
-    /// <summary>What people type, out of a habit from etcdctl or as a guess. Two words count before their first word alone.</summary>
+    /// <summary>What users type out of habit from etcdctl, or as a guess. A two-word match takes priority over a match of the first word alone.</summary>
     private static readonly (string Meant, string[] Typed)[] Table =
     [
         ("start", ["run", "serve", "server"]),
@@ -34,7 +34,9 @@ internal static class NearMisses
         ("--version", ["version"]),
     ];
 
-    /// <summary>Null: the first words name a command, or an option comes before the end of its name.</summary>
+    /// <summary>
+    /// Returns the error for an unknown command. Returns null if the first words name a command, or if an option comes before the end of the command's name.
+    /// </summary>
     public static string? MistakeOf(Command root, IReadOnlyList<string> arguments)
     {
         (Command command, string path) = (root, "");
@@ -57,7 +59,9 @@ internal static class NearMisses
         return null;
     }
 
-    /// <summary>Null if none is near: a wrong guess sends people to a command that does something else.</summary>
+    /// <summary>
+    /// Returns the closest known name, or null if none is close, because a wrong guess would send users to a command that does something else.
+    /// </summary>
     public static string? Nearest(string name, IEnumerable<string> known) => known
         .Select(candidate => (Name: candidate, Typos: NearestName.Distance(name.ToLowerInvariant(), candidate)))
         .Where(candidate => (candidate.Typos <= TyposMax && candidate.Typos < name.Length)

@@ -5,19 +5,19 @@ using DEngine.Server.CommandLine.Shared;
 namespace DEngine.Server.CommandLine;
 
 /// <summary>
-/// Warns of a prefix that is given as <c>dengine top</c> prints it, such as <c>shop/*</c>. The command still runs, because keys may have a star, and
-/// scripts may rely on that.
+/// Warns about a prefix that is written the way <c>dengine top</c> prints it, such as <c>shop/*</c>. The command still runs, because keys may contain an
+/// asterisk, and scripts may rely on that.
 /// </summary>
 internal static class PrefixStar
 {
-    /// <returns>Null: the command takes no prefix, or its prefix does not end in a star.</returns>
+    /// <returns>The warning, or null if the command takes no prefix, or its prefix does not end with an asterisk.</returns>
     public static string? WarningOf(ParseResult parsed)
     {
         Command command = parsed.CommandResult.Command;
         Option? option = command.Options.FirstOrDefault(static option => option.Name == "--prefix");
         bool isOfQuota = command.Parents.Any(static parent => parent.Name == "quota");
 
-        // These two commands take the mistake back, and need the star for that.
+        // These two commands undo the error, and need the asterisk to do so.
         if (command.Name == "revoke-permission" || (isOfQuota && command.Name == "remove")) return null;
         if ((QuotaSubject.PrefixOf(parsed) ?? PrefixOf(parsed, option)) is not [.., '*'] given) return null;
         string flag = option is Option<bool> isPrefix && !parsed.GetValue(isPrefix) ? " with --prefix" : "";
@@ -26,7 +26,9 @@ internal static class PrefixStar
             + $"To match the other keys, use the prefix {ScreenText.Quote(given.TrimEnd('*'))}{flag}{undo}";
     }
 
-    /// <summary>A prefix is the value of <c>--prefix</c>, the KEY of a command that has <c>--prefix</c> as a flag, or the argument PREFIX.</summary>
+    /// <summary>
+    /// Returns the command's prefix. It is the value of <c>--prefix</c>, the KEY of a command that has <c>--prefix</c> as a flag, or the PREFIX argument.
+    /// </summary>
     private static string? PrefixOf(ParseResult parsed, Option? option)
     {
         if (option is Option<string>) return parsed.GetResult(option) is { Tokens: [var value] } ? value.Value : null;

@@ -3,7 +3,7 @@ using System.Net;
 
 namespace DEngine.Server.CommandLine;
 
-/// <summary>A container's health check, where there is no curl. It asks the port of the metrics, so it needs neither a certificate nor a login.</summary>
+/// <summary>A health check for containers that have no curl. It queries the metrics port, so it needs neither a certificate nor credentials.</summary>
 internal sealed class ReadyCommand(Terminal terminal)
 {
     private const int AnswerBytesMax = 64 << 10;

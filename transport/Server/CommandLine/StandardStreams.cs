@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace DEngine.Server.CommandLine;
 
 /// <summary>
-/// Standard input, output and error, of which a supervisor may have closed any. The system then gives that number to the next file that is opened, and text for
-/// the terminal would end up in that file.
+/// Opens standard input, output and error, any of which a supervisor may have closed. The system then assigns that descriptor to the next file that is opened,
+/// and text for the terminal would end up in that file.
 /// </summary>
 internal static class StandardStreams
 {
@@ -12,7 +12,7 @@ internal static class StandardStreams
 
     private static readonly bool[] IsGiven = [Claim(0), Claim(1), Claim(2)];
 
-    /// <summary>The stream with this number; one that takes everything and gives nothing if the process was started without it.</summary>
+    /// <summary>Opens the stream with this descriptor, or returns a null stream if the process was started without it.</summary>
     public static Stream Open(int descriptor) => !IsGiven[descriptor] ? Stream.Null
         : descriptor == 0 ? Console.OpenStandardInput()
         : descriptor == 1 ? Console.OpenStandardOutput()
@@ -23,10 +23,10 @@ internal static class StandardStreams
         if (OperatingSystem.IsWindows()) return true;
         int flags = Control(descriptor, GetFlags);
 
-        // The lowest free number is this one, for the lower ones were claimed before.
+        // This is the lowest free descriptor, because the lower ones have already been claimed.
         if (flags < 0) _ = OpenFile("/dev/null\0"u8.ToArray(), ReadAndWrite);
 
-        // An inherited descriptor cannot have this flag, so the runtime has taken the number for a file of its own.
+        // An inherited descriptor cannot have the close-on-exec flag. If the flag is set, the runtime has reused the descriptor for one of its own files.
         return flags >= 0 && (flags & CloseOnExec) == 0;
     }
 

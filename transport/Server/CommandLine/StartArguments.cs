@@ -6,7 +6,7 @@ using DEngine.Server.Running;
 
 namespace DEngine.Server.CommandLine;
 
-/// <summary>The arguments and variables from which a node is started, or checked.</summary>
+/// <summary>The arguments and environment variables with which a node is started or checked.</summary>
 internal sealed class StartArguments(Terminal terminal)
 {
     private const string LevelVariable = "LOG_LEVEL";
@@ -24,7 +24,7 @@ internal sealed class StartArguments(Terminal terminal)
         Arity = ArgumentArity.ZeroOrMore,
     };
 
-    /// <summary>Null: there are mistakes, and each has been printed.</summary>
+    /// <summary>Reads the configuration and the log level. Returns null if there are errors, all of which have been printed.</summary>
     public (ConfigurationResult Result, DEngineOptions Options, LogLevel Level)? Read(ParseResult parsed, ReadingPurpose purpose)
     {
         (ConfigurationResult? result, IReadOnlyList<string> mistakes) = StartSettings.Load(parsed.GetValue(Config), parsed.GetValue(Assignments) ?? [], purpose);

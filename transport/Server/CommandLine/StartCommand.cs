@@ -4,7 +4,7 @@ using DEngine.Server.Running;
 
 namespace DEngine.Server.CommandLine;
 
-/// <summary>Runs a node until it is told to stop.</summary>
+/// <summary>Runs a node until it is asked to stop.</summary>
 internal sealed class StartCommand(Terminal terminal)
 {
     private readonly StartArguments _arguments = new(terminal);

@@ -6,7 +6,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace DEngine.Server.CommandLine;
 
-/// <summary>Where a command writes: results to one, everything said about them to the other. Tests read both.</summary>
+/// <summary>The streams that a command writes to: one for results, and one for all messages about them. Tests read both.</summary>
 internal sealed record Terminal(TextWriter Out, TextWriter Error)
 {
     public static Terminal Standard { get; } = Make();
@@ -14,34 +14,36 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
     /// <summary>Standard input.</summary>
     public Stream In { get; init; } = Stream.Null;
 
-    /// <summary>What lies under <see cref="Out"/>, for values that are no text.</summary>
+    /// <summary>The stream underneath <see cref="Out"/>, for values that are not text.</summary>
     public Stream RawOut { get; init; } = Stream.Null;
 
-    /// <summary>The value of a variable of the environment; null: it is not set.</summary>
+    /// <summary>Returns the value of an environment variable, or null if it is not set.</summary>
     public Func<string, string?> Variable { get; init; } = _ => null;
 
-    /// <summary>Asks a person for a password, and gives null if none comes. Null: no person types.</summary>
+    /// <summary>Prompts the user for a password, and returns null if none is entered. The property is null if input is not interactive.</summary>
     public Func<string, string?>? AskSecret { get; init; }
 
-    /// <summary>Whether a person reads <see cref="Out"/>. A pipe or a file gets every byte as it is.</summary>
+    /// <summary>Whether <see cref="Out"/> goes to a screen. A pipe or a file gets every byte unchanged.</summary>
     public bool IsOutScreen { get; private init; }
 
-    /// <summary>The same for <see cref="Error"/>.</summary>
+    /// <summary>Whether <see cref="Error"/> goes to a screen.</summary>
     public bool IsErrorScreen { get; private init; }
 
-    /// <summary>Clears the screen, for a command that draws it again and again. <see cref="Out"/> would print such controls as text.</summary>
+    /// <summary>
+    /// Clears the screen, for a command that redraws it repeatedly. It bypasses <see cref="Out"/>, which would print the control sequences as text.
+    /// </summary>
     public void ClearScreen()
     {
         if (IsOutScreen && Variable("TERM") != "dumb") RawOut.Write("\e[H\e[2J"u8);
     }
 
-    /// <summary>Null: there is no screen, or it does not tell its size.</summary>
+    /// <summary>Returns the size of the screen, or null if there is no screen or it does not report its size.</summary>
     public (int Columns, int Lines)? ReadScreenSize()
     {
         if (!IsOutScreen || Variable("TERM") == "dumb") return null;
         (int columns, int lines) = (Console.WindowWidth, Console.WindowHeight);
 
-        // For that question .NET puts the keys into application mode, and would leave them so.
+        // To query the size, .NET switches the keyboard to application mode, and would leave it in that mode.
         if (!OperatingSystem.IsWindows()) RawOut.Write("\e[?1l\e>"u8);
         return columns > 1 && lines > 1 ? (columns, lines) : null;
     }
@@ -54,7 +56,10 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
         IsErrorScreen = isErrorScreen,
     };
 
-    /// <summary>For a command that prints without end. The console's stream hides that a pipe's reader has gone, so <c>watch | head</c> would never end.</summary>
+    /// <summary>
+    /// Returns a terminal that detects a closed pipe, for a command that prints indefinitely. The console's stream hides that a pipe's reader has exited, so
+    /// <c>watch | head</c> would never end.
+    /// </summary>
     public Terminal NoticingClosedPipe()
     {
         if (!ReferenceEquals(this, Standard) || IsOutScreen || OperatingSystem.IsWindows() || RawOut == Stream.Null)
@@ -63,7 +68,7 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
         return pipe.CanSeek ? this : this with { Out = new StreamWriter(pipe) { AutoFlush = true }, RawOut = pipe };
     }
 
-    /// <summary>Writes a key or a value: as it is, or for a screen by <see cref="ScreenText.Show"/>.</summary>
+    /// <summary>Writes a key or a value, either unchanged or, on a screen, formatted by <see cref="ScreenText.Show"/>.</summary>
     public void Write(byte[] bytes, string end, bool keepsLines = false)
     {
         if (IsOutScreen)
@@ -75,18 +80,21 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
         Out.Write(end);
     }
 
-    /// <summary>On a screen every further line is indented, so that quoted text cannot pass for a message of its own.</summary>
+    /// <summary>
+    /// Writes a message to the error stream. On a screen, every line after the first is indented, so that quoted text cannot be mistaken for a separate
+    /// message.
+    /// </summary>
     public void Warn(string message) => Error.WriteLine(
         $"dengine: {(IsErrorScreen ? message.Replace("\n  ", "\n", StringComparison.Ordinal).Replace("\n", "\n  ", StringComparison.Ordinal) : message)}");
 
-    /// <summary>One mistake or refusal: one line, and what to do about it.</summary>
+    /// <summary>Prints an error or a rejection, with what to do about it, and returns the exit code.</summary>
     public int Fail(int exitCode, string message)
     {
         Warn(message);
         return exitCode;
     }
 
-    /// <summary>UTF-8 whatever the locale says: role lines have arrows in them.</summary>
+    /// <summary>Creates the standard terminal. It uses UTF-8 regardless of the locale, because the lines that report roles contain arrows.</summary>
     private static Terminal Make()
     {
         UTF8Encoding utf8 = new(encoderShouldEmitUTF8Identifier: false);

@@ -3,8 +3,8 @@ using System.Text;
 namespace DEngine.Server.Logging;
 
 /// <summary>
-/// Lines on their way to one place, written by a thread of its own: the caller may be the node's loop. Lines that find the queue full, or cannot be written,
-/// are counted, and the count is written as soon as that can be done.
+/// Queues log lines for one destination, and writes them on a dedicated thread, because the caller may be the node's event loop. Lines that do not fit in the
+/// queue, or cannot be written, are counted, and the count is written as soon as possible.
 /// </summary>
 internal sealed class LineQueue
 {
@@ -22,9 +22,9 @@ internal sealed class LineQueue
     private bool _isFinished;
     private string? _fault;
 
-    /// <param name="name">Of the place, for people.</param>
-    /// <param name="write">Takes whole lines; may block or throw.</param>
-    /// <param name="other">Told when this place fails or hangs, and when it works again.</param>
+    /// <param name="name">The destination's name, for messages.</param>
+    /// <param name="write">Writes complete lines. It may block or throw.</param>
+    /// <param name="other">The queue that gets a warning when this destination fails or hangs, and when it recovers.</param>
     public LineQueue(string name, Action<string> write, LineQueue? other)
     {
         (_name, _write, _other) = (name, write, other);
@@ -32,7 +32,7 @@ internal sealed class LineQueue
         _thread.Start();
     }
 
-    /// <summary>Never waits for the place. Any thread.</summary>
+    /// <summary>Queues a line without waiting for the destination. Thread-safe.</summary>
     public void Add(string line)
     {
         lock (_waiting)
@@ -45,7 +45,7 @@ internal sealed class LineQueue
         }
     }
 
-    /// <summary>Gives what waits a little time to be written.</summary>
+    /// <summary>Stops the writer thread, and waits briefly for the queued lines to be written.</summary>
     public void Finish()
     {
         lock (_waiting)

@@ -2,38 +2,40 @@ using System.Text;
 
 namespace DEngine.Server.Logging;
 
-/// <summary>Writes lines to the terminal and to a file. Neither waits for the other, and what fails costs lines, never the node.</summary>
+/// <summary>
+/// Writes log lines to the terminal and to a file. Neither destination waits for the other, and a failure loses lines but never stops the node.
+/// </summary>
 internal sealed class LineWriter : IDisposable
 {
-    /// <summary>Then the file becomes d.log.1, in place of the one before.</summary>
+    /// <summary>The size above which the file is renamed to d.log.1, replacing the previous file of that name.</summary>
     public const long FileBytesMax = 64 << 20;
 
     private readonly LineQueue _terminal;
     private readonly LineQueue? _file;
 
-    /// <param name="terminal">Also told when the file cannot be written.</param>
-    /// <param name="file">Made with its directory; appended to when it is there. Null: there is none.</param>
+    /// <param name="terminal">The terminal, which also gets a warning when the file cannot be written.</param>
+    /// <param name="file">The log file, or null for none. It is created with its directory, or appended to if it exists.</param>
     public LineWriter(TextWriter terminal, string? file)
     {
         _terminal = new LineQueue("the terminal", terminal.Write, other: null);
         _file = file is null ? null : new LineQueue(file, lines => Append(file, lines), _terminal);
     }
 
-    /// <summary>Never waits. Any thread.</summary>
+    /// <summary>Queues a line without waiting for it to be written. Thread-safe.</summary>
     public void Write(string line)
     {
         _file?.Add(line);
         _terminal.Add(line);
     }
 
-    /// <summary>Writes what is waiting.</summary>
+    /// <summary>Flushes the queued lines, waiting only a limited time.</summary>
     public void Dispose()
     {
         _file?.Finish();
         _terminal.Finish();
     }
 
-    /// <summary>Opened each time, so that it may be moved, deleted or emptied at any moment.</summary>
+    /// <summary>Appends lines to the file. The file is opened for each write, so that it can be moved, deleted or truncated at any time.</summary>
     private static void Append(string path, string lines)
     {
         FileInfo file = new(path);

@@ -1,7 +1,7 @@
 
 namespace DEngine.Server.Logging;
 
-/// <summary>The levels as people write them in LOG_LEVEL, and as they stand in a line.</summary>
+/// <summary>Parses the level names in LOG_LEVEL, and formats levels for log lines.</summary>
 internal static class LogLevelName
 {
     public const string Allowed = "trace, debug, info, warn, error or off";

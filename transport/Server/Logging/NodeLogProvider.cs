@@ -3,25 +3,29 @@ using DEngine.Engine;
 
 namespace DEngine.Server.Logging;
 
-/// <summary>Loggers that write single lines. Some categories are printed at every level, because guides and scripts look for their lines.</summary>
-/// <param name="lines">Where they go; not disposed here.</param>
-/// <param name="minimum">From LOG_LEVEL.</param>
+/// <summary>
+/// Provides loggers that write single lines. Some categories are logged regardless of the configured level, because guides and scripts look for their lines.
+/// </summary>
+/// <param name="lines">The writer that receives the lines. The provider does not dispose it.</param>
+/// <param name="minimum">The minimum level, from LOG_LEVEL.</param>
 internal sealed class NodeLogProvider(LineWriter lines, LogLevel minimum) : ILoggerProvider
 {
-    /// <summary>Changes of the leader: scripts rely on these lines.</summary>
+    /// <summary>The category for leader changes. Scripts rely on these lines.</summary>
     public const string RolesCategory = "DEngine.Roles";
 
-    /// <summary>What a node says once, when it starts and when it stops.</summary>
+    /// <summary>The category for the messages that a node logs once, at startup and at shutdown.</summary>
     public const string NodeCategory = "DEngine.Node";
 
     public ILogger CreateLogger(string categoryName) => new NodeLogger(lines, categoryName, LevelOf(categoryName));
 
     public void Dispose()
     {
-        // Nothing of its own.
+        // The provider owns no resources.
     }
 
-    /// <summary>The web server's own messages below a warning are written at level Trace only.</summary>
+    /// <summary>
+    /// Returns the minimum level for a category. The web server's own messages below Warning are written only if the configured level is Trace.
+    /// </summary>
     private LogLevel LevelOf(string category)
     {
         if (category is RolesCategory or NodeCategory or EngineLog.TlsCategory or AuditWriter.Category)
@@ -38,7 +42,7 @@ internal sealed class NodeLogProvider(LineWriter lines, LogLevel minimum) : ILog
 
         public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
-            // Kestrel warns of itself whenever a client hangs up in the middle of a body, or is cut off because it reads nothing.
+            // Kestrel logs these warnings whenever a client disconnects in the middle of a body, or is disconnected because it does not read.
             if (exception is InvalidOperationException { Message: "Reading is already in progress." } or SocketException { SocketErrorCode: SocketError.TimedOut }
                 && category.Contains("Kestrel", StringComparison.Ordinal))
                 logLevel = LogLevel.Trace;

@@ -5,7 +5,7 @@ using DEngine.Configuration;
 
 namespace DEngine.Server.Running;
 
-/// <summary>The story that <c>dengine demo</c> tells: three engines on free ports and in a temporary directory, gone afterwards.</summary>
+/// <summary>The scenario that <c>dengine demo</c> runs. It uses three engines on free ports, in a temporary directory that is deleted afterwards.</summary>
 internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
 {
     private const int Nodes = 3;
@@ -16,7 +16,7 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
     private readonly SortedDictionary<uint, EmbeddedEngine> _running = [];
     private ClusterMember[] _members = [];
 
-    /// <summary>False when something that had been acknowledged was not there in the end.</summary>
+    /// <summary>Runs the scenario. Returns false if an acknowledged write is missing or wrong at the end.</summary>
     public async Task<bool> RunAsync(CancellationToken cancellationToken)
     {
         using CancellationTokenSource patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -82,7 +82,8 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
             }
             catch (DEngineException e) when (PassingErrors.OfRepeatableWrite(e) && e is not NotReadyException)
             {
-                // Between two leaders; the same value may be written again. A running node that is not ready has stopped for good.
+                // The leader is changing, and it is safe to write the same value again. NotReadyException is not retried, because a running node that is not
+                // ready has stopped permanently.
             }
             await Task.Delay(TimeSpan.FromMilliseconds(1), ct).ConfigureAwait(false);
         }
@@ -140,7 +141,7 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
 
     private static string Value(string prefix, int i) => $"value {i} written {prefix}";
 
-    /// <summary>All held at once, so that they differ.</summary>
+    /// <summary>Finds a free port for each node. All ports are bound at the same time, so that they are distinct.</summary>
     private static int[] FreePorts()
     {
         Socket[] holders = [.. Enumerable.Range(0, Nodes).Select(_ => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp))];

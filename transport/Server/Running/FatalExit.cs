@@ -10,12 +10,15 @@ namespace DEngine.Server.Running;
 /// </summary>
 internal sealed class FatalExit : IDisposable
 {
-    /// <summary>Longer than the time limits of an orderly shutdown together.</summary>
+    /// <summary>The time allowed for the shutdown. It is longer than the sum of the timeouts of an orderly shutdown.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(15);
 
     private readonly Process _process = Process.GetCurrentProcess();
 
-    /// <summary>Unlike Environment.Exit, it runs no handlers. Unlike SIGKILL, it also ends the first process of a container. Null on Windows.</summary>
+    /// <summary>
+    /// The C library's <c>_exit</c>, or null on Windows. Unlike Environment.Exit, it runs no handlers. Unlike SIGKILL, it also ends the first process of a
+    /// container.
+    /// </summary>
     private readonly Exit? _exit = !OperatingSystem.IsWindows() && NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "_exit", out nint exit)
         ? Marshal.GetDelegateForFunctionPointer<Exit>(exit)
         : null;
@@ -31,7 +34,7 @@ internal sealed class FatalExit : IDisposable
 
     private delegate void Exit(int code);
 
-    /// <summary>Starts the countdown, unless it has started already. Any thread.</summary>
+    /// <summary>Starts the countdown, unless it has already started. Thread-safe.</summary>
     public void Arm()
     {
         try

@@ -3,9 +3,9 @@ using System.Diagnostics;
 namespace DEngine.Server.Running;
 
 /// <summary>
-/// Starts collections earlier than the runtime would. The youngest generation is large for the sake of heavy load, and would else fill up at rest too. The oldest
-/// is collected in the background when the heap has grown. Left alone, the runtime lets dead values of a megabyte pile up to several times what is alive. Its
-/// own remedy, ConserveMemory, compacts with all threads stopped, which a leader with a large state cannot afford.
+/// Starts garbage collections earlier than the runtime would. The youngest generation is sized for heavy load, and would otherwise fill up on an idle node too.
+/// The oldest generation is collected in the background when the heap has grown, because the runtime by itself lets dead megabyte-sized values accumulate to
+/// several times the live data. The runtime's own remedy, ConserveMemory, compacts with all threads stopped, which a leader with a large state cannot afford.
 /// </summary>
 internal sealed class GarbageLimit : IDisposable
 {
@@ -13,25 +13,32 @@ internal sealed class GarbageLimit : IDisposable
 
     private const int Youngest = 0, Oldest = 2;
 
-    /// <summary>So much is collected while it is still in the processor's cache, unless open calls may still use it.</summary>
+    /// <summary>
+    /// The allocation after which the youngest generation is collected, while it is still in the processor's cache. The collection is postponed while calls in
+    /// progress may still use that memory.
+    /// </summary>
     private const long YoungBytesMin = 4 << 20;
 
-    /// <summary>The youngest generation has at most this share of the heap: a third of what the memory budget leaves for garbage.</summary>
+    /// <summary>
+    /// Limits the youngest generation to the available memory divided by this number, which is a third of what the memory budget leaves for garbage.
+    /// </summary>
     private const int YoungShare = 12;
 
-    /// <summary>A node that allocates less between two looks is at rest, where each look would be a good part of its work.</summary>
+    /// <summary>
+    /// A node that allocates no more than this between two checks is idle. It is then checked less often, because the checks would be a large part of its work.
+    /// </summary>
     private const long RestBytesMax = 256 << 10;
 
     private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(50), RestInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Longer than a call is open, also among a thousand others.</summary>
+    /// <summary>A time that exceeds the duration of a call, even among a thousand concurrent calls.</summary>
     private static readonly TimeSpan CallTime = TimeSpan.FromMilliseconds(250);
 
     private readonly long _youngBytesMax = Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / YoungShare, YoungBytesMin, GrowthMin);
     private readonly PeriodicTimer _timer = new(RestInterval);
     private long _lowest;
 
-    /// <summary>As of the look that has noticed the last collection.</summary>
+    /// <summary>The collection count, the allocated bytes and the time at the check that noticed the last collection.</summary>
     private (int Count, long AllocatedBytes, long Timestamp) _collected;
 
     public GarbageLimit() => _ = RunAsync();
@@ -48,7 +55,7 @@ internal sealed class GarbageLimit : IDisposable
             {
                 long allocated = GC.GetTotalAllocatedBytes();
 
-                // What the start has allocated stays alive, and is no reason to collect.
+                // Memory that was allocated during startup stays alive, so it is no reason to collect.
                 if (before == 0) _collected.AllocatedBytes = allocated;
                 Look(allocated);
                 _timer.Period = allocated - before > RestBytesMax ? BusyInterval : RestInterval;
@@ -57,7 +64,7 @@ internal sealed class GarbageLimit : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            // The node has stopped during a look.
+            // The node stopped during a check.
         }
     }
 
@@ -71,7 +78,10 @@ internal sealed class GarbageLimit : IDisposable
         _collected = (GC.CollectionCount(Youngest), allocated, Stopwatch.GetTimestamp());
     }
 
-    /// <summary>A collection costs by the small objects that are alive, so with many of those the heap may grow by half as much.</summary>
+    /// <summary>
+    /// Starts a background collection of the oldest generation if the heap has grown enough. The cost of a collection depends on the live small objects, so if
+    /// there are many, the heap may first grow by half of their size.
+    /// </summary>
     private void LookAtOldest(GCMemoryInfo last)
     {
         long heap = last.HeapSizeBytes - last.FragmentedBytes;

@@ -4,12 +4,12 @@ using System.Runtime.CompilerServices;
 namespace DEngine.Server.Running;
 
 /// <summary>
-/// Gives a native program the heap limit that the runtime would take from the environment. Native AOT silently ignores a number that begins with 0x, which is
-/// how the runtime's manual writes it, and the prefix COMPlus_.
+/// Applies, in a Native AOT executable, the heap limit that the regular runtime would read from the environment. Native AOT silently ignores the prefix
+/// COMPlus_, and numbers that begin with 0x, which is how the runtime's documentation writes them.
 /// </summary>
 internal static class HeapLimit
 {
-    /// <returns>Why the limit cannot be had; null: it holds, or there is none.</returns>
+    /// <returns>The reason why the limit cannot be applied, or null if it is in effect or none is set.</returns>
     public static string? Apply()
     {
         if (RuntimeFeature.IsDynamicCodeSupported) return null;

@@ -12,25 +12,33 @@ using DEngine.Storage.Identity;
 
 namespace DEngine.Server.Running;
 
-/// <summary>One node as a process: engine, HTTP on the engine's port, metrics on their own, text log; from start to a clean end.</summary>
+/// <summary>
+/// Runs one node as a process, from startup to a clean shutdown. It hosts the engine, HTTP on the engine's port, metrics on their own port, and the text log.
+/// </summary>
 internal sealed partial class NodeProcess(ConfigurationResult configuration, DEngineOptions options, Terminal terminal, LogLevel level)
 {
-    /// <summary>The Helm chart sets it to "strict". It is no setting, because the chart may run an older image, which would refuse a setting that it does not know.</summary>
+    /// <summary>
+    /// The Helm chart sets this variable to "strict". It is not a configuration setting, because the chart may run an older image, which would reject an
+    /// unknown setting.
+    /// </summary>
     private const string FirstStartVariable = "DENGINE_FIRST_START";
 
     private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(5);
     private readonly TaskCompletionSource<Exception> _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The line for a mistake that shows only at the start, such as a port that is taken.</summary>
+    /// <summary>Formats a configuration error that is detected only at startup, such as a port that is in use.</summary>
     public Func<ConfigurationMistake, string> Describe { get; init; } = mistake => mistake.ToString();
 
-    /// <summary>Printed when the node is ready for the first time; null: nothing is.</summary>
+    /// <summary>Produces the text that is printed when the node first becomes ready. If null, nothing is printed.</summary>
     public Func<string>? Greeting { get; init; }
 
-    /// <summary>Under the name etcd: where the node listens, in place of what the options say. Its log then goes to no file. Null: the node opens its ports.</summary>
+    /// <summary>
+    /// The sockets on which the node listens when it runs under the name etcd, instead of the addresses in the options. The node then writes no log file. If
+    /// null, the node opens its own ports.
+    /// </summary>
     public EtcdSockets? Sockets { get; init; }
 
-    /// <summary>Runs until a signal comes or the engine has to stop.</summary>
+    /// <summary>Runs the node until a stop signal arrives or the engine has to stop.</summary>
     /// <returns>The process's exit code.</returns>
     public async Task<int> RunAsync()
     {
@@ -48,7 +56,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
             foreach (ConfigurationMistake mistake in e.Mistakes)
                 terminal.Error.WriteLine(Describe(mistake));
 
-            // A service manager does not restart a node after a wrong use.
+            // A service manager does not restart a node that exits with a usage error.
             return NodePorts.IsAddressMissing(e) ? ExitCode.Fatal : ExitCode.WrongUse;
         }
         catch (IOException e) when (e is WrongDirectoryException or UnusableDirectoryException or FirstStartRefusedException)
@@ -120,7 +128,9 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         }
     }
 
-    /// <summary>Requests under way are answered while the engine still runs; then leadership is handed over, and then the engine ends.</summary>
+    /// <summary>
+    /// Shuts the node down in order: requests in progress complete while the engine still runs, then leadership is handed over, and then the engine stops.
+    /// </summary>
     private async Task StopAsync(EmbeddedEngine engine, NodeHttp http, ILogger log)
     {
         using CancellationTokenSource enough = new(StopTime);
@@ -138,7 +148,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         }
     }
 
-    /// <summary>Fields of which the same is to be said share a line.</summary>
+    /// <summary>Merges the notices that say the same about different fields into one line.</summary>
     internal static IEnumerable<string> Gather(IEnumerable<string> notices) => notices
         .Select(notice => notice.Split(": ", 2))
         .GroupBy(parts => parts[^1])

@@ -3,20 +3,20 @@ using System.Text;
 
 namespace DEngine.Server.Running;
 
-/// <summary>Tells systemd the state of a service of the type notify (sd_notify): one datagram to the socket that NOTIFY_SOCKET names.</summary>
+/// <summary>Reports the state of a Type=notify service to systemd (sd_notify). Each report is one datagram to the socket that NOTIFY_SOCKET names.</summary>
 internal sealed partial class ServiceNotifier(string address, ILogger log)
 {
     private const int SendTimeoutMs = 1000;
 
-    /// <summary>Null: no service manager listens.</summary>
+    /// <summary>Creates a notifier, or returns null if NOTIFY_SOCKET is not set.</summary>
     public static ServiceNotifier? FromEnvironment(Func<string, string?> variable, ILogger log) =>
         variable("NOTIFY_SOCKET") is { Length: > 0 } address ? new(address, log) : null;
 
     /// <summary>
-    /// Reports the start as complete when the node is ready, or when an election should have been over. A node that lacks its majority, or waits for an
-    /// operator, must not be killed for a start that takes too long.
+    /// Reports that startup is complete when the node is ready, or when an election should have finished. A node that has no quorum, or is waiting for an
+    /// operator, must not be killed for taking too long to start.
     /// </summary>
-    /// <param name="engine">It has read its data.</param>
+    /// <param name="engine">The engine, which has already loaded its data.</param>
     /// <param name="ending">Completes when the node has to stop; nothing is reported then.</param>
     public async Task ReportStartAsync(EmbeddedEngine engine, Task ending)
     {

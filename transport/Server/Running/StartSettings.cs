@@ -5,8 +5,9 @@ using DEngine.Server.CommandLine.Shared;
 namespace DEngine.Server.Running;
 
 /// <summary>
-/// What <c>dengine start</c> was told, from all sides. A positional NAME=VALUE is as on the line of a shell: CONFIG_PATH, or a word without =, names the file,
-/// DENGINE__SECTION__FIELD or section.field overrides a field; so <c>pkill -f CONFIG_PATH=config/n1</c> finds a node by its configuration.
+/// Loads the configuration for <c>dengine start</c> from the file, the environment and the arguments. A positional NAME=VALUE works like a shell assignment:
+/// CONFIG_PATH, or an argument without =, names the file, and DENGINE__SECTION__FIELD or section.field overrides a field. This lets <c>pkill -f
+/// CONFIG_PATH=config/n1</c> find a node by its configuration.
 /// </summary>
 internal static class StartSettings
 {
@@ -14,7 +15,7 @@ internal static class StartSettings
 
     private const string FieldPrefix = "DENGINE__";
 
-    /// <summary>The configuration, or one line for each mistake.</summary>
+    /// <summary>Returns the configuration, and one line for each error.</summary>
     public static (ConfigurationResult? Result, IReadOnlyList<string> Mistakes) Load(
         string? configOption, IReadOnlyList<string> assignments, ReadingPurpose purpose = ReadingPurpose.Server)
     {

@@ -5,27 +5,33 @@ using Microsoft.Win32.SafeHandles;
 namespace DEngine.Server.Running;
 
 /// <summary>
-/// Becomes set by SIGINT or SIGTERM, and by SIGHUP in a terminal. Further signals change nothing: Ctrl+C reaches a node both from the terminal and from the
-/// script that started it, and stopping is bounded in time anyway.
+/// Signals that the node should stop, on SIGINT or SIGTERM, and on SIGHUP in a terminal. Further signals have no effect, because Ctrl+C reaches a node both
+/// from the terminal and from the script that started it, and the shutdown has a time limit anyway.
 /// </summary>
 internal sealed class StopSignal : IDisposable
 {
-    /// <summary>SIGXFSZ would end the process without a word. Ignored, it leaves a write that fails.</summary>
+    /// <summary>SIGXFSZ, which would terminate the process without a message. When it is ignored, the write fails instead.</summary>
     private const PosixSignal FileTooLarge = (PosixSignal)25;
 
-    /// <summary>Never disposed of: the runtime handles a signal a moment later, when the failed write may have ended the node already.</summary>
+    /// <summary>
+    /// This registration is never disposed, because the runtime handles a signal with a short delay, and by then the failed write may already have stopped the
+    /// node.
+    /// </summary>
     private static readonly PosixSignalRegistration? IgnoredFileTooLarge =
         OperatingSystem.IsWindows() ? null : PosixSignalRegistration.Create(FileTooLarge, context => context.Cancel = true);
 
     private readonly TaskCompletionSource _arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PosixSignalRegistration[] _registrations;
 
-    /// <summary>In a terminal SIGHUP says that the window has closed. A service gets it from a rotation of logs, which needs nothing: each write opens the log anew.</summary>
+    /// <summary>
+    /// Whether SIGHUP stops the node. In a terminal, it means that the window was closed. A service gets it from log rotation, which needs no action, because
+    /// each write reopens the log file.
+    /// </summary>
     private readonly bool _stopsOnHangUp = OperatingSystem.IsWindows() || HasTerminal();
 
     public StopSignal()
     {
-        // A static field is initialized only when it is used.
+        // Forces the initialization of the static field, which happens only when it is used.
         GC.KeepAlive(IgnoredFileTooLarge);
         _registrations = [.. new[] { PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP }.Select(s => PosixSignalRegistration.Create(s, OnSignal))];
     }

@@ -11,7 +11,10 @@ using OpenTelemetry.Trace;
 
 namespace DEngine.Server.Running;
 
-/// <summary>Sends the node's spans to a collector, as OpenTelemetry's variables say. The endpoint may hold a password, so no line shows all of it.</summary>
+/// <summary>
+/// Exports the node's spans to a collector, as configured by OpenTelemetry's environment variables. The endpoint may contain a password, so it is never logged
+/// in full.
+/// </summary>
 internal static partial class TraceExport
 {
     private const string Shared = "OTEL_EXPORTER_OTLP_", OfTraces = Shared + "TRACES_";
@@ -20,12 +23,12 @@ internal static partial class TraceExport
 
     private static string Protocol => NameOf("PROTOCOL");
 
-    /// <returns>Null: nothing is exported. A mistake in these variables does not keep a node from serving.</returns>
+    /// <returns>The provider to dispose at shutdown, or null if nothing is exported. An invalid variable does not prevent the node from serving.</returns>
     public static IDisposable? Start(uint node, ILogger log)
     {
         if (Variable(Endpoint) is "" || Variable("OTEL_TRACES_EXPORTER") is "none" || Variable("OTEL_SDK_DISABLED").Equals("true", StringComparison.OrdinalIgnoreCase)) return null;
 
-        // The library would take its defaults for these, without a word.
+        // The library would silently use its defaults if these values are invalid.
         if (!Uri.TryCreate(Variable(Endpoint), UriKind.Absolute, out Uri? collector) || collector.Scheme is not ("http" or "https"))
             LogMistake(log, $"{Endpoint} must be a URL such as http://collector:4317");
         else if (collector.Scheme == "https" && OpenSsl.IsMissing)
@@ -37,10 +40,13 @@ internal static partial class TraceExport
         return null;
     }
 
-    /// <summary>The variable for traces comes before the one for all signals.</summary>
+    /// <summary>Returns the name of the variable for a setting. The variable for traces takes precedence over the one for all signals.</summary>
     private static string NameOf(string setting) => (Variable(OfTraces + setting) is "" ? Shared : OfTraces) + setting;
 
-    /// <summary>The library reads only the variables for all signals. An endpoint that is set here gets no path appended, as the specification asks.</summary>
+    /// <summary>
+    /// Applies the variables for traces, because the library reads only those for all signals. No path is appended to an endpoint that is set here, as the
+    /// specification requires.
+    /// </summary>
     private static OtlpExporterOptions ReadOptions()
     {
         OtlpExporterOptions options = new() { Protocol = Variable(Protocol) is "http/protobuf" ? OtlpExportProtocol.HttpProtobuf : OtlpExportProtocol.Grpc };
@@ -52,7 +58,7 @@ internal static partial class TraceExport
 
     private static string Variable(string name) => Environment.GetEnvironmentVariable(name)?.Trim() ?? "";
 
-    /// <summary>The first call loads OpenTelemetry's assemblies, so the signature names none of their types.</summary>
+    /// <summary>Starts the tracer provider. The signature names no OpenTelemetry type, so that its assemblies are loaded only by the first call.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
 #pragma warning disable CA1859
     private static IDisposable? StartProvider(uint node, string collector, ILogger log)
@@ -88,7 +94,7 @@ internal static partial class TraceExport
         Message = "traces are being dropped: the export to {Collector} over {Used} failed. Check the collector and {Variable}")]
     private static partial void LogDropped(ILogger logger, string collector, string used, string variable);
 
-    /// <summary>Says once for each outage that spans are lost; the library is silent.</summary>
+    /// <summary>Logs once per outage that spans are being dropped, which the library does not report.</summary>
     private sealed class Exporter(OtlpExporterOptions options, string collector, ILogger log) : OtlpTraceExporter(options)
     {
         private readonly string _protocol = options.Protocol == OtlpExportProtocol.HttpProtobuf ? "http/protobuf" : "grpc";

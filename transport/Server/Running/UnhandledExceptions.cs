@@ -2,12 +2,14 @@ using System.Runtime.ExceptionServices;
 
 namespace DEngine.Server.Running;
 
-/// <summary>While this is there, an exception that ends a thread, a timer or a work item is handed over, and does not abort the process.</summary>
+/// <summary>
+/// Until it is disposed, passes unhandled exceptions from threads, timers and work items to a handler, so that they do not abort the process.
+/// </summary>
 internal sealed class UnhandledExceptions : IDisposable
 {
     private static volatile Action<Exception>? _handler;
 
-    /// <summary>The runtime takes one handler for the life of a process.</summary>
+    /// <summary>Installs the handler once, because the runtime accepts only one per process.</summary>
     static UnhandledExceptions() => ExceptionHandling.SetUnhandledExceptionHandler(static error =>
     {
         Action<Exception>? handler = _handler;

@@ -6,16 +6,18 @@ using DEngine.Server.Http;
 
 namespace DEngine.Server.CommandLine.Access;
 
-/// <summary>What a command prints: lines for people, or JSON.</summary>
+/// <summary>A command's output, both as human-readable lines and as JSON.</summary>
 internal sealed record AccessAnswer(IEnumerable<string> Lines, JsonObject Json)
 {
-    /// <summary>Of a change.</summary>
+    /// <summary>Creates the output of a successful change.</summary>
     public static AccessAnswer Done(string line) => new([line], new JsonObject { ["succeeded"] = true });
 
     public static JsonArray ArrayOf(IEnumerable<string> names) => [.. names.Select(name => (JsonNode)name)];
 }
 
-/// <summary>What <c>user</c>, <c>role</c> and <c>auth</c> share. They use the native protocol, so a new password leaves this process as a hash only.</summary>
+/// <summary>
+/// The code that <c>user</c>, <c>role</c> and <c>auth</c> share. They use the native protocol, so a new password leaves this process only as a hash.
+/// </summary>
 internal static class AccessCommands
 {
     public static Command Define(Terminal terminal, Command command, Func<StoreAuth, ParseResult, CancellationToken, Task<AccessAnswer>> run)
@@ -57,7 +59,7 @@ internal static class AccessCommands
         return command;
     }
 
-    /// <summary>A command that changes something, and says so in one line.</summary>
+    /// <summary>Defines a command that makes a change, and reports it in one line.</summary>
     public static Command Change(Terminal terminal, Command command, Func<StoreAuth, ParseResult, CancellationToken, Task> change, Func<ParseResult, string> line) =>
         Define(terminal, command, async (auth, parsed, cancellationToken) =>
         {

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace DEngine.Server.CommandLine.Access;
 
-/// <summary><c>auth</c>: the switch that requires logins.</summary>
+/// <summary>The <c>auth</c> command, which enables or disables authentication.</summary>
 internal static class AuthCommand
 {
     public static Command Build(Terminal terminal) => new("auth", "Enable or disable authentication")

@@ -4,13 +4,16 @@ using DEngine.Store;
 
 namespace DEngine.Server.CommandLine.Access;
 
-/// <summary>The option <c>--user</c>, as etcdctl has it.</summary>
-/// <param name="terminal">Has the environment, and asks for a password.</param>
-/// <param name="prefix">Of the variables PREFIX_USER and PREFIX_PASSWORD.</param>
-/// <param name="description">Whose user it is.</param>
+/// <summary>The <c>--user</c> option, which works as in etcdctl.</summary>
+/// <param name="terminal">Provides the environment variables, and prompts for a password.</param>
+/// <param name="prefix">The prefix of the environment variables PREFIX_USER and PREFIX_PASSWORD.</param>
+/// <param name="description">The option's help text, which says what the user is for.</param>
 internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE", string description = "Authenticate as this user")
 {
-    /// <summary>The value of <see cref="User"/> where a command has taken it for its own use. The parser allows no null, and no argument can hold this.</summary>
+    /// <summary>
+    /// The value of <see cref="User"/> when a command uses that option for its own purpose. The parser does not allow null, and no argument can contain this
+    /// value.
+    /// </summary>
     public const string NoLogin = "\0";
 
     public Option<string> User { get; } = new("--user")
@@ -27,7 +30,7 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
 
     private string HintUnderLock => Variable("LOCK_KEY") is null ? "" : ". 'dengine lock' passes the password to its command only with --keep-password";
 
-    /// <summary>Takes this program's password out of the environment of another.</summary>
+    /// <summary>Removes this program's password from the environment of another process.</summary>
     public static void RemovePassword(IDictionary<string, string?> environment)
     {
         _ = environment.Remove("DENGINE_PASSWORD");
@@ -35,8 +38,8 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
         if (environment.TryGetValue("DENGINE_USER", out string? user)) environment["DENGINE_USER"] = user?.Split(':')[0];
     }
 
-    /// <summary>Null: no user is named.</summary>
-    /// <exception cref="CommandFailedException">The name or the password is missing, or the password is no UTF-8.</exception>
+    /// <summary>Returns the credentials, or null if no user is specified.</summary>
+    /// <exception cref="CommandFailedException">The name or the password is missing, or the password is not valid UTF-8.</exception>
     public Login? Read(ParseResult parsed)
     {
         string? file = parsed.GetValue(PasswordFile);
@@ -55,7 +58,10 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
             : new Login(parts[0], password);
     }
 
-    /// <summary>A byte order mark names the encoding. UTF-16 without one would pass for UTF-8 with zeros.</summary>
+    /// <summary>
+    /// Reads the first line of a password file, in the encoding that its byte order mark declares. A line with zero bytes is rejected, because UTF-16 without a
+    /// mark would be read that way as UTF-8.
+    /// </summary>
     private static string? FirstLineOf(string? path)
     {
         try
@@ -73,7 +79,7 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
     private string? Variable(string name) => terminal.Variable($"{prefix}_{name}") is { Length: > 0 } value ? value : null;
 }
 
-/// <summary>Also the body of <c>/login</c>. It is no record, which would print its password.</summary>
+/// <summary>A user name and a password, which are also the body of <c>/login</c>. It is not a record, because a record would print the password.</summary>
 internal sealed class Login(string user, string password)
 {
     public string User => user;

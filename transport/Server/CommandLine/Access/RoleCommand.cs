@@ -7,7 +7,7 @@ using DEngine.Store;
 
 namespace DEngine.Server.CommandLine.Access;
 
-/// <summary><c>role</c>, with the subcommands and options of etcdctl's.</summary>
+/// <summary>The <c>role</c> command, which has the same subcommands and options as in etcdctl.</summary>
 internal sealed class RoleCommand(Terminal terminal)
 {
     public const string Root = "root";
@@ -85,7 +85,7 @@ internal sealed class RoleCommand(Terminal terminal)
         return json;
     }
 
-    /// <summary>The keys have the fields of the HTTP API.</summary>
+    /// <summary>Converts a permission to JSON. Its keys use the same fields as in the HTTP API.</summary>
     private static JsonObject JsonOf(KeyPermission given)
     {
         KeyRange keys = given.Keys;
@@ -122,7 +122,7 @@ internal sealed class RoleCommand(Terminal terminal)
         return AccessAnswer.Done($"{RoleOf(parsed)} no longer has the permission on {(service is null ? Show(KeysOf(parsed)) : Show(service, message))}");
     }
 
-    /// <summary>Null: the permission is on keys.</summary>
+    /// <summary>Returns the service's name, or null if the permission is on keys.</summary>
     private string? ServiceOf(ParseResult parsed) => parsed.GetValue(_service) switch
     {
         null when parsed.GetValue(_message) is not null => throw new CommandFailedException(ExitCode.WrongUse, "--message needs --service"),
@@ -150,7 +150,7 @@ internal sealed class RoleCommand(Terminal terminal)
             (null, true, false) => KeyRange.Prefix(key),
             (null, false, true) => KeyRange.From(key),
 
-            // An empty END, as from a variable that is not set, would open the range.
+            // An empty END, such as one from an unset variable, would make the range unbounded.
             ({ Length: > 0 } end, false, false) => KeyRange.Between(key, end),
             _ => throw new CommandFailedException(ExitCode.WrongUse, "specify at most one of END, --prefix and --from-key; END must not be empty"),
         };

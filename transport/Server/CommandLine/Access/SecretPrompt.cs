@@ -9,8 +9,8 @@ internal static class SecretPrompt
 {
     private const char ControlC = '\u0003', ControlD = '\u0004';
 
-    /// <summary>Asks twice at a terminal, and else reads one line of standard input.</summary>
-    /// <exception cref="CommandFailedException">There is none, it is no UTF-8, or the two differ.</exception>
+    /// <summary>Reads a new password. It prompts twice at a terminal, and otherwise reads one line from standard input.</summary>
+    /// <exception cref="CommandFailedException">The password is missing or is not valid UTF-8, or the two entries differ.</exception>
     public static string ReadNewPassword(Terminal terminal, string user, bool mayAsk = true)
     {
         if (terminal.AskSecret is not { } ask || !mayAsk)
@@ -19,7 +19,7 @@ internal static class SecretPrompt
             if (input.ReadLine() is not { Length: > 0 } line) throw WrongUse("the password is missing: provide it as one line on standard input");
             if (PasswordText.IsMisread(line)) throw WrongUse($"the password on standard input {PasswordText.Misread}; save its file as UTF-8");
 
-            // UTF-16 without a byte order mark passes for UTF-8.
+            // UTF-16 without a byte order mark can be mistaken for UTF-8.
             return line.Contains('\0', StringComparison.Ordinal)
                 ? throw WrongUse("the password on standard input contains a zero byte, so it may be UTF-16; save its file as UTF-8")
                 : line;
@@ -32,10 +32,10 @@ internal static class SecretPrompt
         static CommandFailedException WrongUse(string message) => new(ExitCode.WrongUse, $"{message}. Nothing was changed.");
     }
 
-    /// <returns>Null: the person has given up.</returns>
+    /// <returns>The password, or null if the user canceled.</returns>
     public static string? Ask(TextWriter screen, string question)
     {
-        // The signal would wait for the command to end, and the command for a key.
+        // Otherwise, the Ctrl+C handler would wait for the command to end, while the command waits for a key.
         Console.TreatControlCAsInput = true;
         try
         {
@@ -56,7 +56,9 @@ internal static class SecretPrompt
         }
     }
 
-    /// <summary>A tab may be part of a pasted password, and a character beyond U+FFFF comes as two keys.</summary>
+    /// <summary>
+    /// Applies one key press to the password. A tab may be part of a pasted password, and a character above U+FFFF arrives as two key presses.
+    /// </summary>
     internal static void Type(ConsoleKeyInfo key, StringBuilder typed)
     {
         if (key.Key == ConsoleKey.Backspace) typed.Length = Math.Max(0, typed.Length - (typed.Length > 0 && char.IsLowSurrogate(typed[^1]) ? 2 : 1));

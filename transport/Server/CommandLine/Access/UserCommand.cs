@@ -4,7 +4,7 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Access;
 
-/// <summary><c>user</c>, with the subcommands and options of etcdctl's.</summary>
+/// <summary>The <c>user</c> command, which has the same subcommands and options as in etcdctl.</summary>
 internal sealed class UserCommand(Terminal terminal)
 {
     private readonly Argument<string> _name = new("NAME") { Description = "The user" };
@@ -81,7 +81,7 @@ internal sealed class UserCommand(Terminal terminal)
         List<AccessAnswer> roles = [];
         foreach (string role in user.Roles)
         {
-            // The root role is granted without being added, and others may not ask for a role that is not there.
+            // The root role can be granted without having been added, and other users may not request a role that does not exist.
             StoreRole? found = role == RoleCommand.Root ? null : await auth.GetRoleAsync(role, cancellationToken).ConfigureAwait(false);
             roles.Add(RoleCommand.Describe(found ?? new StoreRole(role, [])));
         }

@@ -3,18 +3,18 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.AsEtcd;
 
-/// <summary>The flags that were given, on the command line in Go's syntax or as ETCD_* variables, and what is wrong with them.</summary>
+/// <summary>The flags that were given, on the command line in Go's syntax or as ETCD_* variables, and their errors.</summary>
 internal sealed class EtcdArguments
 {
     private const string VariablePrefix = "ETCD_";
 
-    /// <summary>By the flag's name. The source is the flag or variable as it was written.</summary>
+    /// <summary>The given flags, by name. The source is the flag or variable as it was written.</summary>
     private readonly Dictionary<string, (EtcdFlag Flag, string Source, string Value)> _given = [];
 
     private readonly List<string> _mistakes = [];
     private readonly List<string> _unknownVariables = [];
 
-    /// <param name="words">The command line. A flag there wins over its variable, and the last of two flags wins.</param>
+    /// <param name="words">The command line. A flag there overrides its environment variable, and a repeated flag uses its last value.</param>
     /// <param name="variables">The environment.</param>
     public EtcdArguments(IReadOnlyList<string> words, IEnumerable<KeyValuePair<string, string>> variables)
     {
@@ -30,18 +30,21 @@ internal sealed class EtcdArguments
         }
     }
 
-    /// <summary>One line for each.</summary>
+    /// <summary>The errors, one line each.</summary>
     public IReadOnlyList<string> Mistakes => _mistakes;
 
-    /// <summary>They are no mistakes, as in etcd: scripts and Kubernetes' services set variables such as ETCD_PORT for other programs.</summary>
+    /// <summary>
+    /// The ETCD_* variables that match no flag. As in etcd, they are not errors, because scripts and Kubernetes services set variables such as ETCD_PORT for
+    /// other programs.
+    /// </summary>
     public IReadOnlyList<string> UnknownVariables => _unknownVariables;
 
-    /// <summary>The value of a flag; null: it is not given, or empty. That of a switch is "true" or "false".</summary>
+    /// <summary>Gets the value of a flag, or null if it is not given or is empty. The value of a switch is "true" or "false".</summary>
     public string? this[string name] => _given.TryGetValue(Known(name), out var given) && given.Value.Length > 0 ? given.Value : null;
 
     public bool IsOn(string name) => this[name] == "true";
 
-    /// <summary>The flag or variable as it was written.</summary>
+    /// <summary>Returns the flag or variable as it was written.</summary>
     public string SourceOf(string name) => _given.TryGetValue(Known(name), out var given) ? given.Source : $"--{name}";
 
     public void Report(string name, string allowed) => _mistakes.Add($"{SourceOf(name)}: found {ScreenText.Quote(this[name] ?? "")}, allowed: {allowed}");
@@ -52,7 +55,7 @@ internal sealed class EtcdArguments
 
     private void ReadVariable(string name, string value)
     {
-        // ETCD_VERSION names the release that a script wants.
+        // Ignore ETCD_VERSION, which scripts use to name the release that they want.
         if (EtcdFlags.Find(name[VariablePrefix.Length..].Replace('_', '-').ToLowerInvariant()) is { Name: not ("version" or "help") } flag) Set(flag, name, value);
         else _unknownVariables.Add(name);
     }

@@ -10,20 +10,22 @@ using DEngine.Server.Running;
 
 namespace DEngine.Server.CommandLine.AsEtcd;
 
-/// <summary>Runs a single member by etcd's flags and variables: <c>dengine etcd</c>, or the program under the name etcd.</summary>
+/// <summary>
+/// Runs a single member that is configured by etcd's flags and variables. It is invoked as <c>dengine etcd</c>, or by running the binary under the name etcd.
+/// </summary>
 internal sealed class EtcdCommand(Terminal terminal)
 {
     public const string Name = "etcd";
 
     private const string Description = "Run a single-member cluster configured with etcd's flags and ETCD_* variables";
 
-    /// <summary>Only for the list of commands. Flags in Go's syntax never reach the parser of the other commands.</summary>
+    /// <summary>Creates the command only for the list of commands. Flags in Go's syntax never reach the parser of the other commands.</summary>
     public static Command Build() => new(Name, Description);
 
-    /// <summary>Whether the program was started by a link or a copy with that name.</summary>
+    /// <summary>Returns whether the binary was started through a link or a copy that is named etcd.</summary>
     public static bool IsProgramName()
     {
-        // On the runtime, .NET puts the assembly's path in place of the first argument.
+        // When running on the runtime, .NET replaces the first argument with the assembly's path.
         const string OwnArguments = "/proc/self/cmdline";
         string program = File.Exists(OwnArguments) ? File.ReadAllText(OwnArguments).Split('\0')[0] : Environment.GetCommandLineArgs()[0];
         return Path.GetFileName(program) is Name or $"{Name}.exe";
@@ -48,7 +50,7 @@ internal sealed class EtcdCommand(Terminal terminal)
 
         if (given.Mistakes.Count > 0) return Refuse(given.Mistakes);
 
-        // This makes the data directory, in which a socket may lie.
+        // This creates the data directory, which may be where a socket is to be created.
         ConfigurationResult configuration = ConfigurationLoader.Check(settings.Options);
         if (configuration.Options is not { } options) return Refuse(configuration.Mistakes.Select(Describe));
         try
@@ -68,7 +70,10 @@ internal sealed class EtcdCommand(Terminal terminal)
             EtcdSettings.FlagOf(mistake.Field) is { } flag ? $"{given.SourceOf(flag)}: found {mistake.Found}, allowed: {mistake.Allowed}" : mistake.ToString();
     }
 
-    /// <summary>With sockets in the file system alone, the address keeps port 0. The node then takes a port for its name, and never listens on it.</summary>
+    /// <summary>
+    /// Uses the first TCP URL as the listen address. With only Unix domain sockets, the address keeps port 0. The node then picks a port for its name, and
+    /// never listens on it.
+    /// </summary>
     private static void UsePort(ClusterOptions cluster, IEnumerable<EtcdUrl> urls)
     {
         if (urls.FirstOrDefault(url => !url.IsUnix) is { } first) cluster.ListenAddress = first.Address;
@@ -78,11 +83,11 @@ internal sealed class EtcdCommand(Terminal terminal)
         .Select(url => $"{url}: {(IPAddress.TryParse(url.Host.Host, out _) ? "can be reached from other machines" : "may resolve to a network address")}. "
             + "Without TLS or authentication, anyone who can connect can read and write all data");
 
-    /// <summary>Scripts take the third word of the first line.</summary>
+    /// <summary>Returns the version text. Scripts read the third word of the first line.</summary>
     private static string Version() =>
         $"etcd Version: {EtcdNode.Version}\nDEngine: {typeof(EtcdCommand).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion}\n";
 
-    /// <summary>envtest passes a flag if a line begins with it, so refused flags are not listed.</summary>
+    /// <summary>Returns the help text. It does not list rejected flags, because envtest passes a flag if a line of the help begins with it.</summary>
     private static string Help()
     {
         IEnumerable<string> rows = EtcdFlags.All.Where(flag => flag.Treatment != FlagTreatment.Refused).GroupBy(flag => (flag.Treatment, flag.Note)).Select(row =>

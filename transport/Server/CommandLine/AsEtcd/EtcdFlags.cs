@@ -1,22 +1,22 @@
 namespace DEngine.Server.CommandLine.AsEtcd;
 
-/// <summary>What becomes of one of etcd's flags.</summary>
+/// <summary>How one of etcd's flags is handled.</summary>
 internal enum FlagTreatment
 {
     Honoured,
 
-    /// <summary>Never for a flag that concerns safety or TLS.</summary>
+    /// <summary>The flag is accepted and has no effect. This is never used for a flag that concerns safety or TLS.</summary>
     Ignored,
 
     Refused,
 }
 
 /// <summary>One of etcd's flags.</summary>
-/// <param name="Name">Without dashes.</param>
-/// <param name="IsSwitch">It is true or false, and takes a value only behind =.</param>
-/// <param name="Treatment">What becomes of it.</param>
-/// <param name="Note">What it does here, why it does not matter, or what to do instead.</param>
-/// <param name="Neutral">A value with which a refused flag asks for nothing, and is accepted. An empty value always is.</param>
+/// <param name="Name">The flag's name, without the leading dashes.</param>
+/// <param name="IsSwitch">Whether the flag is Boolean, and so takes a value only after =.</param>
+/// <param name="Treatment">How the flag is handled.</param>
+/// <param name="Note">What the flag does here, why it does not matter, or what to do instead.</param>
+/// <param name="Neutral">A value with which an otherwise rejected flag requests nothing, and is accepted. An empty value is always accepted.</param>
 internal sealed record EtcdFlag(string Name, bool IsSwitch, FlagTreatment Treatment, string Note, string Neutral);
 
 /// <summary>
@@ -25,7 +25,7 @@ internal sealed record EtcdFlag(string Name, bool IsSwitch, FlagTreatment Treatm
 /// </summary>
 internal static class EtcdFlags
 {
-    /// <summary>etcd 3.6 has dropped it from many names, so every name is taken with it and without.</summary>
+    /// <summary>etcd 3.6 dropped this prefix from many names, so every name is accepted with and without it.</summary>
     private const string ExperimentalPrefix = "experimental-";
 
     private const string UseStart = "For a multi-member cluster, use `dengine start`.";

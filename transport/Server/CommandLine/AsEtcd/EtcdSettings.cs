@@ -8,12 +8,12 @@ using DEngine.Server.Logging;
 
 namespace DEngine.Server.CommandLine.AsEtcd;
 
-/// <summary>What the honoured flags mean to a node. It changes nothing on disk, and adds what is wrong to the mistakes of the arguments.</summary>
+/// <summary>Translates the supported flags to a node's options. It changes nothing on disk, and adds any errors to those of the arguments.</summary>
 internal sealed partial class EtcdSettings
 {
     private static readonly string[] TlsFiles = ["cert-file", "key-file", "trusted-ca-file"];
 
-    /// <summary>What these gates turn on in etcd is always on here, as with the flags that etcd had for them before.</summary>
+    /// <summary>The feature gates whose features are always enabled here, as they are for the flags that etcd previously had for them.</summary>
     private static readonly string[] AlwaysOnGates = ["InitialCorruptCheck", "CompactHashCheck", "LeaseCheckpoint", "LeaseCheckpointPersist"];
 
     private readonly EtcdArguments _given;
@@ -53,7 +53,7 @@ internal sealed partial class EtcdSettings
 
     public bool LogsToStandardOutput => _given["log-outputs"] == "stdout";
 
-    /// <summary>The flag behind a property of the options that can only be judged by trying it; null: there is none.</summary>
+    /// <summary>Returns the flag for an options property that can be validated only by trying it, or null if there is no such flag.</summary>
     public static string? FlagOf(string property) => property switch
     {
         "Cluster.DbRootDir" => "data-dir",
@@ -63,7 +63,7 @@ internal sealed partial class EtcdSettings
         _ => null,
     };
 
-    /// <summary>A duration as Go writes it, such as 5s or 1h30m; null: the text is none.</summary>
+    /// <summary>Parses a Go duration, such as 5s or 1h30m, to milliseconds. Returns null if the text is not a duration.</summary>
     private static double? MillisecondsOf(string text) => GoDuration().Match(text) is { Success: true } match
         ? match.Groups["count"].Captures.Zip(match.Groups["unit"].Captures, (count, unit) =>
             double.Parse(count.Value, CultureInfo.InvariantCulture) * unit.Value switch { "h" => 3_600_000, "m" => 60_000, "s" => 1000, _ => 1 }).Sum()
@@ -72,7 +72,9 @@ internal sealed partial class EtcdSettings
     [GeneratedRegex(@"^(?:(?<count>[0-9]{1,12}(?:\.[0-9]+)?)(?<unit>ms|s|m|h))+\z")]
     private static partial Regex GoDuration();
 
-    /// <summary>The member's address has port 0, which leaves no address in the log: the next start may have other URLs.</summary>
+    /// <summary>
+    /// Reads the member's settings. Its address has port 0, which keeps any address out of the log, because the next startup may use different URLs.
+    /// </summary>
     private void ReadMember()
     {
         string host = ClientUrls.FirstOrDefault(url => !url.IsUnix)?.WrittenHost switch { null or "0.0.0.0" or "[::]" => "127.0.0.1", var named => named };
@@ -86,13 +88,13 @@ internal sealed partial class EtcdSettings
         };
         if (_given.IsOn("unsafe-no-fsync")) Options.Persistence.Strategy = PersistenceStrategy.MemFirst;
 
-        // A member with several URLs is named once for each.
+        // A member with several URLs is listed once for each.
         if (_given["initial-cluster"]?.Split(',').Select(member => member.Split('=')[0].Trim()).Distinct().Count() > 1)
             _given.Report("initial-cluster", "one member. For a multi-member cluster, use 'dengine start' (docs/operating/operations.md)");
         CheckDirectory();
     }
 
-    /// <summary>etcd's data is refused even beside the node's own, because either may be the newer.</summary>
+    /// <summary>Checks the data directory. etcd's data is rejected even next to the node's own data, because either may be the newer.</summary>
     private void CheckDirectory()
     {
         string directory = Options.Cluster.DbRootDir, ofEtcd = Path.Combine(directory, "member");
@@ -127,8 +129,8 @@ internal sealed partial class EtcdSettings
     }
 
     /// <summary>
-    /// Anything less than mutual TLS would differ from etcd in who gets in: a node always needs an authority, and takes the name in each of its certificates
-    /// for a user.
+    /// Reads the TLS flags. Only mutual TLS is supported, because anything less would accept different clients than etcd does: a node always needs a CA, and
+    /// treats the name in each certificate from that CA as a user.
     /// </summary>
     private void ReadTls()
     {
@@ -172,7 +174,7 @@ internal sealed partial class EtcdSettings
 
     private void ReadLimits()
     {
-        // To etcd a negative quota is none.
+        // In etcd, a negative quota means no quota.
         if (ReadNumber("quota-backend-bytes", long.MinValue, long.MaxValue) is { } quota) Options.Store.MaxBytes = Math.Clamp(quota, 0, 1L << 50);
         if (ReadNumber("max-request-bytes", 1, 16 << 20) is { } bytes) Options.Limits.MaxValueBytes = (int)bytes;
         if (ReadNumber("max-txn-ops", 1, LimitsOptions.TxnOpsCeiling) is { } operations) Options.Limits.MaxTxnOps = Math.Max(Options.Limits.MaxTxnOps, (int)operations);
@@ -182,7 +184,7 @@ internal sealed partial class EtcdSettings
         else _given.Report("watch-progress-notify-interval", "a duration, such as 5s");
     }
 
-    /// <summary>Unless it is told to, etcd compacts nothing by age.</summary>
+    /// <summary>Reads the compaction flags. By default, etcd does not compact by age.</summary>
     private void ReadHistory()
     {
         const string Retention = "auto-compaction-retention";

@@ -5,7 +5,7 @@ using DEngine.Network;
 
 namespace DEngine.Server.CommandLine.AsEtcd;
 
-/// <summary>The listening sockets for etcd's URLs. Unlike <c>listen_address</c>, those may have several ports, and sockets in the file system.</summary>
+/// <summary>The listening sockets for etcd's URLs. Unlike <c>listen_address</c>, the URLs may have several ports, and Unix domain sockets.</summary>
 internal sealed class EtcdSockets : IDisposable
 {
     private readonly List<Socket> _clients = [], _monitoring = [];
@@ -15,10 +15,10 @@ internal sealed class EtcdSockets : IDisposable
 
     public Listeners Clients { get; }
 
-    /// <summary>Null: there is no URL for metrics.</summary>
+    /// <summary>The listeners for metrics, or null if there is no metrics URL.</summary>
     public Listeners? Monitoring => _monitoring.Count > 0 ? MonitoringListeners : null;
 
-    /// <summary>With the ports that the system has chosen for port 0.</summary>
+    /// <summary>The client URLs, with the ports that the system has chosen for port 0.</summary>
     public IReadOnlyList<EtcdUrl> ClientUrls => _clientUrls;
 
     private Listeners MonitoringListeners { get; }
@@ -41,14 +41,17 @@ internal sealed class EtcdSockets : IDisposable
         }
     }
 
-    /// <summary>Also deletes the files of sockets.</summary>
+    /// <summary>Closes the sockets, and deletes the files of Unix domain sockets.</summary>
     public void Dispose()
     {
         Clients.Dispose();
         MonitoringListeners.Dispose();
     }
 
-    /// <summary>To etcd, 0.0.0.0 means all addresses of both families. It stays IPv4 alone where another URL has the same port.</summary>
+    /// <summary>
+    /// Returns the addresses to listen on for a URL. As in etcd, 0.0.0.0 means all IPv4 and IPv6 addresses. It means only IPv4 if another URL has the same
+    /// port.
+    /// </summary>
     public static async Task<IPAddress[]> AddressesOfAsync(EtcdUrl url, IEnumerable<EtcdUrl> all)
     {
         IPAddress[] addresses = await NameResolver.Default.ResolveAsync(url.Host.Host).ConfigureAwait(false);
@@ -103,7 +106,10 @@ internal sealed class EtcdSockets : IDisposable
         }
     }
 
-    /// <summary>A process that was killed leaves its socket's file. A file with content, or a socket that still listens, is not touched.</summary>
+    /// <summary>
+    /// Returns whether the path is a stale socket file, which a killed process leaves behind. A file with content, or a socket that is still listening, does
+    /// not count.
+    /// </summary>
     private static bool IsLeftBehind(string path, UnixDomainSocketEndPoint endPoint)
     {
         if (new FileInfo(path) is not { Exists: true, Length: 0 }) return false;

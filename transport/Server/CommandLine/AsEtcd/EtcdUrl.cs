@@ -11,16 +11,16 @@ internal sealed record EtcdUrl(string Scheme, string Address)
 
     public bool HasTls => Scheme is "https" or "unixs";
 
-    /// <summary>Unless it is a path: the host, with the port 1.</summary>
+    /// <summary>The host, with port 1 as a placeholder. It does not apply to a socket path.</summary>
     public NodeAddress Host => NodeAddress.TryParse($"{WrittenHost}:1", out NodeAddress host) ? host : default;
 
-    /// <summary>Unless it is a path: the host, an IPv6 address in brackets.</summary>
+    /// <summary>The host as it was written, with an IPv6 address in brackets. It does not apply to a socket path.</summary>
     public string WrittenHost => Address[..Address.LastIndexOf(':')];
 
-    /// <summary>Unless it is a path.</summary>
+    /// <summary>The port. It does not apply to a socket path.</summary>
     public int Port => NodeAddress.TryParse(Address, out NodeAddress address) ? address.Port : 0;
 
-    /// <returns>Null: it is no such URL.</returns>
+    /// <returns>The URL, or null if the text is not a supported URL.</returns>
     public static EtcdUrl? Parse(string text) => text.Split("://", 2) switch
     {
         [("unix" or "unixs") and var scheme, { Length: > 0 } path] => new(scheme, path),

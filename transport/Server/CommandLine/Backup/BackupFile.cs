@@ -4,8 +4,8 @@ using DEngine.Storage.Disk;
 namespace DEngine.Server.CommandLine.Snapshots;
 
 /// <summary>
-/// A file that has its name when it is whole and on the disk, and not before: it is written beside it as NAME.partial. Disposed of without
-/// <see cref="Complete"/>, nothing is left of it. One thread at a time.
+/// A file that gets its final name only when it is complete and durable. Until then, it is written as NAME.partial in the same directory. If it is disposed of
+/// without <see cref="Complete"/>, nothing is left of it. It is not thread-safe.
 /// </summary>
 internal sealed class BackupFile : IDisposable
 {
@@ -15,10 +15,12 @@ internal sealed class BackupFile : IDisposable
     private readonly bool? _replaces;
     private FileStream? _file;
 
-    /// <param name="path">Its name in the end.</param>
-    /// <param name="replaces">Whether a file of that name may be replaced; null: no, and the command has no option for it.</param>
-    /// <exception cref="IOException">There is a file of that name already, or it cannot be written there.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be written there.</exception>
+    /// <param name="path">The file's final path.</param>
+    /// <param name="replaces">
+    /// Whether an existing file with that name may be replaced. Null means that it may not, and that the command has no option to allow it.
+    /// </param>
+    /// <exception cref="IOException">A file with that name already exists, or the file cannot be written there.</exception>
+    /// <exception cref="UnauthorizedAccessException">The process has no permission to write the file there.</exception>
     public BackupFile(string path, bool? replaces)
     {
         if (path == "-")
@@ -31,25 +33,24 @@ internal sealed class BackupFile : IDisposable
         _replaces = replaces;
         ThrowIfTaken();
 
-        // What an earlier attempt has left is of no use.
-        // It holds every value: only the user of the process may read it.
+        // Overwrite anything that an earlier attempt left. The file holds every value, so only the process's user may read it.
         FileStreamOptions options = new() { Mode = FileMode.Create, Access = FileAccess.Write, Share = FileShare.None, BufferSize = 128 << 10 };
         if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         _file = new FileStream(PartialPath, options);
     }
 
-    /// <summary>Its name in the end.</summary>
+    /// <summary>The file's final path.</summary>
     public string FullPath => _path;
 
     private string PartialPath => _path + PartialSuffix;
 
     /// <summary>Writes the next bytes.</summary>
-    /// <exception cref="IOException">The device has no room, or failed.</exception>
+    /// <exception cref="IOException">The device is full or has failed.</exception>
     public void Write(ReadOnlySpan<byte> bytes) => Open().Write(bytes);
 
-    /// <summary>Makes it durable and gives it its name.</summary>
-    /// <param name="check">Told where to read it before it has its name. If this throws, nothing is left of it.</param>
-    /// <exception cref="IOException">There is a file of that name by now, or the device failed.</exception>
+    /// <summary>Makes the file durable, and renames it to its final name.</summary>
+    /// <param name="check">Called with the temporary path before the file is renamed. If it throws, nothing is left of the file.</param>
+    /// <exception cref="IOException">A file with that name has appeared in the meantime, or the device failed.</exception>
     public void Complete(Action<string>? check = null)
     {
         Open().Flush();
@@ -71,12 +72,12 @@ internal sealed class BackupFile : IDisposable
         RealDisk.SyncNames(Path.GetDirectoryName(_path)!);
     }
 
-    /// <summary>Removes what was not completed.</summary>
+    /// <summary>Deletes the file unless it was completed.</summary>
     public void Dispose()
     {
         if (_file is null) return;
 
-        // Closing writes what is buffered, and fails again on the full volume that has ended the backup.
+        // Closing writes the buffered data, so it fails again if a full volume ended the backup.
         Cleanup.Try(_file.Dispose);
         _file = null;
         Cleanup.Try(() => File.Delete(PartialPath));

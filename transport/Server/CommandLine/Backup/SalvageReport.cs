@@ -4,7 +4,10 @@ using DEngine.Storage.Backups.Salvaging;
 
 namespace DEngine.Server.CommandLine.Snapshots;
 
-/// <summary>What <c>snapshot save --salvage</c> could not save, as JSON and for people. A key is shown as text that a terminal prints and does not obey.</summary>
+/// <summary>
+/// Reports what <c>snapshot save --salvage</c> could not save, as JSON and in human-readable form. Keys are escaped, so that a terminal prints them instead of
+/// interpreting them.
+/// </summary>
 internal static class SalvageReport
 {
     private static readonly (KeyLoss Loss, string Field, string Label)[] Kinds =
@@ -24,7 +27,7 @@ internal static class SalvageReport
         json.WriteEndObject();
     }
 
-    /// <summary>A line for each key, and then the totals.</summary>
+    /// <summary>Prints a line for each key, followed by the totals.</summary>
     public static void Show(TextWriter output, JsonElement report)
     {
         foreach ((_, string field, string label) in Kinds)

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace DEngine.Server.CommandLine.Snapshots;
 
-/// <summary><c>snapshot</c>: backups of a whole cluster.</summary>
+/// <summary>The <c>snapshot</c> command, which handles backups of a whole cluster.</summary>
 internal static class SnapshotCommand
 {
     public static Command Build(Terminal terminal) => new("snapshot", "Back up a cluster, inspect a backup, or restore a backup to a new cluster")

@@ -7,7 +7,9 @@ using DEngine.Storage.Snapshots;
 
 namespace DEngine.Server.CommandLine.Snapshots;
 
-/// <summary><c>snapshot inspect FILE</c>: what is in a snapshot, and whether it is whole. Changes nothing, and needs no node.</summary>
+/// <summary>
+/// The <c>snapshot inspect FILE</c> command, which shows what a snapshot contains and whether it is intact. It changes nothing, and needs no node.
+/// </summary>
 internal sealed class SnapshotInspectCommand(Terminal terminal)
 {
     private readonly Argument<string> _file = new("FILE") { Description = "A backup file, or a snapshot-*.snap file from a node's data directory" };

@@ -11,7 +11,9 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Server.CommandLine.Snapshots;
 
-/// <summary><c>snapshot restore</c>: the data directory of one node of a new cluster, which begins with a backup or with a point of an archive.</summary>
+/// <summary>
+/// The <c>snapshot restore</c> command, which creates the data directory of one node of a new cluster, from a backup or from a restore point in an archive.
+/// </summary>
 internal sealed class SnapshotRestoreCommand(Terminal terminal)
 {
     private readonly Argument<string?> _file = new("FILE")
@@ -65,7 +67,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         return command;
     }
 
-    /// <summary>As one word of a shell.</summary>
+    /// <summary>Quotes the text, if necessary, so that a shell treats it as one word.</summary>
     private static string WordOf(string text) => text.All(static sign => char.IsAsciiLetterOrDigit(sign) || "/._-:".Contains(sign)) ? text : ScreenText.Quote(text);
 
     private static string NeedsOf(SnapshotContent content) => string.Concat(content.Machines.Needs.Select(static need => Environment.NewLine + need));
@@ -142,7 +144,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             + $"{content.Keys} keys, {content.Sessions} sessions. {next} for every node of the new cluster, then start them{NeedsOf(content)}", warning, content.Machines);
     }
 
-    /// <summary>Saves the point as a temporary backup, and restores that.</summary>
+    /// <summary>Saves the restore point as a temporary backup, and restores that backup.</summary>
     private (string Report, string? Warning, MachineSurvey Machines) FromArchive(ParseResult parsed, OfflineDirectory target, ArchiveTask task)
     {
         (string location, long bump) = (parsed.GetValue(_archive.From)!, parsed.GetValue(_bump));

@@ -13,7 +13,10 @@ using DEngine.Storage.Snapshots;
 
 namespace DEngine.Server.CommandLine.Snapshots;
 
-/// <summary><c>snapshot save FILE</c>: everything replicated, from a running cluster, the directory of a stopped node or an archive, into a file.</summary>
+/// <summary>
+/// The <c>snapshot save FILE</c> command, which saves all replicated data to a file. The source is a running cluster, the data directory of a stopped node, or
+/// an archive.
+/// </summary>
 internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(terminal)
 {
     private readonly Argument<string> _file = new("FILE") { Description = "The backup file to write; its directory must exist" };

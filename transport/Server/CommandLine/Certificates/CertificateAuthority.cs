@@ -8,18 +8,18 @@ namespace DEngine.Server.CommandLine.Certificates;
 /// <summary>A certificate and its private key, as PEM.</summary>
 internal sealed record IssuedCertificate(string Certificate, string Key);
 
-/// <summary>An authority, which issues certificates for nodes and clients. All keys that it makes are ECDSA on P-256.</summary>
+/// <summary>A certificate authority (CA) that issues certificates for nodes and clients. All keys that it generates are ECDSA keys on P-256.</summary>
 internal sealed class CertificateAuthority : IDisposable
 {
     private readonly AsymmetricAlgorithm _key;
     private readonly X509Certificate2 _root;
 
-    /// <summary>A new one.</summary>
+    /// <summary>Creates a new CA.</summary>
     public CertificateAuthority(DateTimeOffset from, DateTimeOffset until)
     {
         var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
-        // A name of its own, so that a bundle and a message tell the old authority from the new one.
+        // Give each CA a unique name, so that an old CA can be distinguished from a new one in a bundle or a message.
         CertificateRequest request = Request($"DEngine authority {RandomNumberGenerator.GetHexString(8, lowercase: true)}", key);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
@@ -32,11 +32,11 @@ internal sealed class CertificateAuthority : IDisposable
 
     public IssuedCertificate Root => new(_root.ExportCertificatePem() + "\n", _key.ExportPkcs8PrivateKeyPem() + "\n");
 
-    /// <summary>One that was kept, with a key of RSA or ECDSA.</summary>
-    /// <param name="certificates">PEM. While an authority is being exchanged, there are two.</param>
-    /// <param name="key">PEM, without a password.</param>
-    /// <returns>Null: the key is of no authority among them.</returns>
-    /// <exception cref="CryptographicException">A certificate is damaged.</exception>
+    /// <summary>Loads an existing CA, which has an RSA or ECDSA key.</summary>
+    /// <param name="certificates">The CA certificates as PEM. During a CA rotation, there are two.</param>
+    /// <param name="key">The private key as PEM, without a password.</param>
+    /// <returns>The CA, or null if the key does not belong to any CA among the certificates.</returns>
+    /// <exception cref="CryptographicException">A certificate is corrupted.</exception>
     public static CertificateAuthority? Load(string certificates, string key)
     {
         X509Certificate2Collection all = [];
@@ -61,9 +61,9 @@ internal sealed class CertificateAuthority : IDisposable
     }
 
     /// <param name="name">The common name.</param>
-    /// <param name="hosts">Names and addresses of nodes, which make it a member's certificate; none for a client's.</param>
-    /// <param name="from">Its start.</param>
-    /// <param name="until">Not after <see cref="Until"/>.</param>
+    /// <param name="hosts">The nodes' host names and addresses, which make the certificate a member's. Pass none for a client certificate.</param>
+    /// <param name="from">The start of the validity period.</param>
+    /// <param name="until">The end of the validity period, which must not be after <see cref="Until"/>.</param>
     public IssuedCertificate Issue(string name, IReadOnlyList<string> hosts, DateTimeOffset from, DateTimeOffset until)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -9,11 +9,11 @@ internal static class CertificateFiles
 {
     public const string Authority = "ca.pem", AuthorityKey = "ca-key.pem";
 
-    /// <summary>All files or none, and over no other file. Only their owner may read the keys.</summary>
-    /// <param name="directory">Made if it is missing.</param>
-    /// <param name="files">Their names and contents.</param>
-    /// <param name="adviceIfTaken">What to do if one is there already.</param>
-    /// <returns>Why not; null: they are written.</returns>
+    /// <summary>Writes all the files or none of them, and never overwrites a file. Only the owner may read the key files.</summary>
+    /// <param name="directory">The directory, which is created if it does not exist.</param>
+    /// <param name="files">The files' names and contents.</param>
+    /// <param name="adviceIfTaken">The advice to give if one of the files already exists.</param>
+    /// <returns>The reason why the files were not written, or null if they were.</returns>
     public static string? Write(string directory, IReadOnlyList<(string Name, string Text)> files, string adviceIfTaken)
     {
         if (files.Select(file => Path.GetFullPath(Path.Combine(directory, file.Name))).FirstOrDefault(Path.Exists) is { } taken)

@@ -3,13 +3,13 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Certificates;
 
-/// <summary>What the commands of <c>certs</c> accept as a certificate's name, hosts and time.</summary>
+/// <summary>Validates what the <c>certs</c> commands accept as a certificate's name, hosts and validity period.</summary>
 internal static class CertificateTerms
 {
-    /// <summary>For machines whose clocks are behind.</summary>
+    /// <summary>How far a certificate is backdated, for machines whose clocks are slow.</summary>
     public static readonly TimeSpan Backdating = TimeSpan.FromHours(1);
 
-    /// <summary>Apple's systems refuse a server's certificate that lives longer.</summary>
+    /// <summary>The default validity period. Apple's systems reject a server certificate that is valid for longer.</summary>
     public const int DaysDefault = 824;
 
     private const int DaysMax = 36_500;
@@ -23,8 +23,8 @@ internal static class CertificateTerms
     public static string? MistakeInName(string argument, string name) =>
         name.Length is 0 or > NameCharactersMax ? $"{argument}: found {name.Length} characters, allowed: 1 to {NameCharactersMax}" : null;
 
-    /// <summary>Each of the given words may be several hosts, with commas between.</summary>
-    /// <returns>The mistake; null: there is none.</returns>
+    /// <summary>Parses the hosts. Each argument may be a comma-separated list of hosts.</summary>
+    /// <returns>The error, or null if the hosts are valid.</returns>
     public static string? ReadHosts(string argument, string[]? given, out string[] hosts)
     {
         string[] each = [.. (given ?? []).SelectMany(word => word.Split(',', StringSplitOptions.TrimEntries))];
@@ -34,7 +34,7 @@ internal static class CertificateTerms
             : null;
     }
 
-    /// <summary>A node's address may be given with its port. Null: it is no host.</summary>
+    /// <summary>Extracts the host from a name or an address, which may include a node's port. Returns null if the text is not a valid host.</summary>
     private static string? ToHost(string text)
     {
         if (text.StartsWith("*.", StringComparison.Ordinal))

@@ -4,7 +4,7 @@ using DEngine.Tls;
 
 namespace DEngine.Server.CommandLine.Certificates;
 
-/// <summary><c>certs init</c>: all that a cluster needs for mutual TLS.</summary>
+/// <summary>The <c>certs init</c> command, which creates everything that a cluster needs for mutual TLS.</summary>
 internal sealed class CertsCommand(Terminal terminal)
 {
     private static readonly string[] Loopback = ["localhost", "127.0.0.1", "::1"];

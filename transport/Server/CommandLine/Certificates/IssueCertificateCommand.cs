@@ -6,7 +6,7 @@ using DEngine.Tls;
 
 namespace DEngine.Server.CommandLine.Certificates;
 
-/// <summary><c>certs issue</c>: a further certificate of an authority whose key was kept.</summary>
+/// <summary>The <c>certs issue</c> command, which issues another certificate from a CA whose key was kept.</summary>
 internal sealed class IssueCertificateCommand(Terminal terminal)
 {
     private readonly Argument<string> _directory = new("DIRECTORY")

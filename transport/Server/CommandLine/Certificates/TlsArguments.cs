@@ -16,15 +16,15 @@ internal sealed class TlsArguments(Terminal terminal)
     private readonly Option<string> _password = Define("--key-password-file",
         $"A file that contains the password for --key or for a PFX file, instead of {KeyPassword.Variable}");
 
-    /// <summary>Null: clear text. Set when the command has been validated.</summary>
+    /// <summary>The certificates, or null for clear text. It is set when the command has been validated.</summary>
     public TlsCertificates? Certificates { get; private set; }
 
-    /// <summary>Whether a command takes a certificate, and is given one.</summary>
+    /// <summary>Returns whether a command accepts a certificate, and has been given one.</summary>
     public static bool HasCertificate(CommandResult command, Terminal terminal) => command.Command.Options.Any(static option => option.Name == CertificateName)
         && (command.GetResult(CertificateName) is not null || !string.IsNullOrEmpty(terminal.Variable(VariableOf(CertificateName))));
 
-    /// <param name="command">Gets the options.</param>
-    /// <param name="endpointsOf">An https endpoint asks for TLS too.</param>
+    /// <param name="command">The command to add the options to.</param>
+    /// <param name="endpointsOf">Returns the command's endpoints, because an https endpoint also enables TLS.</param>
     public void AddTo(Command command, Func<CommandResult, string> endpointsOf)
     {
         command.Add(_authority);

@@ -4,7 +4,10 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Cluster;
 
-/// <summary>The operator's order for when a majority lacks what it acknowledged and cannot all be brought back: one node goes on with what there is.</summary>
+/// <summary>
+/// The admin request for when a majority has lost data that it acknowledged, and not all of those nodes can be brought back. It makes one node continue with
+/// the data that is left.
+/// </summary>
 internal sealed class AcceptLossCommand(Terminal terminal) : ClusterCommand(terminal, oneNode: true)
 {
     private readonly Option<bool> _yes = new("--yes") { Description = "Confirm that acknowledged writes may be lost" };

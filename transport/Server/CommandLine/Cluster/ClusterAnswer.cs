@@ -1,6 +1,6 @@
 namespace DEngine.Server.CommandLine.Cluster;
 
-/// <summary>What the commands read of the HTTP API's other answers.</summary>
+/// <summary>The leader in a response. This record and those below hold what the commands read from the HTTP API's other responses.</summary>
 internal sealed record LeaderAnswer(uint Id, string? Address);
 
 internal sealed record MemberAnswer(
@@ -21,8 +21,10 @@ internal sealed record TransferAnswer(LeaderAnswer? Leader);
 
 internal sealed record AcceptLossAnswer(string Message);
 
-/// <param name="FeatureLevel">Of the cluster.</param>
-/// <param name="HeldBackBy">Null: the leader runs release 0.5.0 or an earlier one, which names those members only in its log.</param>
+/// <param name="FeatureLevel">The cluster's feature level.</param>
+/// <param name="HeldBackBy">
+/// The members that hold back the upgrade, or null if the leader runs release 0.5.0 or earlier, which names those members only in its log.
+/// </param>
 internal sealed record UpgradeAnswer(string FeatureLevel, IReadOnlyList<uint>? HeldBackBy = null);
 
 internal sealed record ErrorAnswer(string Error, string Message, LeaderAnswer? Leader, long? CompactRevision = null);

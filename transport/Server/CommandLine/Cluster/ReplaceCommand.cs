@@ -5,7 +5,7 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Cluster;
 
-/// <summary>The operator's order for when the data directory of a voter is gone: the node that is there now under its number takes its place.</summary>
+/// <summary>The admin request for when a voter's data directory has been lost. The node that now runs with that voter's ID takes its place.</summary>
 internal sealed class ReplaceCommand(Terminal terminal) : ClusterCommand(terminal, withoutTimeout: "the command waits as long as the node makes progress")
 {
     private readonly Argument<uint> _node = new("NODE")

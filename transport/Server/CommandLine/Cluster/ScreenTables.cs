@@ -2,19 +2,21 @@ using System.Text;
 
 namespace DEngine.Server.CommandLine.Cluster;
 
-/// <summary>Lines and tables that are drawn again and again. On a small screen the longest table loses its last rows, so the first line never scrolls off.</summary>
+/// <summary>
+/// Lines and tables that are redrawn repeatedly. On a small screen, the longest table loses its last rows, so that the first line never scrolls off.
+/// </summary>
 internal sealed class ScreenTables
 {
-    /// <summary>From here on, most characters take two columns.</summary>
+    /// <summary>From this code point on, most characters are two columns wide.</summary>
     private const int FirstWideCharacter = 0x2E80;
 
     private readonly List<(string[] Head, List<string> Rows)> _parts = [];
 
-    /// <param name="head">Is kept as long as the screen has room for it.</param>
-    /// <param name="rows">The most important first.</param>
+    /// <param name="head">The heading lines, which are kept as long as they fit on the screen.</param>
+    /// <param name="rows">The rows, with the most important first.</param>
     public void Add(string[] head, IEnumerable<string> rows) => _parts.Add((head, [.. rows]));
 
-    /// <param name="screen">Null: everything is given.</param>
+    /// <param name="screen">The size of the screen, or null to include everything.</param>
     public string ToText((int Columns, int Lines)? screen)
     {
         // The cursor takes the last line.

@@ -101,9 +101,9 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
         _ => $"{milliseconds / 1000:0.#} s",
     };
 
-    /// <summary>Digests of different entries say nothing about each other, so the entry is beside it.</summary>
+    /// <summary>Formats a member's digest with its entry's index, because digests of different entries cannot be compared.</summary>
     private static string Digest(MemberAnswer member) => member.Digest is { } digest ? $"{digest} at {Number(member.DigestIndex)}" : "-";
 
-    /// <summary>Only the leader knows how far the others are.</summary>
+    /// <summary>Formats a number that may be missing, because only the leader knows the other members' progress.</summary>
     private static string Number(long? number) => number?.ToString(System.Globalization.CultureInfo.InvariantCulture) ?? "-";
 }

@@ -48,7 +48,7 @@ internal sealed class TopCommand(Terminal terminal) : ClusterCommand(terminal)
         }
         catch (Exception end) when (end is OperationCanceledException or IOException { HResult: ClosedPipe })
         {
-            // The person, or a reader such as head, has seen enough.
+            // The user pressed Ctrl+C, or a reader such as head closed the pipe.
             return ClusterReply.Printed;
         }
     }

@@ -5,14 +5,16 @@ using DEngine.Server.Http;
 
 namespace DEngine.Server.CommandLine.Cluster;
 
-/// <summary>The tables of <c>dengine top</c>. A name comes last in its row, so that neither its length nor its script moves a column.</summary>
+/// <summary>
+/// Formats the tables of <c>dengine top</c>. The name is last in each row, so that neither its length nor its writing system shifts a column.
+/// </summary>
 internal static class TopText
 {
     private const int BarWidth = 10, ErrorKindsMax = 3;
     private const double RestShareMin = 0.1, CrowdedShare = 0.9;
 
-    /// <param name="top">A node's answer.</param>
-    /// <param name="screen">What the text has to fit into; null: it has every row.</param>
+    /// <param name="top">A node's response.</param>
+    /// <param name="screen">The size of the screen that the text has to fit, or null to include every row.</param>
     public static string Of(TopAnswer top, (int Columns, int Lines)? screen = null)
     {
         ScreenTables text = new();
@@ -84,10 +86,12 @@ internal static class TopText
     private static string NameOf(string? user, string? address, string[]? addresses) =>
         user is null ? Shown(address ?? "no owner") : $"user {Shown(user)}{(addresses is [_, ..] ? $" at {Shown(string.Join(", ", addresses))}" : "")}";
 
-    /// <summary>A method of etcd's API is known without its service.</summary>
+    /// <summary>Returns the most frequent method's name. An etcd API method is shown without its service, because it is recognizable without it.</summary>
     private static string MethodOf(TopRates load) => Shown(load.Mostly is ['/', ..] route ? route : load.Mostly?.Split('/')[^1] ?? "");
 
-    /// <summary>A row that lies under another row's prefix is counted there too.</summary>
+    /// <summary>
+    /// Returns the request rate that the prefix rows cover. A row under another row's prefix is skipped, because it is already counted there.
+    /// </summary>
     private static double ShownRequests(TopAnswer top) => top.Prefixes
         .Where(row => !top.Prefixes.Any(other => !ReferenceEquals(other, row) && other.Keys.Prefix is not null && BytesOf(row.Keys).AsSpan().StartsWith(BytesOf(other.Keys))))
         .Sum(static row => row.PerSecond.Requests);

@@ -4,7 +4,7 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Server.CommandLine.Cluster;
 
-/// <summary>The operator's order at the end of an update: every node runs the new version, so its formats may be used.</summary>
+/// <summary>Implements <c>upgrade</c>, which an operator runs once every node has the new release, so that the cluster may use the release's formats.</summary>
 internal sealed class UpgradeCommand(Terminal terminal) : ClusterCommand(terminal)
 {
     protected override Command Define() => new("upgrade", "Enable a new release's features once every node runs it; this cannot be undone");
@@ -23,7 +23,7 @@ internal sealed class UpgradeCommand(Terminal terminal) : ClusterCommand(termina
 
     private static UpgradeAnswer Read(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.UpgradeAnswer)!;
 
-    /// <returns>Null: every member knows the level of this program, and no member knows a later level.</returns>
+    /// <returns>The reason why the feature level cannot be higher, or null if no member holds it back and it is at least this release's newest level.</returns>
     private static string? WhyHeldBack(UpgradeAnswer answer)
     {
         if (answer.HeldBackBy is [_, ..] older)

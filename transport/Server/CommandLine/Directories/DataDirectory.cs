@@ -5,16 +5,18 @@ using DEngine.Server.Running;
 
 namespace DEngine.Server.CommandLine.Directories;
 
-/// <summary>The data directory of a node, for commands that work on it while the node does not run.</summary>
+/// <summary>Locates a node's data directory, for commands that work on it while the node is stopped.</summary>
 internal static class DataDirectory
 {
-    /// <summary>Where a configuration says that it is.</summary>
-    /// <exception cref="CommandFailedException">The configuration cannot be used, or says that nothing is stored; mistakes have been written.</exception>
+    /// <summary>Returns the path of the data directory that a configuration file specifies.</summary>
+    /// <exception cref="CommandFailedException">
+    /// The configuration is invalid, or the node stores nothing on disk. Any configuration errors have been written to the terminal.
+    /// </exception>
     public static string Of(string config, Terminal terminal) => Of(ClusterOf(config, terminal));
 
     public static string Of(ClusterOptions cluster) => Path.Combine(cluster.DbRootDir, cluster.NodeId.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>What a configuration says of the node and its cluster.</summary>
+    /// <summary>Reads the options of the node and its cluster from a configuration file.</summary>
     /// <inheritdoc cref="Of(string, Terminal)"/>
     public static ClusterOptions ClusterOf(string config, Terminal terminal)
     {

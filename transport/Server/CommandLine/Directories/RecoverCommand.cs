@@ -9,8 +9,8 @@ using DEngine.Storage.Disk;
 namespace DEngine.Server.CommandLine.Directories;
 
 /// <summary>
-/// <c>recover</c>: a stopped node becomes a cluster of one with all that its directory holds. It is a backup and a restore, so the cluster has a new history,
-/// and refuses the nodes of the old one.
+/// Implements <c>recover</c>, which turns a stopped node into a single-node cluster with all the data in its directory. This amounts to a backup and a restore,
+/// so the cluster starts a new lineage and rejects the nodes of the old one.
 /// </summary>
 internal sealed class RecoverCommand(Terminal terminal)
 {

@@ -3,7 +3,9 @@ using DEngine.Directories;
 
 namespace DEngine.Server.CommandLine.Directories;
 
-/// <summary><c>reset</c>: empties the data directory of a node that does not run, so that the node can come back as a new member under its number.</summary>
+/// <summary>
+/// Implements <c>reset</c>, which empties the data directory of a stopped node, so that the node can rejoin as a new member with the same ID.
+/// </summary>
 internal sealed class ResetCommand(Terminal terminal)
 {
     private readonly Option<string> _config = new("--config")

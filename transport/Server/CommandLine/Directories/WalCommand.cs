@@ -7,7 +7,7 @@ using DEngine.Storage.Wal;
 
 namespace DEngine.Server.CommandLine.Directories;
 
-/// <summary><c>wal inspect DIR</c>: a node's log for human eyes. Changes nothing, and needs no node.</summary>
+/// <summary>Implements <c>wal inspect DIR</c>, which prints a node's log in readable form. It changes nothing, and needs no running node.</summary>
 internal sealed class WalCommand(Terminal terminal)
 {
     private readonly Argument<string> _directory = new("DIR") { Description = "A node's data directory, such as db/1" };

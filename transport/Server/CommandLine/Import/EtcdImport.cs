@@ -7,24 +7,29 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Server.CommandLine.Import;
 
-/// <summary>What an import has written.</summary>
-/// <param name="SourceRevision">The revision of etcd that the keys are of.</param>
-/// <param name="Revision">Of the backup.</param>
-/// <param name="Keys">How many.</param>
-/// <param name="Leases">How many.</param>
+/// <summary>Describes the backup that an import has written.</summary>
+/// <param name="SourceRevision">The etcd revision at which the keys were read.</param>
+/// <param name="Revision">The revision of the store in the backup.</param>
+/// <param name="Keys">The number of keys.</param>
+/// <param name="Leases">The number of leases.</param>
 internal sealed record ImportResult(long SourceRevision, long Revision, long Keys, long Leases);
 
-/// <summary>One import: etcd's keys at one revision, its leases and users, as a backup. The values wait beside the file, so only the keys take memory.</summary>
+/// <summary>
+/// Writes a backup with etcd's keys at one revision, its leases and its users. Values are kept in a scratch folder next to the backup file, so only the keys
+/// use memory.
+/// </summary>
 internal sealed class EtcdImport(EtcdSource source, ImportedAccess access, Terminal terminal)
 {
-    /// <summary>The most that raft.limits.max_key_bytes and max_value_bytes may be.</summary>
+    /// <summary>The highest allowed values of raft.limits.max_key_bytes and max_value_bytes.</summary>
     private const int KeyBytesMax = 65_536, ValueBytesMax = 16 << 20;
 
     private const long LeaseSecondsMax = 9_000_000_000;
     private const int LeasesAtOnce = 64;
 
-    /// <summary>The file gets its name only when it has been read back.</summary>
-    /// <exception cref="InvalidDataException">etcd has answered with what no store can hold, or the file is not what was read.</exception>
+    /// <summary>Runs the import. The file gets its final name only after it has been read back and verified.</summary>
+    /// <exception cref="InvalidDataException">
+    /// etcd returned data that the store cannot hold, or the written file does not match what was read from etcd.
+    /// </exception>
     public async Task<ImportResult> RunAsync(BackupFile file, CancellationToken cancellationToken)
     {
         ImportResult result;
@@ -95,7 +100,7 @@ internal sealed class EtcdImport(EtcdSource source, ImportedAccess access, Termi
         if (longest > byDefault) terminal.Warn($"the longest {what} has {longest} bytes: set raft.limits.max_{what}_bytes to at least that on every node");
     }
 
-    /// <returns>How many the backup has.</returns>
+    /// <returns>The number of leases in the backup.</returns>
     private async Task<long> CopyLeasesAsync(ImportedStore store, CancellationToken cancellationToken)
     {
         HashSet<long> inUse = [.. store.LeasesInUse];
@@ -107,10 +112,10 @@ internal sealed class EtcdImport(EtcdSource source, ImportedAccess access, Termi
         {
             LeaseTimeToLiveResponse[] leases = await Task.WhenAll(some.Select(id => source.ReadLeaseAsync(id, cancellationToken))).ConfigureAwait(false);
 
-            // A lease that has ended since the keys were read is kept for them, without time left: the new cluster deletes them as etcd has.
+            // A lease that has ended since its keys were read is imported with no time left, so that the new cluster deletes those keys as etcd did.
             foreach ((long id, LeaseTimeToLiveResponse lease) in some.Zip(leases).Where(pair => pair.Second.GrantedTTL > 0 || inUse.Contains(pair.First)))
             {
-                // A living lease starts anew, as after etcd's own restore: its holder needs time to find the new cluster.
+                // A live lease gets its full TTL again, as after etcd's own restore, because its holder needs time to find the new cluster.
                 long seconds = Math.Clamp(lease.GrantedTTL, 1, LeaseSecondsMax);
                 store.AddLease(id, seconds * 1000, lease.TTL < 0 ? 0 : seconds * 1000);
                 added++;

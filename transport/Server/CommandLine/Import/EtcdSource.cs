@@ -9,10 +9,10 @@ using Grpc.Net.Client;
 
 namespace DEngine.Server.CommandLine.Import;
 
-/// <summary>Reads a running etcd, and changes nothing there. Its calls throw <see cref="RpcException"/>.</summary>
+/// <summary>Reads from a running etcd without changing it. Its methods throw <see cref="RpcException"/>.</summary>
 internal sealed class EtcdSource : IDisposable
 {
-    /// <summary>etcd builds a whole page in memory, so the number of keys follows their size.</summary>
+    /// <summary>The target size of a page of keys. etcd builds a whole page in memory, so the number of keys per page adapts to their size.</summary>
     private const int PageBytes = 8 << 20;
 
     private const int PageKeysMax = 10_000;
@@ -23,9 +23,9 @@ internal sealed class EtcdSource : IDisposable
     private readonly TimeSpan _timeout;
     private readonly Metadata _login = [];
 
-    /// <param name="endpoint">With the scheme http or https.</param>
-    /// <param name="certificates">For https; null: there is no TLS.</param>
-    /// <param name="timeout">Of each call.</param>
+    /// <param name="endpoint">The address of an etcd member, with the scheme http or https.</param>
+    /// <param name="certificates">The certificates for https, or null if TLS is not used.</param>
+    /// <param name="timeout">The timeout of each call.</param>
     public EtcdSource(Uri endpoint, TlsCertificates? certificates, TimeSpan timeout)
     {
         _timeout = timeout;
@@ -43,7 +43,9 @@ internal sealed class EtcdSource : IDisposable
         _login.Add("token", (await new Auth.AuthClient(_channel).AuthenticateAsync(request, Options(cancellationToken)).ConfigureAwait(false)).Token);
     }
 
-    /// <summary>For a caller without a password, which a certificate may have logged in.</summary>
+    /// <summary>
+    /// Returns whether etcd has authentication enabled. It is meant for a caller without a password, which a certificate may have authenticated.
+    /// </summary>
     public async Task<bool> RequiresLoginsAsync(CancellationToken cancellationToken)
     {
         Auth.AuthClient auth = new(_channel);
@@ -53,12 +55,12 @@ internal sealed class EtcdSource : IDisposable
         }
         catch (RpcException error) when (error.StatusCode is StatusCode.PermissionDenied or StatusCode.Unimplemented)
         {
-            // etcd 3.5 tells only root, and etcd 3.4 lacks the call.
+            // etcd 3.5 allows this call only for root, and etcd 3.4 does not have it.
         }
 
         try
         {
-            // A login without a name always fails, and the error tells whether logins are on.
+            // Authenticating without a name always fails, and the error shows whether authentication is enabled.
             _ = await auth.AuthenticateAsync(new AuthenticateRequest(), Options(cancellationToken)).ConfigureAwait(false);
             return true;
         }
@@ -80,14 +82,14 @@ internal sealed class EtcdSource : IDisposable
     public async Task<IEnumerable<Permission>> ReadPermissionsAsync(string role, CancellationToken cancellationToken) =>
         (await new Auth.AuthClient(_channel).RoleGetAsync(new AuthRoleGetRequest { Role = role }, Options(cancellationToken)).ConfigureAwait(false)).Perm;
 
-    /// <summary>The present revision, and how many keys it has.</summary>
+    /// <summary>Returns the current revision and the number of keys at that revision.</summary>
     public async Task<(long Revision, long Keys)> CountAsync(CancellationToken cancellationToken)
     {
         RangeResponse all = await RangeAsync(new RangeRequest { Key = Zero, RangeEnd = Zero, CountOnly = true }, cancellationToken).ConfigureAwait(false);
         return (all.Header?.Revision ?? 0, all.Count);
     }
 
-    /// <summary>All keys as they were at a revision, in order.</summary>
+    /// <summary>Reads all keys as they were at a revision, in key order.</summary>
     public async IAsyncEnumerable<KeyValueEntry> ReadKeysAsync(long revision, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         RangeRequest request = new() { Key = Zero, RangeEnd = Zero, Revision = revision, Limit = 32 };
@@ -105,13 +107,13 @@ internal sealed class EtcdSource : IDisposable
     public async Task<IEnumerable<long>> ListLeasesAsync(CancellationToken cancellationToken) =>
         (await new Lease.LeaseClient(_channel).LeaseLeasesAsync(new LeaseLeasesRequest(), Options(cancellationToken)).ConfigureAwait(false)).Leases.Select(lease => lease.ID);
 
-    /// <summary>Its granted time is 0 if it has ended.</summary>
+    /// <summary>Reads a lease. Its granted TTL is 0 if the lease has ended.</summary>
     public async Task<LeaseTimeToLiveResponse> ReadLeaseAsync(long id, CancellationToken cancellationToken) =>
         await new Lease.LeaseClient(_channel).LeaseTimeToLiveAsync(new LeaseTimeToLiveRequest { ID = id }, Options(cancellationToken)).ConfigureAwait(false);
 
     public void Dispose() => _channel.Dispose();
 
-    /// <summary>Long values may follow short ones, and make a page too long. The request then asks for fewer keys.</summary>
+    /// <summary>Reads one page of keys. If the response is too large, as when large values follow small ones, it retries with a lower limit.</summary>
     private async Task<RangeResponse> ReadPageAsync(RangeRequest request, CancellationToken cancellationToken)
     {
         while (true)
@@ -140,7 +142,7 @@ internal sealed class EtcdSource : IDisposable
             CertificateChainPolicy = set.CreatePolicy(),
             ClientCertificateContext = set.Own,
 
-            // Only an exception carries the reason out of the handshake.
+            // Throwing is the only way to get the reason for a rejection out of the handshake.
             RemoteCertificateValidationCallback = (_, shown, chain, errors) => set.CheckShown(shown, chain, errors, CertificateChecks.ServerUsage) is { } problem
                 ? throw new AuthenticationException($"its certificate {problem}")
                 : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)

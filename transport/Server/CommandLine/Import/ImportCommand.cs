@@ -8,7 +8,9 @@ using Grpc.Core;
 
 namespace DEngine.Server.CommandLine.Import;
 
-/// <summary><c>import --from-etcd ENDPOINT FILE</c>: a running etcd's keys, leases and users, as a backup that <c>snapshot restore</c> takes.</summary>
+/// <summary>
+/// Implements <c>import --from-etcd ENDPOINT FILE</c>, which copies a running etcd's keys, leases and users to a backup for <c>snapshot restore</c>.
+/// </summary>
 internal sealed class ImportCommand(Terminal terminal)
 {
     private readonly Option<string> _endpoint = new("--from-etcd")

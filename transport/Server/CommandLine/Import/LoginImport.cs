@@ -8,21 +8,21 @@ using Grpc.Core;
 namespace DEngine.Server.CommandLine.Import;
 
 /// <summary>
-/// Copies etcd's users, roles and permissions, and whether it requires logins. etcd gives no password out, so only the user who imports keeps one. Whatever
-/// cannot be copied leaves the store more closed than etcd was, never more open.
+/// Copies etcd's users, roles and permissions, and whether authentication is enabled. etcd does not export passwords, so only the importing user keeps a
+/// password. Anything that cannot be copied makes access more restrictive than it was in etcd, never less.
 /// </summary>
-/// <param name="source">Logged in, if there is a login.</param>
-/// <param name="login">Null: etcd was reached without a password.</param>
+/// <param name="source">The connection to etcd, already authenticated if <paramref name="login"/> is not null.</param>
+/// <param name="login">The importing user's credentials, or null if no password was given.</param>
 internal sealed class LoginImport(EtcdSource source, Login? login)
 {
     private const int NamesShownMax = 10;
 
     private readonly ImportedAccess _access = new();
 
-    /// <summary>What the operator has to do. It speaks of the file, so it is shown only when that has been written.</summary>
+    /// <summary>The warnings that tell the operator what to do. They refer to the backup file, so they are shown only after it has been written.</summary>
     public List<string> Warnings { get; } = [];
 
-    /// <exception cref="InvalidDataException">No store can hold them.</exception>
+    /// <exception cref="InvalidDataException">The store cannot hold etcd's users and roles.</exception>
     public async Task<ImportedAccess> RunAsync(CancellationToken cancellationToken)
     {
         bool isRequired = login is not null || await source.RequiresLoginsAsync(cancellationToken).ConfigureAwait(false);
@@ -40,7 +40,7 @@ internal sealed class LoginImport(EtcdSource source, Login? login)
         }
         catch (RpcException absent) when (absent.StatusCode == StatusCode.Unimplemented)
         {
-            // The source has etcd's keys, and nothing like its users.
+            // The source implements etcd's key-value API, but not its users and roles.
         }
 
         if (isRequired) _access.RequireLogins();
@@ -48,7 +48,7 @@ internal sealed class LoginImport(EtcdSource source, Login? login)
         return _access;
     }
 
-    /// <summary>etcd shows every user itself and its roles.</summary>
+    /// <summary>Copies only the importing user and its roles, which etcd lets every user read.</summary>
     private async Task CopyOwnUserAsync(CancellationToken cancellationToken)
     {
         if (login is null) return;
@@ -62,7 +62,7 @@ internal sealed class LoginImport(EtcdSource source, Login? login)
         if (!IsUsable("role", name)) return;
         IEnumerable<Permission> given = name == ImportedAccess.Root ? [] : await source.ReadPermissionsAsync(name, cancellationToken).ConfigureAwait(false);
 
-        // etcd may hold one range twice, and allows what either permission does. Here a second grant would replace the first.
+        // etcd may hold two permissions for one range, and allows what either allows. They are merged, because here a second grant would replace the first.
         _access.AddRole(new StoreRole(name, [.. given.GroupBy(permission => (permission.Key, permission.RangeEnd), Permissions.Read)
             .Select(ofRange => ofRange.OfType<KeyPermission>().ToArray()).Where(ofRange => ofRange.Length > 0)
             .Select(ofRange => ofRange.Aggregate((sum, next) => sum with { Access = sum.Access | next.Access }))]));

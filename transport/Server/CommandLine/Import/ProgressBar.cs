@@ -1,6 +1,6 @@
 namespace DEngine.Server.CommandLine.Import;
 
-/// <summary>A bar that grows under a scale. It never moves the cursor back, so it reads the same on a screen and in a log.</summary>
+/// <summary>A progress bar that grows under a scale. It never moves the cursor back, so it looks the same on a screen and in a log file.</summary>
 internal sealed class ProgressBar : IDisposable
 {
     private const int Width = 50;
@@ -25,6 +25,6 @@ internal sealed class ProgressBar : IDisposable
         _drawn = due;
     }
 
-    /// <summary>Ends the line, full or not, so that a message has its own.</summary>
+    /// <summary>Ends the line even if the bar is incomplete, so that the next message starts on a new line.</summary>
     public void Dispose() => _output.WriteLine($"{new string(' ', Width - _drawn)}]");
 }

@@ -5,7 +5,10 @@ using System.Text.Json.Nodes;
 
 namespace DEngine.Server.CommandLine.Kubernetes;
 
-/// <summary>The API server of the pod that this process runs in, as its service account, within its namespace. A refusal is an <see cref="HttpRequestException"/>.</summary>
+/// <summary>
+/// A client for the Kubernetes API server. It acts as the service account of the pod that this process runs in, within that pod's namespace. A rejected request
+/// throws <see cref="HttpRequestException"/>.
+/// </summary>
 internal sealed class KubernetesApi : IDisposable
 {
     private const string Account = "/var/run/secrets/kubernetes.io/serviceaccount";
@@ -25,7 +28,7 @@ internal sealed class KubernetesApi : IDisposable
         };
     }
 
-    /// <summary>Null: this is no pod, or it has no token.</summary>
+    /// <summary>Creates a client, or returns null if this process is not in a pod or the pod has no service account token.</summary>
     public static KubernetesApi? OfThisPod(Func<string, string?> variable) =>
         variable("KUBERNETES_SERVICE_HOST") is { Length: > 0 } host && ushort.TryParse(variable("KUBERNETES_SERVICE_PORT"), out ushort port) && File.Exists($"{Account}/token")
             ? new KubernetesApi(new UriBuilder(Uri.UriSchemeHttps, host, port).Uri)
@@ -38,7 +41,7 @@ internal sealed class KubernetesApi : IDisposable
     public Task<JsonNode?> FindStatefulSetAsync(string name, CancellationToken cancellationToken) =>
         NullIfAbsentAsync(GetStatefulSetAsync(name, cancellationToken));
 
-    /// <returns>Null: there is none.</returns>
+    /// <returns>Null if the pod does not exist.</returns>
     public Task<JsonNode?> FindPodAsync(string name, CancellationToken cancellationToken) =>
         NullIfAbsentAsync(SendAsync(HttpMethod.Get, PathOf("pods", name), body: null, cancellationToken));
 
@@ -62,17 +65,22 @@ internal sealed class KubernetesApi : IDisposable
     public Task<JsonNode> PatchSecretAsync(string name, JsonNode patch, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Patch, $"{PathOf("secrets", name)}?fieldManager=dengine-certs", patch, cancellationToken, MergePatch);
 
-    /// <summary>The API server refuses it if the disruption budget has no room, or the pod has changed since it was read.</summary>
+    /// <summary>
+    /// Evicts a pod. The API server rejects the eviction if the disruption budget does not allow it, or if the pod has changed since it was read.
+    /// </summary>
     public Task EvictAsync(Pod pod, CancellationToken cancellationToken) => SendAsync(
         HttpMethod.Post,
         $"{PathOf("pods", pod.Name)}/eviction",
         new JsonObject { ["apiVersion"] = "policy/v1", ["kind"] = "Eviction", ["metadata"] = new JsonObject { ["name"] = pod.Name }, ["deleteOptions"] = IfUnchanged(pod) },
         cancellationToken);
 
-    /// <summary>The same whatever the budget says.</summary>
+    /// <summary>Deletes a pod regardless of the disruption budget. The API server rejects the request if the pod has changed since it was read.</summary>
     public Task DeleteAsync(Pod pod, CancellationToken cancellationToken) => SendAsync(HttpMethod.Delete, PathOf("pods", pod.Name), IfUnchanged(pod), cancellationToken);
 
-    /// <summary>Makes the ConfigMap if there is none, with the label <c>app</c>. It is a server-side apply, because a role can limit that to one name, unlike a POST.</summary>
+    /// <summary>
+    /// Sets a key in a ConfigMap, and creates the ConfigMap with the label <c>app</c> if it does not exist. It uses a server-side apply, because a Role can
+    /// limit that to one name, unlike a POST.
+    /// </summary>
     public Task SetAsync(string configMap, string app, string key, string value, CancellationToken cancellationToken) => SendAsync(
         HttpMethod.Patch,
         $"{PathOf("configmaps", configMap)}?fieldManager=dengine-rollout&force=true",
@@ -108,7 +116,7 @@ internal sealed class KubernetesApi : IDisposable
     {
         using HttpRequestMessage request = new(method, path);
 
-        // The kubelet exchanges the token before it expires.
+        // The token is read for every request, because the kubelet rotates it before it expires.
         request.Headers.Authorization = new("Bearer", (await File.ReadAllTextAsync($"{Account}/token", cancellationToken).ConfigureAwait(false)).Trim());
         if (body is not null) request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, mediaType);
         using HttpResponseMessage response = await _http.SendAsync(request, cancellationToken).ConfigureAwait(false);

@@ -4,43 +4,43 @@ namespace DEngine.Server.CommandLine.Kubernetes;
 
 internal enum PodPhase
 {
-    /// <summary>It is being deleted, or has not been made again.</summary>
+    /// <summary>The pod is being deleted, or has not been recreated yet.</summary>
     Leaving,
 
-    /// <summary>Its node has not started yet, or has ended.</summary>
+    /// <summary>The pod's node has not started yet, or has exited.</summary>
     Idle,
 
     Running,
 
-    /// <summary>Kubernetes says so. If its machine has just failed, that is out of date for most of a minute.</summary>
+    /// <summary>Kubernetes reports the pod as ready. If the pod's machine has just failed, this stays out of date for most of a minute.</summary>
     Ready,
 }
 
 /// <summary>One pod of the StatefulSet.</summary>
-/// <param name="Name">Such as dengine-1.</param>
-/// <param name="Phase">What Kubernetes says of it.</param>
-/// <param name="IsOutdated">It was made from an earlier template.</param>
+/// <param name="Name">The pod's name, such as dengine-1.</param>
+/// <param name="Phase">The pod's state according to Kubernetes.</param>
+/// <param name="IsOutdated">Whether the pod was created from an earlier template.</param>
 internal sealed record Pod(string Name, PodPhase Phase, bool IsOutdated)
 {
     public string? ResourceVersion { get; init; }
 
-    /// <summary>Null: it has no address.</summary>
+    /// <summary>The URL of the node's metrics, or null if the pod has no address.</summary>
     public Uri? Metrics { get; init; }
 
-    /// <summary>What its node says. Null: the node does not answer, or is not ready.</summary>
+    /// <summary>The status that the pod's node reports, or null if the node does not respond or is not ready.</summary>
     public ReadyNode? Node { get; init; }
 
-    /// <summary>This run of the rollout has seen it serve.</summary>
+    /// <summary>Whether this run of the rollout has seen the pod serve.</summary>
     public bool HasServed { get; init; }
 
-    /// <summary>It has served for so long that DNS gives every peer its present address.</summary>
+    /// <summary>Whether the pod has served for long enough that DNS returns its current address to every peer.</summary>
     public bool IsSettled { get; init; }
 
     public bool Serves => Phase == PodPhase.Ready && Node is not null;
 
-    /// <param name="name">The pod's.</param>
-    /// <param name="pod">Null: there is none.</param>
-    /// <param name="revision">Of the StatefulSet's present template.</param>
+    /// <param name="name">The pod's name.</param>
+    /// <param name="pod">The pod object from the API server, or null if the pod does not exist.</param>
+    /// <param name="revision">The revision of the StatefulSet's current template.</param>
     public static Pod Read(string name, JsonNode? pod, string revision)
     {
         if (pod?["metadata"] is not { } metadata || metadata["deletionTimestamp"] is not null) return new Pod(name, PodPhase.Leaving, IsOutdated: false);

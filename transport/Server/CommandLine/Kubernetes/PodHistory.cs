@@ -1,14 +1,14 @@
 namespace DEngine.Server.CommandLine.Kubernetes;
 
-/// <summary>What one run of the rollout has seen of the pods, by their names.</summary>
-/// <param name="settleTime">How long a pod serves without a break until it is settled.</param>
+/// <summary>Tracks, by pod name, what one run of the rollout has observed about the pods.</summary>
+/// <param name="settleTime">How long a pod must serve without interruption to count as settled.</param>
 internal sealed class PodHistory(TimeSpan settleTime)
 {
     private readonly HashSet<string> _served = [];
     private readonly Dictionary<string, TimeSpan> _servingSince = [];
 
-    /// <param name="pod">As it is now.</param>
-    /// <param name="now">Of a clock that never goes back.</param>
+    /// <param name="pod">The pod's current state.</param>
+    /// <param name="now">The current time on a monotonic clock.</param>
     /// <returns>The pod with its history.</returns>
     public Pod Observe(Pod pod, TimeSpan now)
     {

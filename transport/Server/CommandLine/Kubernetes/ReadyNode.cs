@@ -2,12 +2,12 @@ using System.Globalization;
 
 namespace DEngine.Server.CommandLine.Kubernetes;
 
-/// <summary>What a ready node says of itself in its metrics, which need neither a certificate nor a login.</summary>
-/// <param name="Voters">How many members vote, as far as it knows.</param>
-/// <param name="IsLeader">Whether it leads.</param>
+/// <summary>The status that a ready node reports in its metrics, which can be read without a certificate or credentials.</summary>
+/// <param name="Voters">The number of voters, as far as the node knows.</param>
+/// <param name="IsLeader">Whether the node is the leader.</param>
 internal sealed record ReadyNode(int Voters, bool IsLeader)
 {
-    /// <returns>Null: it does not answer, or is not ready.</returns>
+    /// <returns>The node's status, or null if it does not respond or is not ready.</returns>
     public static async Task<ReadyNode?> AskAsync(HttpClient http, Uri metrics, CancellationToken cancellationToken)
     {
         string[] lines;

@@ -7,8 +7,9 @@ using DEngine.Server.CommandLine.Shared;
 namespace DEngine.Server.CommandLine.Kubernetes;
 
 /// <summary>
-/// <c>rollout</c>: the Job of the Helm chart. A StatefulSet cannot update a cluster by itself: with Parallel it stops a pod while another is down, and with
-/// OrderedReady no second pod starts before the first has a leader. The command stores no progress, so it may be ended and started again at any time.
+/// Implements <c>rollout</c>, which the Helm chart runs as a Job. A StatefulSet cannot update a cluster by itself: with Parallel it stops a pod while another
+/// is down, and with OrderedReady no second pod starts before the first has a leader. The command stores no progress, so it can be stopped and restarted at any
+/// time.
 /// </summary>
 internal sealed class RolloutCommand(Terminal terminal)
 {

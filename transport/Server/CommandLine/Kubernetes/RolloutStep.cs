@@ -8,17 +8,20 @@ internal enum RolloutAction
     Finish,
 }
 
-/// <summary>What a rollout does next.</summary>
-/// <param name="Action">What it does.</param>
-/// <param name="Text">The same for people.</param>
-/// <param name="Pod">The one to stop.</param>
+/// <summary>The next step of a rollout.</summary>
+/// <param name="Action">The action to take.</param>
+/// <param name="Text">A description of the step for the operator.</param>
+/// <param name="Pod">The pod to stop, if any.</param>
 internal sealed record RolloutStep(RolloutAction Action, string Text, Pod? Pod = null)
 {
-    /// <summary>A node that serves is stopped only while all other pods serve. Any running node is stopped only while a majority of the voters serves without it.</summary>
+    /// <summary>
+    /// Chooses the next step. A serving node is stopped only while all other pods serve. Any running node is stopped only while a majority of the voters serves
+    /// without it.
+    /// </summary>
     public static RolloutStep Choose(IReadOnlyList<Pod> pods)
     {
-        // No majority counts on such a pod, and the new template may be what mends it.
-        // A pod that has served is only restarting. Its old template works, and the new one may not.
+        // No majority depends on such a pod, and the new template may be what fixes it. A pod that has served is excluded, because it is only restarting: its
+        // old template works, and the new one may not.
         if (pods.FirstOrDefault(pod => pod is { IsOutdated: true, Phase: PodPhase.Idle, Node: null, HasServed: false }) is { } idle)
             return new(RolloutAction.Delete, $"replacing {idle.Name}, whose node is not running", idle);
 
@@ -38,7 +41,8 @@ internal sealed record RolloutStep(RolloutAction Action, string Text, Pod? Pod =
                 : new(RolloutAction.Finish, $"all {pods.Count} pods are up to date and ready");
         }
 
-        // A learner is ready too, so each absent pod counts as a voter. While one of three members is being replaced there are two voters, and both are needed.
+        // Learners are ready too, so each absent pod is assumed to be a voter. While one of three members is being replaced, there are two voters, and both are
+        // needed.
         Pod[] staying = [.. pods.Where(pod => pod.Serves && pod != next)];
         int absent = pods.Count - staying.Length;
         foreach (int voters in staying.Select(pod => pod.Node!.Voters))
@@ -50,11 +54,11 @@ internal sealed record RolloutStep(RolloutAction Action, string Text, Pod? Pod =
             }
         }
 
-        // A pod is ready once the leader reaches it. A follower may still dial its old address, and then the two could not elect a leader.
+        // A pod is ready once the leader reaches it. A follower may still connect to the pod's old address, and then the two could not elect a leader.
         if (next.Serves && staying.Any(pod => !pod.IsSettled))
             return new(RolloutAction.Wait, $"waiting until the other pods have been ready long enough to know each other's addresses; {next.Name} is next");
 
-        // The disruption budget refuses every eviction while two pods are down.
+        // The disruption budget rejects every eviction while two pods are down.
         return new(absent > 1 ? RolloutAction.Delete : RolloutAction.Evict, $"replacing {next.Name}", next);
     }
 }

@@ -5,8 +5,9 @@ using System.Globalization;
 namespace DEngine.Server.CommandLine.Locks;
 
 /// <summary>
-/// Tells whether a signal went to this whole process group, as Ctrl+C does, and so has reached the command already. The signal itself does not say. So an idle
-/// <c>cat</c> stays in the group with its signals blocked, and Linux shows which are pending there.
+/// Detects whether a signal was sent to this whole process group, as Ctrl+C is, and so has already reached the command. A signal does not carry that
+/// information. An idle <c>cat</c> process, the witness, therefore stays in the group with its signals blocked, and Linux shows which signals are pending for
+/// it.
 /// </summary>
 internal sealed class GroupWitness : IDisposable
 {
@@ -15,10 +16,13 @@ internal sealed class GroupWitness : IDisposable
     private readonly HashSet<int> _seen = [];
     private Process? _witness = File.Exists("/proc/self/status") ? Start() : null;
 
-    /// <summary>True once for each signal to the group. Without a witness, the signals of keys count as such while the group has the terminal.</summary>
+    /// <summary>
+    /// Returns true once for each signal that was sent to the group. Without a witness process, keyboard signals count as group signals while the group is in
+    /// the terminal's foreground.
+    /// </summary>
     public bool Take(int signal) => _witness is null ? Signals.MayComeFromKeyboard(signal) : Collect().Remove(signal);
 
-    /// <returns>The signals to the group that have not been taken.</returns>
+    /// <returns>The signals that were sent to the group and that <see cref="Take"/> has not consumed yet.</returns>
     public HashSet<int> Collect()
     {
         string[] status = _witness is null ? [] : ProcessTree.UnlessGone(() => File.ReadAllLines($"/proc/{_witness.Id}/status"));
@@ -26,7 +30,7 @@ internal sealed class GroupWitness : IDisposable
         ulong pending = ulong.Parse(mask, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
         if (pending == 0) return _seen;
 
-        // A blocked signal stays pending for ever, so the next one needs a new witness.
+        // A blocked signal stays pending forever, so detecting the next one needs a new witness process.
         Dispose();
         _witness = Start();
         _seen.UnionWith(Enumerable.Range(1, Signals.NumberMax).Where(signal => (pending & Signals.BitOf(signal)) != 0));

@@ -2,15 +2,18 @@ using System.ComponentModel;
 
 namespace DEngine.Server.CommandLine.Locks;
 
-/// <summary>The command of <c>dengine lock</c> with all that it starts, as the holder sees it. The holder passes signals on; the supervisor kills.</summary>
+/// <summary>
+/// Represents, in the process that holds the lock, the command of <c>dengine lock</c> and all the processes that it starts. The lock holder forwards signals to
+/// them, and the supervisor kills them.
+/// </summary>
 internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, CancellationToken lost) : IDisposable
 {
-    /// <summary>Many programs skip their cleanup at a second signal, so they get this time for the first.</summary>
+    /// <summary>How long processes get to handle a first signal before SIGTERM is sent. Many programs skip their cleanup on a second signal.</summary>
     private static readonly TimeSpan CleanupTime = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan GraceTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>For a program to restore the terminal before it is stopped.</summary>
+    /// <summary>How long a program gets to restore the terminal before it is suspended.</summary>
     private static readonly TimeSpan SuspensionTime = TimeSpan.FromMilliseconds(200);
 
     private readonly GroupWitness _witness = new();
@@ -19,14 +22,15 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
     /// <summary>The command's process id, while it runs.</summary>
     private int? _command;
 
-    /// <summary>Whether SIGINT has come.</summary>
+    /// <summary>Whether SIGINT has been received.</summary>
     public bool WasInterrupted => _passed.Contains(Signals.Interrupt);
 
-    /// <returns>The command's exit code; null: the job has been killed, for the lock was lost or the supervisor has died.</returns>
+    /// <returns>The command's exit code, or null if the job was killed because the lock was lost or the supervisor died.</returns>
     /// <exception cref="Win32Exception">The command cannot be run.</exception>
     public async Task<int?> RunAsync(string[] words, byte[][] environment, KeyLease lease)
     {
-        // If the supervisor dies, the job falls to this process. Earlier children, as of a shell that has replaced itself with this program, are spared.
+        // If the supervisor dies, the job is reparented to this process, which kills it. Existing children, such as those of a shell that ran this program with
+        // exec, are spared.
         int[] strangers = ProcessTree.ChildrenOf(Environment.ProcessId);
         ProcessTree.AdoptOrphans();
         signals.Catch([.. Signals.Suspending, Signals.Continue]);
@@ -43,7 +47,8 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
             _passed.UnionWith(_witness.Collect());
             _command = null;
 
-            // A command that ends by itself may mean to leave something running. One that a signal has ended leaves the rest of its work.
+            // A command that exits by itself may intend to leave processes running. If a signal ended it, the remaining processes are unfinished work, and are
+            // asked to exit.
             if (Signals.MayHaveCaused(code) || _passed.Any(Signals.AsksToEnd)) await AskRestToEndAsync().ConfigureAwait(false);
             else supervisor.Leave();
         }
@@ -68,8 +73,8 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
         _ = await ServeUntilAsync(Task.Delay(GraceTime)).ConfigureAwait(false);
     }
 
-    /// <summary>Passes signals on until the task or the supervisor ends.</summary>
-    /// <returns>False: the lock was lost.</returns>
+    /// <summary>Forwards signals until the task completes or the supervisor exits.</summary>
+    /// <returns>False if the lock was lost.</returns>
     private async Task<bool> ServeUntilAsync(Task task)
     {
         Task over = Task.WhenAny(task, supervisor.Exited, Task.Delay(Timeout.Infinite, lost));
@@ -94,18 +99,20 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
         // A signal to the whole process group has reached the job already, unless the command has made a group of its own, as timeout does.
         if (_witness.Take(signal) && (_command is not { } command || ProcessTree.GroupOf(command) == ProcessTree.GroupOf(0))) return;
 
-        // A shell runs its trap only when its present command has ended.
+        // A signal to terminate goes to all of the job's processes, because a shell runs its trap only after its current command has exited.
         if (Signals.AsksToEnd(signal)) SendToAll(signal);
         else if (_command is { } running) Signals.Send([running], signal);
     }
 
-    /// <summary>The lease is not renewed while this process is suspended. If that lasts, the supervisor's deadline passes.</summary>
+    /// <summary>
+    /// Suspends the job and this process. The lease is not renewed in the meantime, so the supervisor's deadline passes if the suspension lasts too long.
+    /// </summary>
     private async Task SuspendAsync(int signal)
     {
         await Task.Delay(SuspensionTime).ConfigureAwait(false);
         Array.ForEach(Roots(), ProcessTree.Freeze);
 
-        // Further requests to suspend the job are met by this one. Any other signal may have continued the job, or may tell it to end.
+        // This suspension also satisfies further queued requests to suspend. Any other signal may have resumed the job, or may ask it to exit.
         while (signals.Arrived.TryPeek(out int next) && Signals.Suspending.Contains(next) && signals.Arrived.TryRead(out _)) _ = _witness.Take(next);
         if (signals.Arrived.Count == 0) Signals.SuspendSelf(signal);
         SendToAll(Signals.Continue);

@@ -2,13 +2,16 @@ using System.Text;
 
 namespace DEngine.Server.CommandLine.Locks;
 
-/// <summary>The command's variables as bytes. The runtime replaces bytes that are not UTF-8, so such a variable is taken from the system.</summary>
+/// <summary>
+/// Encodes the command's environment variables as bytes. The runtime replaces bytes that are not valid UTF-8, so an affected variable is read from the
+/// operating system instead.
+/// </summary>
 internal static class JobEnvironment
 {
     private const string OwnVariables = "/proc/self/environ";
 
-    /// <param name="variables">This process's, with changes.</param>
-    /// <returns>NAME=VALUE for each.</returns>
+    /// <param name="variables">This process's environment variables, with any changes for the command.</param>
+    /// <returns>The bytes of NAME=VALUE for each variable.</returns>
     public static byte[][] Of(IDictionary<string, string?> variables)
     {
         Dictionary<string, byte[]> inherited = ReadInherited();

@@ -7,13 +7,13 @@ namespace DEngine.Server.CommandLine.Locks;
 /// <summary>Starts the command as a shell would. <c>Process.Start</c> cannot choose a process group, and searches other directories before PATH.</summary>
 internal static class JobStart
 {
-    /// <summary>ENOEXEC, which a script without "#!" gets.</summary>
+    /// <summary>ENOEXEC, the error for a script that does not start with "#!".</summary>
     private const int NoProgram = 8;
 
     /// <summary>The flags of <c>posix_spawn</c>, on Linux and macOS.</summary>
     private const short SetsGroup = 2, SetsDefaultActions = 4, SetsMask = 8;
 
-    /// <summary>Above the size of the structures of <c>posix_spawn</c> on every system.</summary>
+    /// <summary>An upper bound on the size of the <c>posix_spawn</c> structures on every system.</summary>
     private const int StructureBytes = 512;
 
     /// <summary>Starts the command in the caller's process group, and moves the caller to a session of its own.</summary>
@@ -31,8 +31,8 @@ internal static class JobStart
         _ = posix_spawnattr_setsigmask(attributes, Signals.SetOf([]));
         _ = posix_spawnattr_setsigdefault(attributes, Signals.SetOf([Signals.BrokenPipe]));
 
-        // The caller is outside the group while the command starts, so it survives an early kill of the group. A group from outside a PID namespace has the
-        // number 0, and could not be joined again.
+        // The caller leaves the group while the command starts, so that it survives if the group is killed early. It stays if the group is from outside its PID
+        // namespace, because such a group has the ID 0 and could not be rejoined.
         int group = ProcessTree.GroupOf(0);
         bool stepsOut = group > 0 && setpgid(0, 0) == 0;
         _ = posix_spawnattr_setpgroup(attributes, group);
@@ -41,8 +41,8 @@ internal static class JobStart
         if (error == NoProgram)
             error = posix_spawnp(out command, "/bin/sh", actions, attributes, ["sh", "-c", "exec \"$0\" \"$@\"", .. words, null], variables);
 
-        // A parent in the same session would pass for a shell that can continue the group, so Ctrl+Z would hang a terminal that has no shell.
-        // The leader of a group may not start a session, hence the step back.
+        // The system would treat a parent in the same session as a shell that can resume the group, so Ctrl+Z would hang a terminal that has no shell. A
+        // process group leader cannot start a session, so the caller first rejoins its original group.
         if (stepsOut) _ = setpgid(0, group);
         _ = setsid();
         Array.ForEach(variables, Marshal.FreeHGlobal);

@@ -11,10 +11,10 @@ using DEngine.Tls;
 
 namespace DEngine.Server.CommandLine.Locks;
 
-/// <summary>Holds a lock while another program runs. It handles signals itself, for it has to outlive that program.</summary>
+/// <summary>Holds a lock while another program runs. It handles signals itself, because it has to outlive that program.</summary>
 internal sealed class LockCommand(Terminal terminal)
 {
-    /// <summary>As shells have them.</summary>
+    /// <summary>The exit codes that shells use for these failures.</summary>
     private const int CannotRun = 126, NotFound = 127;
 
     private const int NoSuchFile = 2;
@@ -50,7 +50,7 @@ internal sealed class LockCommand(Terminal terminal)
             + "Use this if the command runs dengine itself",
     };
 
-    /// <summary>Ctrl+C has ended the command.</summary>
+    /// <summary>Whether Ctrl+C ended the command.</summary>
     private bool _wasInterrupted;
 
     public Command Build()
@@ -67,7 +67,8 @@ internal sealed class LockCommand(Terminal terminal)
         int exitCode = await ConnectAndRunAsync(parsed).ConfigureAwait(false);
         if (_wasInterrupted)
         {
-            // A shell goes on with its script unless SIGINT itself has ended this process. The runtime restores the terminal first, on another thread.
+            // A shell continues its script unless SIGINT itself terminated this process. The delay lets the runtime restore the terminal first, on another
+            // thread.
             Signals.Send([Environment.ProcessId], Signals.Interrupt);
             await Task.Delay(TimeSpan.FromSeconds(1)).ConfigureAwait(false);
         }
@@ -128,14 +129,14 @@ internal sealed class LockCommand(Terminal terminal)
     {
         using SupervisorLink? supervisor = OperatingSystem.IsWindows() ? null : new SupervisorLink();
 
-        // The lease comes first, so that a cluster that does not answer is not reported as a lock that is taken.
+        // The lease is acquired first, so that an unresponsive cluster is not reported as a lock that is already held.
         KeyLease lease = await client.LeaseAsync(TimeSpan.FromSeconds(parsed.GetValue(_timeToLive)), cancellationToken).ConfigureAwait(false);
         await using (lease.ConfigureAwait(false))
         {
             using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             waiting.CancelAfter(_options.GivenTimeout(parsed) ?? Timeout.InfiniteTimeSpan);
 
-            // The lease's revocation releases it.
+            // Revoking the lease releases the lock.
             KeyLock held = await client.LockAsync(name, new KeyLockOptions { Lease = lease }, waiting.Token).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
             return await RunCommandAsync(supervisor, lease, held, parsed, signals).ConfigureAwait(false);
@@ -180,8 +181,8 @@ internal sealed class LockCommand(Terminal terminal)
             + $"the cluster did not respond within --ttl, or this process was suspended for too long. {Advice}");
     }
 
-    /// <summary>For Windows, where the console itself gives Ctrl+C to the command.</summary>
-    /// <returns>The command's exit code; null: the lock was lost, and the command has been killed.</returns>
+    /// <summary>Runs the command without a supervisor. This is used on Windows, where the console itself delivers Ctrl+C to the command.</summary>
+    /// <returns>The command's exit code, or null if the lock was lost and the command was killed.</returns>
     private static async Task<int?> RunUnsupervisedAsync(ProcessStartInfo start, CancellationToken lost)
     {
         using Process command = Process.Start(start)!;

@@ -11,7 +11,7 @@ internal static class ProcessTree
 {
     private const int SetName = 15, SetChildSubreaper = 36, AnyChild = -1, Interrupted = 4;
 
-    /// <summary>From now on, a descendant whose parent ends becomes a child of this process.</summary>
+    /// <summary>Makes this process a subreaper on Linux, so that a descendant whose parent exits becomes a child of this process.</summary>
     public static void AdoptOrphans() => _ = OperatingSystem.IsLinux() && prctl(SetChildSubreaper, 1, 0, 0, 0) == 0;
 
     public static void Rename(string name) => _ = OperatingSystem.IsLinux() && prctl(SetName, Encoding.UTF8.GetBytes($"{name}\0"), 0, 0, 0) == 0;
@@ -23,10 +23,14 @@ internal static class ProcessTree
            select int.Parse(id, CultureInfo.InvariantCulture),
     ];
 
-    /// <summary>Parents come before their children, so that a signal lets no parent go on to its next step.</summary>
+    /// <summary>
+    /// Lists a process and its descendants. Parents come before their children, so that signaling in this order lets no parent continue with its next step.
+    /// </summary>
     public static IEnumerable<int> WithDescendants(int process) => ChildrenOf(process).SelectMany(WithDescendants).Prepend(process);
 
-    /// <summary>Stops each process before it lists its children, so that none starts another unseen.</summary>
+    /// <summary>
+    /// Suspends a process and its descendants. Each process is stopped before its children are listed, so that none can start a child unnoticed.
+    /// </summary>
     public static void Freeze(int process)
     {
         Signals.Send([process], Signals.Stop);
@@ -34,7 +38,7 @@ internal static class ProcessTree
     }
 
     /// <summary>Kills the descendants of this process, and waits until they have ended. Another user's process, as under sudo, is only waited for.</summary>
-    /// <param name="command">The one that is known where the system lists no children.</param>
+    /// <param name="command">The command's process ID, which is used on systems that cannot list a process's children.</param>
     /// <param name="spared">Children that are left alone, with their descendants.</param>
     public static void KillDescendants(int? command, int[] spared)
     {
@@ -48,7 +52,7 @@ internal static class ProcessTree
         }
     }
 
-    /// <returns>The child that has ended, and its exit code as a shell gives it; null: there is no such child.</returns>
+    /// <returns>The child that exited and its exit code as a shell reports it, or null if there is no such child.</returns>
     public static (int Child, int ExitCode)? WaitForChild(int child = AnyChild)
     {
         int ended, status;
@@ -57,7 +61,7 @@ internal static class ProcessTree
         return ended < 0 ? null : (ended, (status & 0x7f) is > 0 and var signal ? Signals.ExitCodeBase + signal : status >> 8);
     }
 
-    /// <summary>Reads in /proc, where a process may vanish at any moment.</summary>
+    /// <summary>Runs a read of /proc, where a process may vanish at any moment. Returns an empty array if the read fails.</summary>
     public static string[] UnlessGone(Func<string[]> read)
     {
         try
@@ -80,7 +84,7 @@ internal static class ProcessTree
         }
         catch (Exception e) when (e is ArgumentException or AggregateException or Win32Exception)
         {
-            // It has ended, or is another user's.
+            // The process has exited, or belongs to another user.
         }
     }
 

@@ -3,10 +3,10 @@ using System.Threading.Channels;
 
 namespace DEngine.Server.CommandLine.Locks;
 
-/// <summary>Catches signals, and keeps them for one reader.</summary>
+/// <summary>Catches signals, and queues them for a single reader.</summary>
 internal sealed class SignalQueue : IDisposable
 {
-    /// <summary>Further ones are dropped, as the system drops a signal that is pending already.</summary>
+    /// <summary>The queue's capacity. Further signals are dropped, just as the system drops a signal that is already pending.</summary>
     private const int QueuedMax = 256;
 
     private readonly Channel<int> _arrived = Channel.CreateBounded<int>(QueuedMax);

@@ -3,43 +3,48 @@ using System.Runtime.InteropServices;
 
 namespace DEngine.Server.CommandLine.Locks;
 
-/// <summary>The signals of Unix by their numbers, which differ between Linux and macOS.</summary>
+/// <summary>Defines the Unix signal numbers, some of which differ between Linux and macOS, and wraps the system calls for signals.</summary>
 internal static class Signals
 {
     public const int HangUp = 1, Interrupt = 2, Quit = 3, Kill = 9, BrokenPipe = 13, Terminate = 15, NumberMax = 64;
 
-    /// <summary>A shell's exit code for a process that a signal has ended is this plus the signal.</summary>
+    /// <summary>A shell reports this value plus the signal number as the exit code of a process that a signal terminated.</summary>
     public const int ExitCodeBase = 128;
 
-    /// <summary>Above the size of <c>struct sigaction</c> on every system. It begins with the handler: 0 for the default action, or SIG_IGN.</summary>
+    /// <summary>
+    /// An upper bound on the size of <c>struct sigaction</c> on every system. The structure begins with the handler, which is 0 for the default action and 1
+    /// for SIG_IGN.
+    /// </summary>
     private const int ActionBytes = 256, Ignore = 1;
 
-    /// <summary>The size of <c>sigset_t</c> on Linux. Other systems have a shorter one.</summary>
+    /// <summary>The size of <c>sigset_t</c> on Linux, in 64-bit words. It is smaller on other systems.</summary>
     private const int SetWords = 16;
 
     public static int Stop => OperatingSystem.IsLinux() ? 19 : 17;
 
     public static int Continue => OperatingSystem.IsLinux() ? 18 : 19;
 
-    /// <summary>TSTP, TTIN and TTOU.</summary>
+    /// <summary>The signals that suspend a job: SIGTSTP, SIGTTIN and SIGTTOU.</summary>
     public static int[] Suspending => [OperatingSystem.IsLinux() ? 20 : 18, 21, 22];
 
     /// <summary>
-    /// Those that end a process unless it catches them. The runtime keeps the signals of faults, and one to interrupt its threads: the first real-time signal,
-    /// or USR1 on macOS.
+    /// The signals that terminate a process unless it catches them. The list omits those that the runtime reserves: the fault signals, and the one that
+    /// interrupts its threads (the first real-time signal, or SIGUSR1 on macOS).
     /// </summary>
     public static int[] Ending =>
         OperatingSystem.IsWindows() ? [HangUp, Interrupt, Quit, Terminate]
         : OperatingSystem.IsLinux() ? [HangUp, Interrupt, Quit, 10, 12, 14, Terminate, 16, 24, 25, 26, 27, 29, 30, .. Enumerable.Range(RealTimeMin() + 1, RealTimeMax() - RealTimeMin())]
         : [HangUp, Interrupt, Quit, 14, Terminate, 24, 25, 26, 27, 31];
 
-    /// <summary>Whether it asks a job to end. The others mean what a program makes of them.</summary>
+    /// <summary>Returns whether the signal asks a job to exit. The meaning of the other signals is up to the program.</summary>
     public static bool AsksToEnd(int signal) => signal is HangUp or Interrupt or Quit or Terminate;
 
-    /// <summary>Whether an exit code may stand for a signal.</summary>
+    /// <summary>Returns whether an exit code may mean that a signal terminated the process.</summary>
     public static bool MayHaveCaused(int exitCode) => exitCode is > ExitCodeBase and <= ExitCodeBase + NumberMax;
 
-    /// <summary>A signal that this process was started to ignore, as by nohup, stays ignored, also for its children.</summary>
+    /// <summary>
+    /// Registers a handler for a signal. A signal that was ignored when this process started, as under nohup, stays ignored, also in child processes.
+    /// </summary>
     public static PosixSignalRegistration Catch(int signal, Action<int> handler) => PosixSignalRegistration.Create(
         signal switch { HangUp => PosixSignal.SIGHUP, Interrupt => PosixSignal.SIGINT, Quit => PosixSignal.SIGQUIT, Terminate => PosixSignal.SIGTERM, _ => (PosixSignal)signal },
         context =>
@@ -48,19 +53,21 @@ internal static class Signals
             handler(signal);
         });
 
-    /// <summary>A process that has ended, or is another user's, does not get it.</summary>
+    /// <summary>Sends a signal to processes. A process that has exited, or belongs to another user, is silently skipped.</summary>
     public static void Send(IEnumerable<int> processes, int signal)
     {
         foreach (int process in processes) _ = kill(process, signal);
     }
 
-    /// <summary>Whether a key sends this signal, and the process group has the terminal of standard input or error.</summary>
+    /// <summary>
+    /// Returns whether a key can send this signal, and this process group is in the foreground of the terminal on standard input or standard error.
+    /// </summary>
     public static bool MayComeFromKeyboard(int signal) =>
         (signal is Interrupt or Quit || signal == Suspending[0]) && Math.Max(tcgetpgrp(0), tcgetpgrp(2)) == ProcessTree.GroupOf(0);
 
     public static ulong BitOf(int signal) => 1UL << (signal - 1);
 
-    /// <summary>A <c>sigset_t</c>.</summary>
+    /// <summary>Builds a <c>sigset_t</c> that contains the given signals.</summary>
     public static ulong[] SetOf(int[] signals) => [signals.Aggregate(0UL, (set, signal) => set | BitOf(signal)), .. new ulong[SetWords - 1]];
 
     /// <summary>Starts a process that only KILL and STOP can end or suspend. It inherits the blocked signals of this thread.</summary>
@@ -79,7 +86,9 @@ internal static class Signals
         }
     }
 
-    /// <summary>An inherited ignoring of SIGCHLD would discard the exit codes of children. Call it before the runtime handles any signal.</summary>
+    /// <summary>
+    /// Resets SIGCHLD if it was inherited as ignored, which would discard the exit codes of children. Call it before the runtime handles any signal.
+    /// </summary>
     public static void KeepExitCodes()
     {
         int childEnded = OperatingSystem.IsLinux() ? 17 : 20;
@@ -87,7 +96,10 @@ internal static class Signals
         if (sigaction(childEnded, null, action) == 0 && BitConverter.ToInt64(action) == Ignore) _ = sigaction(childEnded, new byte[ActionBytes], null);
     }
 
-    /// <summary>Returns when this process is continued; at once where no shell could continue it, for the system drops the signal there.</summary>
+    /// <summary>
+    /// Suspends this process, and returns when it is resumed. It returns immediately if no shell could resume the process, because the system then drops the
+    /// signal.
+    /// </summary>
     public static void SuspendSelf(int signal)
     {
         byte[] before = new byte[ActionBytes];

@@ -6,30 +6,30 @@ using DEngine.Threads;
 namespace DEngine.Server.CommandLine.Locks;
 
 /// <summary>
-/// This program, started again by <c>dengine lock</c> (the holder) to be the parent of the command. It leaves the holder's process group, adopts every orphan
-/// below itself, and kills them all when the holder dies or misses a deadline. It ends when it has no child left.
+/// A second instance of this executable, which <c>dengine lock</c> (the lock holder) starts as the parent of the command. It leaves the holder's process group,
+/// adopts its orphaned descendants, and kills all descendants when the holder dies or misses a deadline. It exits when it has no children left.
 /// </summary>
 /// <remarks>
-/// The holder writes the command's words, its environment and a deadline to one pipe, and then a new deadline after each renewal. On the other pipe, the
-/// supervisor reports the command's process id (or minus the number of the error that kept it from starting), and later its exit code.
+/// The holder writes the command's arguments, its environment and a deadline to one pipe, and then a new deadline after each lease renewal. On the other pipe,
+/// the supervisor reports the command's process ID (or the negated error number if the command could not start), and later its exit code.
 /// </remarks>
 internal static class Supervisor
 {
     /// <summary>The first argument, and the name of the process. Without "dengine" in its name, it survives <c>killall -9 dengine</c>.</summary>
     public const string Name = "lock-supervisor";
 
-    /// <summary>Sent in place of a deadline: the supervisor ends, and what the command has left behind keeps running.</summary>
+    /// <summary>Sent in place of a deadline to make the supervisor exit without killing the processes that the command left running.</summary>
     public const int Leave = -1;
 
     /// <summary>The supervisor's exit code after a missed deadline. Otherwise it is 0.</summary>
     public const int MissedDeadline = 3;
 
-    /// <summary>The clock of deadlines. All processes of a machine share it.</summary>
+    /// <summary>The current time on the clock that deadlines use, in milliseconds. All processes on a machine share this clock.</summary>
     public static long NowMs => (long)BootClock.Now.TotalMilliseconds;
 
     public static int Run(string ordersPipe, string reportsPipe)
     {
-        // The pipes are never disposed of, for that would wait for a read in progress.
+        // The pipes are never disposed, because that would block until a read in progress completes.
         BinaryReader orders = new(new AnonymousPipeClientStream(PipeDirection.In, ordersPipe));
         BinaryWriter reports = new(new AnonymousPipeClientStream(PipeDirection.Out, reportsPipe));
         ProcessTree.Rename(Name);
@@ -50,7 +50,7 @@ internal static class Supervisor
         }
         catch (EndOfStreamException)
         {
-            // The holder has ended without getting the lock.
+            // The holder exited without acquiring the lock.
             return 0;
         }
     }
@@ -99,7 +99,7 @@ internal static class Supervisor
         }
         catch (IOException)
         {
-            // The holder is dead, which the other pipe tells too.
+            // The holder has died, which the supervisor also detects on the other pipe.
         }
     }
 }

@@ -4,7 +4,7 @@ using System.IO.Pipes;
 
 namespace DEngine.Server.CommandLine.Locks;
 
-/// <summary>The holder's side of a <see cref="Supervisor"/>.</summary>
+/// <summary>The lock holder's connection to its <see cref="Supervisor"/>.</summary>
 internal sealed class SupervisorLink : IDisposable
 {
     private readonly Lock _gate = new();
@@ -12,8 +12,10 @@ internal sealed class SupervisorLink : IDisposable
     private readonly BinaryReader _reports;
     private readonly Process _process;
 
-    /// <summary>Starts the supervisor. That is done before the wait for the lock, during which an update may replace this program's files.</summary>
-    /// <exception cref="Win32Exception">It cannot be started.</exception>
+    /// <summary>
+    /// Starts the supervisor. This is done before waiting for the lock, because an update may replace this executable's files during the wait.
+    /// </summary>
+    /// <exception cref="Win32Exception">The supervisor cannot be started.</exception>
     public SupervisorLink()
     {
         AnonymousPipeServerStream orders = new(PipeDirection.Out, HandleInheritability.Inheritable);
@@ -36,10 +38,10 @@ internal sealed class SupervisorLink : IDisposable
 
     public int ExitCode => _process.ExitCode;
 
-    /// <summary>Whether it has ended without having done its work, as by <c>kill -9</c>.</summary>
+    /// <summary>Whether the supervisor exited without finishing its work, for example after <c>kill -9</c>.</summary>
     public bool HasDied => _process is { HasExited: true, ExitCode: not (0 or Supervisor.MissedDeadline) };
 
-    /// <summary>Has the command started. From then on, each renewal of the lease moves the deadline.</summary>
+    /// <summary>Tells the supervisor to start the command. From then on, each renewal of the lease extends the deadline.</summary>
     public void Start(string[] words, byte[][] environment, KeyLease lease) => Send(() =>
     {
         _orders.Write(words.Length);
@@ -56,14 +58,14 @@ internal sealed class SupervisorLink : IDisposable
         WriteDeadline();
     });
 
-    /// <returns>The next report; null: the supervisor has ended.</returns>
+    /// <returns>The supervisor's next report, or null if it has exited.</returns>
     public Task<int?> ReadAsync() => Task.Factory.StartNew(
         () => _reports.ReadBytes(sizeof(int)) is { Length: sizeof(int) } report ? BitConverter.ToInt32(report) : (int?)null,
         CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     public void Leave() => Send(() => _orders.Write((long)Supervisor.Leave));
 
-    /// <summary>Closes the pipe, as this process's death would. The supervisor kills what still runs, and ends.</summary>
+    /// <summary>Closes the pipe, as the death of this process would. The supervisor then kills whatever is still running, and exits.</summary>
     public void Dispose()
     {
         Send(_orders.Dispose);
@@ -78,7 +80,7 @@ internal sealed class SupervisorLink : IDisposable
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException)
         {
-            // The supervisor has ended, or has been told to.
+            // The supervisor has exited, or has already been told to exit.
         }
     }
 }

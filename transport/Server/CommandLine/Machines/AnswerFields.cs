@@ -6,17 +6,20 @@ using DEngine.Server.Http;
 
 namespace DEngine.Server.CommandLine.Machines;
 
-/// <summary>Reads an answer that holds the application's own JSON. Whatever a user may have written comes out as one line that a terminal does not obey.</summary>
+/// <summary>
+/// Reads the fields of a response that contains the application's own JSON. Text that a user may have written is returned as a single line that a terminal
+/// cannot interpret as control sequences.
+/// </summary>
 internal readonly struct AnswerFields(JsonElement element)
 {
     public static AnswerFields Parse(byte[] body) => new(JsonElement.Parse(body, new JsonDocumentOptions { MaxDepth = ExcerptJson.AnswerDepthMax }));
 
     public long Number(string name) => element.GetProperty(name).GetInt64();
 
-    /// <summary>Null: there is none.</summary>
+    /// <summary>Returns a number, or null if the field is missing.</summary>
     public long? FindNumber(string name) => element.TryGetProperty(name, out JsonElement number) ? number.GetInt64() : null;
 
-    /// <summary>In UTC, to the millisecond; null: there is none.</summary>
+    /// <summary>Returns a date formatted in UTC with millisecond precision, or null if the field is missing.</summary>
     public string? Date(string name) => element.TryGetProperty(name, out JsonElement date)
         ? date.GetDateTimeOffset().UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)
         : null;
@@ -25,14 +28,14 @@ internal readonly struct AnswerFields(JsonElement element)
 
     public AnswerFields? Object(string name) => element.TryGetProperty(name, out JsonElement inner) ? new AnswerFields(inner) : null;
 
-    /// <summary>Empty if the node's release does not have it.</summary>
+    /// <summary>Returns the items of an array. The result is empty if the field is missing, as when the node's release does not send it.</summary>
     public AnswerFields[] List(string name) =>
         element.TryGetProperty(name, out JsonElement list) ? [.. list.EnumerateArray().Select(static item => new AnswerFields(item))] : [];
 
-    /// <summary>As it came; null: there is none.</summary>
+    /// <summary>Returns a string without escaping it, or null if the field is missing.</summary>
     public string? RawText(string name) => element.TryGetProperty(name, out JsonElement text) ? text.GetString() : null;
 
-    /// <summary>Null: there is none.</summary>
+    /// <summary>Returns a string that is escaped for display, or null if the field is missing.</summary>
     public string? Text(string name) => RawText(name) is { } text ? ScreenText.Show(Encoding.UTF8.GetBytes(text)) : null;
 
     public MachineAnswer AsMachine() => new(
@@ -40,7 +43,7 @@ internal readonly struct AnswerFields(JsonElement element)
         element.GetProperty("members").Deserialize(ApiJson.Default.MachineMemberAnswerArray)!,
         (int?)FindNumber("schema_version"), RawText("migration_problem"));
 
-    /// <summary>What <see cref="ExcerptJson"/> has written; null: there is none.</summary>
+    /// <summary>Formats an excerpt that <see cref="ExcerptJson"/> has written, or returns null if there is none.</summary>
     public string? Excerpt(string name)
     {
         string? shown = element.TryGetProperty(name, out JsonElement json) ? json.GetRawText()

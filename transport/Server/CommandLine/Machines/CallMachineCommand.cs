@@ -7,8 +7,8 @@ using DEngine.Server.CommandLine.Shared;
 namespace DEngine.Server.CommandLine.Machines;
 
 /// <summary>
-/// <c>machine call NAME MESSAGE JSON</c>: an exposed command or query of a service. Every call has an idempotency key, so a request whose answer is lost can be
-/// sent again, to any node.
+/// Implements <c>machine call NAME MESSAGE JSON</c>, which sends an exposed command or query to a service. Every call has an idempotency key, so a request
+/// whose response is lost can be retried on any node.
 /// </summary>
 internal sealed class CallMachineCommand(Terminal terminal) : ClusterCommand(terminal)
 {
@@ -41,7 +41,7 @@ internal sealed class CallMachineCommand(Terminal terminal) : ClusterCommand(ter
         cluster.IdempotencyKey = key;
         ClusterReply reply = await cluster.PostUntilDoneAsync(path, json, cancellationToken).ConfigureAwait(false);
 
-        // A refusal of the repeat says nothing about the attempt before it.
+        // A rejected retry does not show whether the earlier attempt took effect.
         return reply.Status == HttpStatusCode.OK || !cluster.MayHaveChanged ? reply
             : throw new UnreachableException(
                 $"an attempt received no response, and its retry was rejected: {ClusterClient.ReadError(reply).Message.TrimEnd('.')}. {cluster.Outcome}");
@@ -53,7 +53,7 @@ internal sealed class CallMachineCommand(Terminal terminal) : ClusterCommand(ter
         return ExitCode.Done;
     }
 
-    /// <summary>An empty name, or one of dots, would lead to another route.</summary>
+    /// <summary>Escapes an argument as a path segment. An empty name, "." and ".." are rejected, because they would lead to another route.</summary>
     private static string Segment(ParseResult parsed, Argument<string> argument) => parsed.GetRequiredValue(argument) is not ("" or "." or "..") and var name
         ? Uri.EscapeDataString(name)
         : throw new CommandFailedException(ExitCode.WrongUse, $"{argument.Name}: found {ScreenText.Quote(parsed.GetRequiredValue(argument))}, which cannot be called over HTTP");

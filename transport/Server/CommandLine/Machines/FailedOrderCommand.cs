@@ -3,7 +3,9 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Machines;
 
-/// <summary>An order about the timers and results of calls that have thrown: <c>NAME (INDEX | --all)</c>.</summary>
+/// <summary>
+/// The base class of admin requests for timers and call results that have thrown an exception. The arguments are <c>NAME (INDEX | --all)</c>.
+/// </summary>
 internal abstract class FailedOrderCommand(Terminal terminal, string verb, string description) : MachineOrderCommand(terminal, $"/machines/{verb}")
 {
     private readonly Option<bool> _all = new("--all") { Description = "All failed timers and call results, oldest first" };
@@ -31,7 +33,7 @@ internal abstract class FailedOrderCommand(Terminal terminal, string verb, strin
         : $"{parsed.GetValue(Name)} has no failed timers or call results");
 }
 
-/// <summary><c>machine retry</c>.</summary>
+/// <summary>Implements <c>machine retry</c>.</summary>
 internal sealed class RetryFailedCommand(Terminal terminal)
     : FailedOrderCommand(terminal, "retry", "Retry a failed timer or external call result; exit code 1 if it fails again")
 {
@@ -49,7 +51,7 @@ internal sealed class RetryFailedCommand(Terminal terminal)
     protected override int Judge(byte[] body) => AnswerOf(body) is { Succeeded: > 0, FailedAgain: 0 } ? ExitCode.Done : ExitCode.No;
 }
 
-/// <summary><c>machine drop</c>.</summary>
+/// <summary>Implements <c>machine drop</c>.</summary>
 internal sealed class DropFailedCommand(Terminal terminal)
     : FailedOrderCommand(terminal, "drop", "Discard a failed timer or external call result; the service never receives it")
 {

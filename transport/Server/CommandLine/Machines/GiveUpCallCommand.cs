@@ -3,7 +3,7 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Machines;
 
-/// <summary><c>machine give-up NAME KEY</c>: ends a pending call as unknown.</summary>
+/// <summary>Implements <c>machine give-up NAME KEY</c>, which ends a pending external call with an unknown outcome.</summary>
 internal sealed class GiveUpCallCommand(Terminal terminal) : MachineOrderCommand(terminal, "/machines/give-up")
 {
     private readonly Argument<string> _key = new("KEY") { Description = "The key of the external call, as listed by `dengine machine show`" };

@@ -22,7 +22,7 @@ internal sealed record MachineOrder(
 internal sealed record MachineOrderAnswer(
     int? Version, bool? Changed, int Succeeded = 0, int FailedAgain = 0, int Dropped = 0, string? MigrationProblem = null);
 
-/// <summary><c>machine</c>: the state machines of an application that embeds the engine.</summary>
+/// <summary>Implements the <c>machine</c> commands, which manage the state machines of an application that embeds the engine.</summary>
 internal static class MachineCommand
 {
     public static Command Build(Terminal terminal) => new("machine", "Inspect, call and upgrade services and state machines, and recover from a halt")
@@ -44,7 +44,7 @@ internal static class MachineCommand
     public static Argument<string> NameArgument() =>
         new("NAME") { Description = "The name of the service or state machine, as listed by `dengine machine list`" };
 
-    /// <summary>Prints its version, its members, and why it has halted.</summary>
+    /// <summary>Prints a state machine's version, its members, and the reason for any halt.</summary>
     public static void Print(TextWriter output, MachineAnswer machine)
     {
         string state = machine.Problem is null ? "" : "; not serving requests on the queried node";
@@ -74,7 +74,7 @@ internal static class MachineCommand
     private static bool IsQueriedNodesHalt(MachineAnswer machine, MachineMemberAnswer member) =>
         member.Problem is { } halt && machine.Problem?.StartsWith(halt, StringComparison.Ordinal) == true;
 
-    /// <summary>The message of a failed migration can quote the application's data.</summary>
+    /// <summary>Escapes text for display, because the message of a failed migration can quote the application's data.</summary>
     private static string Shown(string text) => ScreenText.Show(Encoding.UTF8.GetBytes(text));
 
     private static MachineAnswer[] Read(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.MachinesAnswer)!.Machines;
@@ -113,7 +113,10 @@ internal static class MachineCommand
             Name,
         };
 
-        /// <summary>The answer says only that the order is in the log. The application's OnVersionRaised may have thrown.</summary>
+        /// <summary>
+        /// Requests the version upgrade, and then checks for a halt. The response only confirms that the request is in the log, and the application's
+        /// OnVersionRaised may have thrown.
+        /// </summary>
         protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
         {
             ClusterReply reply = await base.AskAsync(cluster, parsed, cancellationToken).ConfigureAwait(false);

@@ -3,7 +3,7 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Machines;
 
-/// <summary><c>machine log NAME</c>: the last commands that one node has given to a state machine, a line each.</summary>
+/// <summary>Implements <c>machine log NAME</c>, which prints the last commands that one node has passed to a state machine, one per line.</summary>
 internal sealed class MachineLogCommand(Terminal terminal) : ClusterCommand(terminal)
 {
     private readonly Argument<string> _name = MachineCommand.NameArgument();

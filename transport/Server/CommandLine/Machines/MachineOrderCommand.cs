@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace DEngine.Server.CommandLine.Machines;
 
-/// <summary>An operator's order about one state machine.</summary>
+/// <summary>The base class of commands that send an admin request for one state machine.</summary>
 internal abstract class MachineOrderCommand(Terminal terminal, string path, bool isLengthy = false) : ClusterCommand(terminal, isLengthy: isLengthy)
 {
     protected Argument<string> Name { get; } = MachineCommand.NameArgument();

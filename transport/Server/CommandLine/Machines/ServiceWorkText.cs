@@ -3,7 +3,7 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Machines;
 
-/// <summary>The part of <c>machine show</c> about what a service has under way and what has failed, with what to type next.</summary>
+/// <summary>Prints the part of <c>machine show</c> that lists a service's pending and failed work, with the commands to run next.</summary>
 internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, string machine)
 {
     private string WithoutLeader => answer.Is("handlers_are_from_leader") ? "" : " (only the leader knows their failures, and it did not respond)";

@@ -7,10 +7,10 @@ using DEngine.Server.Http;
 
 namespace DEngine.Server.CommandLine.Machines;
 
-/// <summary><c>machine show NAME</c>: one node's copy of a state machine, with its timers, calls, events and handlers.</summary>
+/// <summary>Implements <c>machine show NAME</c>, which prints one node's replica of a state machine, with its timers, calls, events and handlers.</summary>
 internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(terminal)
 {
-    /// <summary>A screen gets so many characters of the state, so that the rest of the answer stays in sight.</summary>
+    /// <summary>The maximum number of characters of the state that are printed to a screen, so that the rest of the output stays visible.</summary>
     private const int ScreenStateLengthMax = 2000;
 
     private readonly Argument<string> _name = MachineCommand.NameArgument();
@@ -54,7 +54,7 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
 
     private async Task<ClusterReply> PrintStateAsync(ClusterClient cluster, string name, CancellationToken cancellationToken)
     {
-        // A character may lie in two pieces.
+        // A UTF-8 character may be split across two chunks.
         Decoder decoder = Encoding.UTF8.GetDecoder();
         ArrayBufferWriter<char> text = new();
         bool hasBegun = false;

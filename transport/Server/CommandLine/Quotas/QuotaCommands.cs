@@ -10,7 +10,7 @@ internal sealed record QuotaAnswer(string? User, string? Prefix, string Resource
 
 internal sealed record QuotasAnswer(QuotaAnswer[] Quotas);
 
-/// <summary><c>quota</c>: sets, shows and removes the limits of users and prefixes.</summary>
+/// <summary>Implements the <c>quota</c> commands, which set, show and remove the limits of users and prefixes.</summary>
 internal static class QuotaCommands
 {
     public static Command Build(Terminal terminal) => new("quota", "Limit a user's requests and leases, or the bytes and keys under a prefix")

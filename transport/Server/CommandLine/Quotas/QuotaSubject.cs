@@ -6,8 +6,9 @@ using DEngine.Server.CommandLine.Shared;
 namespace DEngine.Server.CommandLine.Quotas;
 
 /// <summary>
-/// The words <c>user NAME</c> or <c>prefix PREFIX</c>, which name a quota. Older scripts give <c>--prefix PREFIX</c> or <c>--user NAME</c> in their place.
-/// Only there, the first <c>--user</c> without a password names the quota's user, and another one logs in.
+/// Parses the arguments <c>user NAME</c> or <c>prefix PREFIX</c>, which identify a quota. Older scripts pass <c>--prefix PREFIX</c> or <c>--user NAME</c>
+/// instead. Only if nothing else identifies the quota, the first <c>--user</c> without a password names the quota's user, and another <c>--user</c>
+/// authenticates.
 /// </summary>
 internal sealed class QuotaSubject
 {
@@ -21,13 +22,13 @@ internal sealed class QuotaSubject
     private readonly Argument<string?> _name = new("NAME") { Description = "The user name or the key prefix", Arity = ArgumentArity.ZeroOrOne };
     private readonly Option<string?> _prefix = new("--prefix") { Hidden = true };
 
-    /// <summary>Null: the command was not given the words <c>prefix PREFIX</c>.</summary>
+    /// <summary>Returns the prefix from the arguments <c>prefix PREFIX</c>, or null if the command was not given them.</summary>
     public static string? PrefixOf(ParseResult parsed) =>
         parsed.CommandResult.Command.Arguments is [{ Name: KindName } kind, var name] && WordOf(parsed.CommandResult, kind) == OfPrefix
             ? WordOf(parsed.CommandResult, name)
             : null;
 
-    /// <param name="command">Has its <c>--user</c> already.</param>
+    /// <param name="command">The command, which must already have its <c>--user</c> option.</param>
     public Command AddTo(Command command)
     {
         command.Add(_kind);

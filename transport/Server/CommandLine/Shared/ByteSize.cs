@@ -19,7 +19,7 @@ internal static class ByteSize
         return null;
     }
 
-    /// <summary>Null: it is no unit. As in Kubernetes, the B may be left out.</summary>
+    /// <summary>Returns the number of bytes in a unit, or null if the unit is unknown. As in Kubernetes, the B may be omitted.</summary>
     private static long? BytesIn(string unit) => (unit.EndsWith('B') ? unit[..^1] : unit) switch
     {
         [] => 1,

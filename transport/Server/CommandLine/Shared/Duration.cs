@@ -2,11 +2,11 @@ using System.Globalization;
 
 namespace DEngine.Server.CommandLine.Shared;
 
-/// <summary>A time as people type it: seconds, or a number with ms, s, m or h.</summary>
+/// <summary>Parses a duration: a number of seconds, or a number with the unit ms, s, m or h.</summary>
 internal static class Duration
 {
-    /// <summary>A comma is refused: 1,500 is a second and a half in some countries, and 25 minutes in others.</summary>
-    /// <returns>Null: it is no time.</returns>
+    /// <summary>Parses a duration. A comma is rejected, because 1,500 is a second and a half in some countries, and 25 minutes in others.</summary>
+    /// <returns>The number of seconds, or null if the text is not a duration.</returns>
     public static double? Seconds(string text)
     {
         (string number, double unitMs) = text switch

@@ -5,7 +5,10 @@ namespace DEngine.Server.CommandLine.Shared;
 
 internal static class HelpAliases
 {
-    /// <summary>After a command's name, /h and /? are keys, values or paths. The library would print help for them and report success.</summary>
+    /// <summary>
+    /// Removes the help aliases /h and /?, unless one is the first argument. After a command's name they are keys, values or paths, and the library would print
+    /// help for them and report success.
+    /// </summary>
     public static void RemoveSlashes(RootCommand root, IReadOnlyList<string> arguments)
     {
         if (arguments is ["/h" or "/?", ..])
@@ -16,8 +19,8 @@ internal static class HelpAliases
     }
 
     /// <summary>
-    /// Help shows one name of each command and option, and an option's letter. Other spellings only keep scripts working. The library cannot hide an alias, so
-    /// they are removed between parsing and printing.
+    /// Hides aliases, so that help shows only one name for each command and option, and an option's short form. The other spellings exist only to keep scripts
+    /// working. The library cannot hide an alias, so they are removed between parsing and printing.
     /// </summary>
     public static void HideOtherSpellings(Command command)
     {

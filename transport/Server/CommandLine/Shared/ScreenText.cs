@@ -4,19 +4,21 @@ using System.Text;
 
 namespace DEngine.Server.CommandLine.Shared;
 
-/// <summary>Shows users' text so that a terminal prints it and does not obey it.</summary>
+/// <summary>Escapes user-supplied text so that a terminal prints it instead of interpreting it.</summary>
 internal static class ScreenText
 {
     private const int ZeroWidthNonJoiner = 0x200C;
     private const int ZeroWidthJoiner = 0x200D;
 
-    /// <summary>Whether it moves the cursor, reorders text or is invisible. Emoji and several scripts need the two joiners.</summary>
+    /// <summary>
+    /// Returns whether a character moves the cursor, reorders text or is invisible. The two joiners are exempt, because emoji and several scripts need them.
+    /// </summary>
     public static bool IsControl(Rune rune) => rune.Value is not (ZeroWidthNonJoiner or ZeroWidthJoiner) && Rune.GetUnicodeCategory(rune)
         is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
 
-    /// <summary>Plain text as it is; anything else as <c>$'a\nb'</c>, which bash and zsh read back.</summary>
+    /// <summary>Returns plain text unchanged, and anything else escaped as <c>$'a\nb'</c>, which bash and zsh can read back.</summary>
     /// <param name="bytes">A key or a value.</param>
-    /// <param name="keepsLines">Whether line ends and tabs count as plain: where the text is all that is printed.</param>
+    /// <param name="keepsLines">Whether line breaks and tabs count as plain text. Use it where nothing but this text is printed.</param>
     public static string Show(ReadOnlySpan<byte> bytes, bool keepsLines = false)
     {
         string text = Encoding.UTF8.GetString(bytes);
@@ -26,7 +28,7 @@ internal static class ScreenText
         return isPlain ? text : Escape(bytes);
     }
 
-    /// <summary>As one word of a shell, on one line.</summary>
+    /// <summary>Quotes text as a single shell word on one line.</summary>
     public static string Quote(string text) =>
         text.EnumerateRunes().Any(rune => IsControl(rune) || rune.Value == '\'') ? Escape(Encoding.UTF8.GetBytes(text)) : $"'{text}'";
 

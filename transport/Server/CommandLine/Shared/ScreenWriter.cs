@@ -3,7 +3,10 @@ using System.Text;
 
 namespace DEngine.Server.CommandLine.Shared;
 
-/// <summary>Stands in front of a terminal: only line ends and tabs reach it as controls. Others become <c>\u001b</c>, so JSON keeps its meaning.</summary>
+/// <summary>
+/// Wraps a terminal so that the only control characters that reach it are line breaks and tabs. Others are escaped like <c>\u001b</c>, so JSON keeps its
+/// meaning.
+/// </summary>
 internal sealed class ScreenWriter(TextWriter screen) : TextWriter
 {
     public override Encoding Encoding => screen.Encoding;

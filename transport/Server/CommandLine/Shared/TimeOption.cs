@@ -4,11 +4,14 @@ using DEngine.Store;
 
 namespace DEngine.Server.CommandLine.Shared;
 
-/// <summary>An option that names a moment: ISO 8601 with a zone, or a span such as <c>10m</c>, meaning that long ago by this machine's clock.</summary>
+/// <summary>
+/// Parses an option that specifies a point in time: ISO 8601 with a time zone, or a duration such as <c>10m</c>, which means that long ago by this machine's
+/// clock.
+/// </summary>
 internal static class TimeOption
 {
-    /// <summary>The value is in UTC, in whole milliseconds. That of a span is rounded down to a whole second.</summary>
-    /// <param name="description">What the time is for. The help adds how it is written.</param>
+    /// <summary>Creates the option. Its value is in UTC, in whole milliseconds. A time that is given as a duration is rounded down to a whole second.</summary>
+    /// <param name="description">What the time is used for. The help text appends the accepted formats.</param>
     /// <param name="name">The option's name.</param>
     public static Option<DateTimeOffset?> Make(string description, string name = "--at") => new(name)
     {
@@ -18,17 +21,17 @@ internal static class TimeOption
         CustomParser = Parse,
     };
 
-    /// <summary>Refuses a command that is given both a revision and a time.</summary>
+    /// <summary>Adds a validator that rejects the command if it is given both a revision and a time.</summary>
     public static void Exclude(Command command, Option revision, Option time) => command.Validators.Add(result =>
     {
         if (result.GetResult(revision) is not null && result.GetResult(time) is not null)
             result.AddError($"{command.Name}: specify {revision.Name} or {time.Name}, not both");
     });
 
-    /// <summary>As the option reads it back: in UTC, with milliseconds only if it has some.</summary>
+    /// <summary>Formats a time so that the option can parse it: in UTC, with milliseconds only if they are not zero.</summary>
     public static string Text(DateTimeOffset time) => TimeText.Of(time);
 
-    /// <returns>Null: the text is no time, and <paramref name="mistake"/> says why.</returns>
+    /// <returns>The time, or null if the text is not a valid time. In that case, <paramref name="mistake"/> contains the reason.</returns>
     public static DateTimeOffset? Read(string text, DateTimeOffset now, out string mistake)
     {
         mistake = "";
@@ -44,7 +47,7 @@ internal static class TimeOption
         return null;
     }
 
-    /// <summary>A number without a unit is no span, because it is more likely a revision.</summary>
+    /// <summary>Parses a duration into seconds. A number without a unit is not accepted, because it is more likely a revision.</summary>
     private static double? SecondsAgo(string text) => text switch
     {
         [.. var days, 'd'] => Duration.Seconds($"{days}h") * 24,

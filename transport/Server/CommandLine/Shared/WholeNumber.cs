@@ -4,7 +4,9 @@ using System.Numerics;
 
 namespace DEngine.Server.CommandLine.Shared;
 
-/// <summary>Parsers for options and arguments that are whole numbers. A mistake names the option, what was found and what is allowed.</summary>
+/// <summary>
+/// Parsers for options and arguments that are whole numbers. An error message names the option, the value that was found, and the allowed values.
+/// </summary>
 internal static class WholeNumber
 {
     public static Func<ArgumentResult, T> From<T>(T min) where T : IBinaryInteger<T>, IMinMaxValue<T> => given => Parse(given, given.Tokens[0].Value, min);

@@ -12,7 +12,7 @@ internal sealed record TimedRevision(long Revision, TimeSpanAnswer? Time);
 
 internal sealed record TimeSpanAnswer(DateTimeOffset Earliest, DateTimeOffset Latest);
 
-/// <summary>When the entries of an answer were last changed, for <c>--show-time</c>.</summary>
+/// <summary>Fetches and formats the times at which the entries in a response were last changed, for <c>--show-time</c>.</summary>
 internal sealed class ChangeTimes
 {
     private readonly Dictionary<long, TimeSpanAnswer?> _times = [];
@@ -23,8 +23,8 @@ internal sealed class ChangeTimes
         new(ExitCode.No, "this node does not record revision timestamps; update every node to 0.4 or later, then run 'dengine upgrade'");
 
     /// <summary>
-    /// The whole second after which the change was made, so that <c>--at</c> with it reads what was there before. Where only a longer span is known, both
-    /// ends, with a slash between as in ISO 8601.
+    /// Formats the whole second after which the change was made, so that passing it to <c>--at</c> reads the state before the change. If only a longer interval
+    /// is known, both ends are given, separated by a slash as in ISO 8601.
     /// </summary>
     public static string Text(TimeSpanAnswer? time)
     {
@@ -34,8 +34,8 @@ internal sealed class ChangeTimes
         return after - before == 1 ? start : $"{start}/{TimeOption.Text(DateTimeOffset.FromUnixTimeSeconds(after))}";
     }
 
-    /// <summary>Asks for the times of these revisions, and forgets all others.</summary>
-    /// <returns>The cluster's refusal; null: there was none.</returns>
+    /// <summary>Fetches the times of the given revisions, and discards all previously fetched times.</summary>
+    /// <returns>The cluster's error response, or null on success.</returns>
     public async Task<ClusterReply?> FetchAsync(ClusterClient cluster, IEnumerable<long> revisions, CancellationToken cancellationToken)
     {
         _times.Clear();
@@ -49,7 +49,7 @@ internal sealed class ChangeTimes
         return null;
     }
 
-    /// <summary>With the tab that follows it.</summary>
+    /// <summary>Returns the time column for a revision, including the trailing tab.</summary>
     public string ColumnOf(long revision) => $"{Text(_times[revision])}\t";
 
     /// <summary>Adds the field "time" to the JSON of an entry.</summary>

@@ -3,7 +3,7 @@ using DEngine.Server.Http;
 
 namespace DEngine.Server.CommandLine.KeyValue;
 
-/// <summary>What a read may rely on.</summary>
+/// <summary>Defines the <c>--consistency</c> option, which selects the consistency of a read.</summary>
 internal static class ConsistencyOption
 {
     public static Option<string?> Make(string description = "The read consistency: linearizable, lease or eventual. Default: the node's configured policy")

@@ -23,7 +23,7 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
         string key = parsed.GetRequiredValue(_key);
         DeleteRequest request = parsed.GetValue(_prefix) ? new(Prefix: key) : new(Key: key);
 
-        // In a script it is most likely a variable that is not set.
+        // In a script, an empty prefix is most likely an unset variable.
         if (request.Prefix is "")
         {
             throw new CommandFailedException(
@@ -51,7 +51,7 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
     private static Task<ClusterReply> SendAsync(ClusterClient cluster, DeleteRequest request, CancellationToken cancellationToken) =>
         cluster.PostAsync("/delete", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.DeleteRequest), cancellationToken);
 
-    /// <returns>One answer for all pieces, or the first refusal.</returns>
+    /// <returns>One combined response for all batches, or the first error response.</returns>
     private async Task<ClusterReply> DeletePiecesAsync(ClusterClient cluster, DeleteRequest request, CancellationToken cancellationToken)
     {
         (long deleted, bool isDone) = (0, false);

@@ -1,6 +1,6 @@
 namespace DEngine.Server.CommandLine.KeyValue;
 
-/// <summary>What the commands read of the HTTP API's answers about keys.</summary>
+/// <summary>This record and the following ones hold the fields that the commands read from the HTTP API's key-value responses.</summary>
 internal sealed record PutAnswer(long Revision);
 
 internal sealed record ConditionalAnswer(bool Succeeded, long Revision, long Deleted, bool? More = null);
@@ -16,7 +16,7 @@ internal sealed record EntryAnswer(string Key, string? Value, long Revision, str
     public static byte[] Bytes(string? text, string? encoding) =>
         text is null ? [] : encoding == "base64" ? Convert.FromBase64String(text) : System.Text.Encoding.UTF8.GetBytes(text);
 
-    /// <summary>Key, tab, value; the key alone where the answer has no values.</summary>
+    /// <summary>Prints the key, a tab and the value, or only the key if the response has no values.</summary>
     public void WriteLine(Terminal terminal)
     {
         terminal.Write(KeyBytes, Value is null ? "" : "\t");

@@ -2,8 +2,10 @@ using System.Buffers;
 
 namespace DEngine.Server.CommandLine.KeyValue;
 
-/// <summary>Gathers the events of one answer of <c>/watch</c> from its pieces. Each has its data on one line, so a line that is cut off delivers nothing.</summary>
-/// <param name="onData">Gets the JSON of each revision or progress.</param>
+/// <summary>
+/// Assembles the events of one <c>/watch</c> response from its chunks. Each event's data is on one line, so a truncated line delivers nothing.
+/// </summary>
+/// <param name="onData">Receives the JSON of each revision or progress notification.</param>
 internal sealed class EventReader(Action<byte[]> onData)
 {
     private readonly ArrayBufferWriter<byte> _line = new();
@@ -12,7 +14,7 @@ internal sealed class EventReader(Action<byte[]> onData)
     /// <summary>Whether a node has accepted the watch.</summary>
     public bool HasBegun { get; private set; }
 
-    /// <summary>The JSON of the error that has ended the stream; null: none has come.</summary>
+    /// <summary>The JSON of the error that ended the stream, or null if none has been received.</summary>
     public byte[]? Error { get; private set; }
 
     public void Receive(ReadOnlyMemory<byte> piece)

@@ -56,7 +56,7 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        // The entries of a prefix are printed as they come, so its answer is here only if it has none.
+        // The entries of a prefix are printed as they arrive, so a prefix's response gets here only if it has no entries.
         if (parsed.GetValue(_prefix))
             return Terminal.Fail(ExitCode.No, "there is no such key");
 
@@ -81,7 +81,7 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
         return ClusterReply.Printed;
     }
 
-    /// <summary>Prints each page of a scan before it asks for the next. All are read at the revision of the first.</summary>
+    /// <summary>Prints each page of a scan before requesting the next. All pages are read at the revision of the first.</summary>
     private async Task<ClusterReply> PrintAllAsync(ClusterClient cluster, string scan, string rest, bool isJson, ChangeTimes? times, CancellationToken cancellationToken)
     {
         ClusterReply reply = await cluster.GetAsync(scan + rest, cancellationToken).ConfigureAwait(false);

@@ -1,13 +1,13 @@
 namespace DEngine.Server.CommandLine.KeyValue;
 
-/// <summary>Reads a file or standard input whole.</summary>
+/// <summary>Reads a whole file, or all of standard input.</summary>
 internal static class InputBytes
 {
-    /// <param name="terminal">Has standard input.</param>
-    /// <param name="path">Null: standard input.</param>
-    /// <param name="what">What it holds, for the message.</param>
-    /// <param name="mebibytesMax">No node can be configured to take more.</param>
-    /// <exception cref="CommandFailedException">It cannot be read, or is too long.</exception>
+    /// <param name="terminal">The terminal that provides standard input.</param>
+    /// <param name="path">The file to read, or null for standard input.</param>
+    /// <param name="what">A description of the content, for the error message.</param>
+    /// <param name="mebibytesMax">The size limit in MiB. No node can be configured to accept more.</param>
+    /// <exception cref="CommandFailedException">The input cannot be read, or is too long.</exception>
     public static byte[] Read(Terminal terminal, string? path, string what, int mebibytesMax)
     {
         try

@@ -4,17 +4,19 @@ using System.Text.Json;
 
 namespace DEngine.Server.CommandLine.KeyValue;
 
-/// <summary>Prints the pages of a scan as one answer, and keeps none of them. Disposing of it ends the JSON, which says "more" if the last page has not come.</summary>
+/// <summary>
+/// Prints the pages of a scan as one result, without keeping them. Disposing it closes the JSON, in which "more" is true if the last page has not arrived.
+/// </summary>
 internal sealed class PagePrinter(Terminal terminal, bool isJson, ChangeTimes? times) : IDisposable
 {
     private bool _isJsonOpen;
     private bool _hasMore;
 
-    /// <summary>At which the pages were read.</summary>
+    /// <summary>The revision at which the pages were read.</summary>
     public long Revision { get; private set; }
 
-    /// <param name="body">An answer of <c>/scan</c>.</param>
-    /// <returns>The key behind which the next page begins; null: this was the last.</returns>
+    /// <param name="body">The body of a <c>/scan</c> response.</param>
+    /// <returns>The key after which the next page begins, or null if this was the last page.</returns>
     public byte[]? Print(byte[] body)
     {
         using JsonDocument page = JsonDocument.Parse(body);

@@ -9,13 +9,13 @@ using DEngine.Storage.Wal;
 
 namespace DEngine.Server.CommandLine.KeyValue;
 
-/// <summary>Prints records of a log, a line each, under the name of their file.</summary>
+/// <summary>Prints log records, one per line, under the name of their file.</summary>
 internal sealed class RecordText(TextWriter output, long fromIndex)
 {
-    /// <summary>Characters of a key or value that are shown.</summary>
+    /// <summary>The maximum number of bytes of a key or value that are shown.</summary>
     private const int ShownMax = 60;
 
-    /// <summary>Bytes of a command's JSON that are shown.</summary>
+    /// <summary>The maximum number of bytes of a command's JSON that are shown.</summary>
     private const int JsonShownMax = 512;
 
     private string _file = "";
@@ -56,7 +56,7 @@ internal sealed class RecordText(TextWriter output, long fromIndex)
         : json.Length <= JsonShownMax ? $": {ScreenText.Show(json)}"
         : $": {ScreenText.Show(ExcerptJson.WithoutBrokenEnd(json[..JsonShownMax]))}... ({json.Length} bytes)";
 
-    /// <summary>As text where it is text, on one line and not too long; else in hexadecimal.</summary>
+    /// <summary>Formats a key or value as text if it is UTF-8 without control characters, and otherwise in hexadecimal. Long input is truncated.</summary>
     private static string Shown(ReadOnlySpan<byte> bytes)
     {
         if (bytes.IsEmpty) return "\"\"";

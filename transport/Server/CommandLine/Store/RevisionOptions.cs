@@ -5,7 +5,7 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.KeyValue;
 
-/// <summary>The options of a command that reads the past: a revision, or a time for which the cluster names the revision.</summary>
+/// <summary>The options of a command that reads an earlier state: a revision, or a time that the cluster resolves to a revision.</summary>
 internal sealed class RevisionOptions
 {
     private readonly Option<DateTimeOffset?> _at = TimeOption.Make("Read the store as it was at this time");
@@ -16,7 +16,10 @@ internal sealed class RevisionOptions
         CustomParser = WholeNumber.OptionalFrom(0L),
     };
 
-    /// <summary>Goes on with the revision that the store had at a time, unless the cluster refuses the time.</summary>
+    /// <summary>
+    /// Resolves a time to the revision that the store had then, and passes it to <paramref name="ask"/>. Returns the cluster's error response if it rejects the
+    /// time.
+    /// </summary>
     public static async Task<ClusterReply> AtAsync(ClusterClient cluster, DateTimeOffset time, Func<long, Task<ClusterReply>> ask, CancellationToken cancellationToken)
     {
         ClusterReply reply = await cluster.GetAsync($"/revision?at={TimeOption.Text(time)}", cancellationToken).ConfigureAwait(false);
@@ -32,10 +35,10 @@ internal sealed class RevisionOptions
         TimeOption.Exclude(command, _revision, _at);
     }
 
-    /// <param name="cluster">Is asked for the revision at a time.</param>
+    /// <param name="cluster">The cluster that resolves a time to a revision.</param>
     /// <param name="parsed">The command's arguments.</param>
-    /// <param name="read">Gets what to append to its query: nothing for the present.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <param name="read">Performs the read. Its argument is the text to append to the query string, which is empty for the current state.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<ClusterReply> ReadAsync(ClusterClient cluster, ParseResult parsed, Func<string, Task<ClusterReply>> read, CancellationToken cancellationToken) =>
         parsed.GetValue(_at) is { } time ? AtAsync(cluster, time, revision => read($"&revision={revision}"), cancellationToken)
         : read(parsed.GetValue(_revision) is { } number ? $"&revision={number}" : "");

@@ -55,7 +55,10 @@ internal sealed class ScanCommand(Terminal terminal) : ClusterCommand(terminal)
         return ExitCode.Done;
     }
 
-    /// <summary>An argument can hold neither a zero byte nor bytes that are not UTF-8.</summary>
+    /// <summary>
+    /// Returns advice on how to continue the scan. A command-line argument cannot contain a zero byte or invalid UTF-8, so <c>--after</c> cannot name every
+    /// key.
+    /// </summary>
     private string Continuation(EntryAnswer last) => last.KeyEncoding is not null || last.Key.Contains('\0', StringComparison.Ordinal)
         ? "the last key is not text, so --after cannot specify it: increase --limit"
         : $"continue with --after {(Terminal.IsErrorScreen ? ScreenText.Quote(last.Key) : last.Key)}";

@@ -14,7 +14,7 @@ internal sealed record TxnDeleteAnswer(long Deleted, EntryAnswer[]? Previous, bo
 
 internal sealed record TxnGetAnswer(EntryAnswer[]? Entries, long? Count, bool More);
 
-/// <summary><c>txn</c>: passes the body of <c>POST /txn</c> on, and prints a line for each operation that ran.</summary>
+/// <summary>Implements <c>txn</c>, which sends its input as the body of <c>POST /txn</c>, and prints a line for each operation that ran.</summary>
 internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
 {
     private const string Description = """
@@ -49,7 +49,7 @@ internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override int Judge(byte[] body) => SwapCommand.JudgeAnswer(body);
 
-    /// <summary>Windows PowerShell and Notepad save text as UTF-16, with a byte order mark.</summary>
+    /// <summary>Converts the input to UTF-8, because Windows PowerShell and Notepad save text as UTF-16 with a byte order mark.</summary>
     private static byte[] AsUtf8(byte[] text)
     {
         try

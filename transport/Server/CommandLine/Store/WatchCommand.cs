@@ -10,7 +10,10 @@ internal sealed record RevisionAnswer(long Revision, EventAnswer[] Events, TimeS
 
 internal sealed record EventAnswer(string Type, string Key, string? Value, string? Encoding, string? KeyEncoding, EntryAnswer? Previous);
 
-/// <summary><c>watch</c>: prints changes until it is interrupted. When its node fails or falls silent, it goes on at another one behind the last revision.</summary>
+/// <summary>
+/// Implements <c>watch</c>, which prints changes until it is interrupted. If its node fails or stops responding, it resumes on another node after the last
+/// revision received.
+/// </summary>
 internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
 {
     /// <summary>EPIPE.</summary>
@@ -64,7 +67,7 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
                 if (await FollowAsync(cluster, path, events, cancellationToken).ConfigureAwait(false) is { } end)
                     return end;
 
-                // Nodes that were there a moment ago may be restarting.
+                // Nodes that were reachable a moment ago may be restarting.
                 cluster.Waits = true;
                 await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
             }
@@ -80,7 +83,7 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
         }
     }
 
-    /// <returns>The refusal that ends the watch; null: it goes on with a new request.</returns>
+    /// <returns>The error response that ends the watch, or null if the watch should resume with a new request.</returns>
     private static async Task<ClusterReply?> FollowAsync(ClusterClient cluster, string path, EventReader events, CancellationToken cancellationToken)
     {
         try
@@ -98,7 +101,7 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
         return error is { } last && !PassingErrors.OfRead(ClusterClient.ReadError(last).Error) ? last : null;
     }
 
-    /// <returns>The revision up to which everything is printed.</returns>
+    /// <returns>The revision up to which all changes have been printed.</returns>
     private static long Print(Terminal output, byte[] json, bool isJson, bool withProgress, bool withTime)
     {
         RevisionAnswer revision = JsonSerializer.Deserialize(json, ApiJson.Default.RevisionAnswer)!;
@@ -116,7 +119,7 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
         }
         catch (IOException e)
         {
-            // A reader such as head has what it wanted.
+            // A closed pipe is not a failure: a reader such as head has read all that it wants.
             throw new CommandFailedException(e.HResult == ClosedPipe ? ExitCode.Done : ExitCode.Unreachable, $"revision {revision.Revision} cannot be printed: {e.Message}");
         }
     }

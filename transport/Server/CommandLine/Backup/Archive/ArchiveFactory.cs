@@ -5,10 +5,10 @@ namespace DEngine.Server.CommandLine.Archive;
 /// <summary>The one place where a command opens an archive.</summary>
 internal static class ArchiveFactory
 {
-    /// <param name="parsed">Has <c>--from</c>, and may have <c>--archive-key</c>.</param>
-    /// <param name="task">Shows the warnings, and ends a wait for the archive when it is interrupted.</param>
+    /// <param name="parsed">The parsed command line, which has <c>--from</c> and may have <c>--archive-key</c>.</param>
+    /// <param name="task">Shows the warnings, and cancels a wait for the archive when the command is interrupted.</param>
     /// <param name="scratchDirectory">See <see cref="BackupArchive.ScratchDirectory"/>.</param>
-    /// <exception cref="CommandFailedException">The text names no archive that this program can use.</exception>
+    /// <exception cref="CommandFailedException">The location does not name an archive that this binary can use.</exception>
     public static BackupArchive Open(ParseResult parsed, ArchiveTask task, string? scratchDirectory = null)
     {
         try

@@ -3,7 +3,7 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Archive;
 
-/// <summary>The options of a command that can take its state from a point of an archive.</summary>
+/// <summary>The options of a command that can take its state from a restore point in an archive.</summary>
 internal sealed class ArchivePointOptions
 {
     private readonly Option<DateTimeOffset?> _at = TimeOption.Make("With --from: use the state at this time");

@@ -5,14 +5,14 @@ using DEngine.Server.Running;
 namespace DEngine.Server.CommandLine.Archive;
 
 /// <summary>
-/// A command's long work on an archive. It shows its progress if a person reads standard error. While it exists, Ctrl+C ends the work and not the process, so
-/// that the command can remove its temporary files.
+/// A command's long-running work on an archive. It shows a progress bar if standard error is a screen. While it exists, Ctrl+C cancels the work instead of
+/// ending the process, so that the command can remove its temporary files.
 /// </summary>
 internal sealed class ArchiveTask : IProgress<double>, IDisposable
 {
     private const int Steps = 1000;
 
-    /// <summary>How long interrupted work may take to end. A read from an archive that hangs never does.</summary>
+    /// <summary>How long interrupted work may take to end. A read from an unresponsive archive never ends.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     private readonly Terminal _terminal;
@@ -25,7 +25,7 @@ internal sealed class ArchiveTask : IProgress<double>, IDisposable
     {
         _terminal = terminal;
 
-        // It has no timer, so it needs no disposal, and a late signal finds it usable.
+        // The source has no timer, so it needs no disposal, and a late signal can still use it.
         var interruption = new CancellationTokenSource();
         Interrupted = interruption.Token;
         _ = _signal.Arrived.ContinueWith(_ => interruption.Cancel(), TaskScheduler.Default);
@@ -33,17 +33,17 @@ internal sealed class ArchiveTask : IProgress<double>, IDisposable
 
     public CancellationToken Interrupted { get; }
 
-    /// <summary>The archive's key file, as <c>--archive-key</c> names it; null: none is named.</summary>
+    /// <summary>Returns the archive's key file, as specified by <c>--archive-key</c>, or null if none is specified.</summary>
     public string? KeyFileOf(ParseResult parsed) => KeyOption.Read(parsed.CommandResult, _terminal).OfArchive;
 
-    /// <summary>What is reported from now on goes to a new bar, which appears with the first report after the delay.</summary>
+    /// <summary>Starts a new progress bar for subsequent reports. It appears with the first report after the delay.</summary>
     public void BeginBar(string title, long delayMs = 0)
     {
         EndBar();
         lock (_gate) _step = _terminal.IsErrorScreen ? (title, Environment.TickCount64 + delayMs) : null;
     }
 
-    /// <summary>Frees the line for other output.</summary>
+    /// <summary>Ends the progress bar, which frees the line for other output.</summary>
     public void EndBar()
     {
         lock (_gate)
@@ -53,7 +53,7 @@ internal sealed class ArchiveTask : IProgress<double>, IDisposable
         }
     }
 
-    /// <summary>Says something on a line of its own. The bar begins anew below it.</summary>
+    /// <summary>Prints a warning on its own line. The progress bar starts again below it.</summary>
     public void Warn(string message)
     {
         lock (_gate)
@@ -72,9 +72,9 @@ internal sealed class ArchiveTask : IProgress<double>, IDisposable
         }
     }
 
-    /// <summary>Blocks until the work has ended, and ends the bar.</summary>
-    /// <param name="work">Was given <see cref="Interrupted"/>.</param>
-    /// <exception cref="CommandFailedException">The archive does not have what was asked for, or a file is damaged.</exception>
+    /// <summary>Blocks until the work has finished, and ends the progress bar.</summary>
+    /// <param name="work">The work, which must have been given <see cref="Interrupted"/>.</param>
+    /// <exception cref="CommandFailedException">The archive does not contain what was requested, or a file is corrupted.</exception>
     /// <exception cref="OperationCanceledException">The command was interrupted.</exception>
     public T Wait<T>(Task<T> work)
     {

@@ -9,9 +9,9 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Server.CommandLine.Archive;
 
-/// <summary><c>backup</c>: the commands that read an archive. Options, errors and exit codes are the same for all.</summary>
-/// <param name="terminal">Where it speaks.</param>
-/// <param name="replays">Whether it needs temporary files.</param>
+/// <summary>The base class of the <c>backup</c> commands that read an archive. They share their options, error handling and exit codes.</summary>
+/// <param name="terminal">The terminal that the command writes to.</param>
+/// <param name="replays">Whether the command replays the archive, for which it needs temporary files.</param>
 internal abstract class BackupCommand(Terminal terminal, bool replays)
 {
     private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
@@ -37,7 +37,7 @@ internal abstract class BackupCommand(Terminal terminal, bool replays)
             new BackupKeyCommand(terminal).Build(),
         };
 
-    /// <summary>One object on one line.</summary>
+    /// <summary>Formats one JSON object on one line.</summary>
     protected static string JsonOf(Action<Utf8JsonWriter> fields)
     {
         var bytes = new ArrayBufferWriter<byte>();
@@ -69,7 +69,7 @@ internal abstract class BackupCommand(Terminal terminal, bool replays)
         json.WriteEndArray();
     }
 
-    /// <summary>Name, description, and its own options.</summary>
+    /// <summary>Defines the command's name, description and own options.</summary>
     protected abstract Command Define();
 
     /// <returns>The exit code.</returns>

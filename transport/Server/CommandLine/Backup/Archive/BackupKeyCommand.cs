@@ -3,7 +3,7 @@ using DEngine.Archive;
 
 namespace DEngine.Server.CommandLine.Archive;
 
-/// <summary><c>backup key FILE</c>: a new key for the archive, in a new key file or behind the keys that the file has.</summary>
+/// <summary>The <c>backup key FILE</c> command, which generates a new key for the archive, in a new key file or after the file's existing keys.</summary>
 internal sealed class BackupKeyCommand(Terminal terminal)
 {
     private readonly Argument<string> _file = new("FILE") { Description = "The key file. If it exists, the new key is added to its existing keys" };

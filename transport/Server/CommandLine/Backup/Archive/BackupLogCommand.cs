@@ -8,10 +8,10 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Server.CommandLine.Archive;
 
-/// <summary><c>backup log</c>: who has changed which keys when, a line for each change.</summary>
+/// <summary>The <c>backup log</c> command, which shows who changed which keys and when, with one line for each change.</summary>
 internal sealed class BackupLogCommand(Terminal terminal) : BackupCommand(terminal, replays: true)
 {
-    /// <summary>A log that begins at once needs no bar above it.</summary>
+    /// <summary>The delay before the progress bar appears. A log that starts immediately needs no bar above it.</summary>
     private const long BarDelayMs = 1000;
 
     private readonly Option<string?> _prefix = new("--prefix")
@@ -53,7 +53,9 @@ internal sealed class BackupLogCommand(Terminal terminal) : BackupCommand(termin
 
     private static string Shown(string text) => ScreenText.Show(Encoding.UTF8.GetBytes(text));
 
-    /// <summary>Keys and names are quoted in a pipe too, so that no caller can add a line to the log by choosing one.</summary>
+    /// <summary>
+    /// Formats one change. Keys and names are quoted even in a pipe, so that no caller can inject a line into the log by choosing a key or a name.
+    /// </summary>
     private static string LineOf(ArchivedChange change)
     {
         string who = change.User is { } user ? Shown(user) : change.IsByApplication ? "(application)" : "-";
@@ -83,7 +85,7 @@ internal sealed class BackupLogCommand(Terminal terminal) : BackupCommand(termin
             json.WriteString("key_encoding", "base64");
         }
 
-        // As text, like the HTTP API: many readers of JSON round numbers of 64 bits.
+        // Write the ID as a string, like the HTTP API, because many JSON parsers round 64-bit numbers.
         if (change.Lease != 0) json.WriteString("lease", $"{change.Lease}");
     }
 
@@ -102,7 +104,7 @@ internal sealed class BackupLogCommand(Terminal terminal) : BackupCommand(termin
                 Warn($"the lines above belong to lineage {history}, and those below to lineage {change.History}; use --lineage to select one");
             history = change.History;
 
-            // The lines would break the bar, unless they go to a file.
+            // The lines would garble the progress bar, unless they go to a file.
             if (isPipe || Terminal.IsOutScreen) task.EndBar();
             try
             {
@@ -110,7 +112,7 @@ internal sealed class BackupLogCommand(Terminal terminal) : BackupCommand(termin
             }
             catch (IOException closed) when (isPipe && !RealDisk.IsFull(closed))
             {
-                // The reader has all that it wants, as with "| head".
+                // The reader has closed the pipe because it has read enough, as with "| head".
                 break;
             }
         }

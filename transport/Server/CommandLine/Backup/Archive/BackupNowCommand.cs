@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace DEngine.Server.CommandLine.Archive;
 
-/// <summary><c>backup now</c>: has a running node write a full backup into its archive, and waits for it.</summary>
+/// <summary>The <c>backup now</c> command, which makes a running node write a full backup to its archive, and waits for it.</summary>
 internal sealed class BackupNowCommand(Terminal terminal) : ClusterCommand(terminal, isLengthy: true)
 {
     protected override Command Define() => new("now", "Write a full backup to the cluster's archive, and wait for it to complete");

@@ -6,18 +6,18 @@ using DEngine.Server.CommandLine.Certificates;
 namespace DEngine.Server.CommandLine.Archive;
 
 /// <summary>
-/// <c>--archive-key FILE</c> in a command that has <c>--from</c>. Its older spelling <c>--key</c> is also the private key of <c>--cert</c>. So in a command
-/// that talks to a cluster too, <c>--key</c> may come twice, and the files' content tells which is which.
+/// The <c>--archive-key FILE</c> option of a command that has <c>--from</c>. Its older name, <c>--key</c>, is also the option for the private key of
+/// <c>--cert</c>. In a command that also connects to a cluster, <c>--key</c> may therefore appear twice, and the files are distinguished by their content.
 /// </summary>
 internal static class KeyOption
 {
     private const string Name = "--archive-key", TlsName = "--key";
     private const string OfArchive = "With --from: the key file of an encrypted archive, as set in backup.encryption_key_path";
 
-    /// <summary>For a command that talks to no cluster.</summary>
+    /// <summary>Creates the option for a command that does not connect to a cluster.</summary>
     public static Option<string?> Make() => new(Name, TlsName) { Description = OfArchive, HelpName = "FILE" };
 
-    /// <summary>Gives a command that talks to a cluster its <c>--key</c>, and <c>--archive-key</c> if it also reads archives.</summary>
+    /// <summary>Adds <c>--key</c> to a command that connects to a cluster, and <c>--archive-key</c> if the command also reads archives.</summary>
     public static void AddTo(Command command, Option ofTls, Terminal terminal)
     {
         if (command.Options.FirstOrDefault(static option => option.Name == "--from") is not { } from)
@@ -38,8 +38,8 @@ internal static class KeyOption
         });
     }
 
-    /// <summary>Divides the files that the two options name.</summary>
-    /// <returns><c>IsTooMany</c>: there are two for one purpose.</returns>
+    /// <summary>Determines which of the files that the two options name is the archive key, and which is the TLS key.</summary>
+    /// <returns>The two files. <c>IsTooMany</c> is true if more than one file is given for the same purpose.</returns>
     public static (string? OfArchive, string? OfTls, bool IsTooMany) Read(CommandResult command, Terminal terminal)
     {
         List<string> files = FilesOf(command, TlsName);

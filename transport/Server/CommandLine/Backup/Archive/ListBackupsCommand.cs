@@ -5,7 +5,9 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Server.CommandLine.Archive;
 
-/// <summary><c>backup list</c>: what an archive can restore, and what it lacks, by the names of its files and by a given key file.</summary>
+/// <summary>
+/// The <c>backup list</c> command, which shows what an archive can restore and what it lacks, based on its file names and on the key file, if one is given.
+/// </summary>
 internal sealed class ListBackupsCommand(Terminal terminal) : BackupCommand(terminal, replays: false)
 {
     private static readonly string[] Units = ["KiB", "MiB", "GiB", "TiB"];

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace DEngine.Server.CommandLine.Archive;
 
-/// <summary><c>backup verify</c>: whether every point that an archive lists can really be restored.</summary>
+/// <summary>The <c>backup verify</c> command, which checks that every restore point that an archive lists can really be restored.</summary>
 internal sealed class VerifyBackupsCommand(Terminal terminal) : BackupCommand(terminal, replays: true)
 {
     protected override Command Define() => new("verify", "Read every file, replay the entries, and compare the state with the digests that the cluster has recorded");

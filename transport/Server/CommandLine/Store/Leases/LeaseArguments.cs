@@ -4,13 +4,16 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Leases;
 
-/// <summary>Parsers for a time to live and a lease's id.</summary>
+/// <summary>Parsers for a lease's TTL and ID.</summary>
 internal static class LeaseArguments
 {
-    /// <summary>etcdctl prints an id as so many hexadecimal digits.</summary>
+    /// <summary>The number of hexadecimal digits with which etcdctl prints a lease ID.</summary>
     private const int EtcdDigits = 16;
 
-    /// <summary>Decimal, or hexadecimal behind 0x or as etcdctl prints it. Sixteen digits that could be a decimal number are one.</summary>
+    /// <summary>
+    /// Parses a lease ID: decimal, hexadecimal with the prefix 0x, or hexadecimal as etcdctl prints it. Sixteen decimal digits without a leading zero are read
+    /// as decimal.
+    /// </summary>
     public static long? Id(ArgumentResult given)
     {
         string? hex = given.Tokens is not [{ Value: var text }] ? null

@@ -16,7 +16,7 @@ internal sealed record OwnedLeasesAnswer(long Revoked, string? Next);
 
 internal sealed record LeasesAnswer(LeaseAnswer[] Leases);
 
-/// <summary><c>lease</c>: grants, renews, ends and shows leases.</summary>
+/// <summary>Implements the <c>lease</c> commands, which grant, renew, revoke and show leases.</summary>
 internal static class LeaseCommand
 {
     public static Command Build(Terminal terminal) => new("lease", "Manage leases, whose keys are deleted when the lease expires or is revoked")

@@ -7,16 +7,21 @@ internal static class RevertCheck
         "these keys are Kubernetes objects. Stop every kube-controller-manager and your operators first, and restart them when the revert is done: "
         + "the garbage collector deletes objects that are restored before their owners";
 
-    /// <summary>A writer that never rests must not keep the command from ending.</summary>
+    /// <summary>The maximum number of times that the keys are read, so that a writer that never stops cannot keep the command running forever.</summary>
     private const int ReadingsMax = 5;
 
     public static bool IsOfKubernetes(RevertPlan plan) =>
         plan.ReadChanges().Any(static change => change.Action != RevertAction.Leased && change.Key.Span.StartsWith("/registry/"u8));
 
-    /// <summary>A watcher reacts at once. Kubernetes' collector works off a queue at a limited rate, and first looks each owner up.</summary>
+    /// <summary>
+    /// Returns how long to wait before reading the keys again. A watcher reacts immediately, but the Kubernetes garbage collector processes a queue at a
+    /// limited rate, and looks up each owner first.
+    /// </summary>
     public static TimeSpan DefaultPause(bool isOfKubernetes) => TimeSpan.FromSeconds(isOfKubernetes ? 10 : 1);
 
-    /// <summary>Reads after each pause, until a reading finds no more keys than the one before.</summary>
+    /// <summary>
+    /// Returns the reverted keys that have changed again. It reads them after each pause, until a read finds no more such keys than the previous one.
+    /// </summary>
     public static async Task<List<ReadOnlyMemory<byte>>> FindUndoneAsync(RevertPlan plan, TimeSpan pause, CancellationToken cancellationToken)
     {
         List<ReadOnlyMemory<byte>> undone = [];

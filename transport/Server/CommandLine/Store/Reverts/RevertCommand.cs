@@ -8,7 +8,7 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Reverts;
 
-/// <summary><c>revert</c>: shows what it takes to put a prefix back as it was, asks, and does it.</summary>
+/// <summary>Implements <c>revert</c>, which lists the changes that return a prefix to an earlier state, asks for confirmation, and applies them.</summary>
 internal sealed class RevertCommand(Terminal terminal)
 {
     private const string Description = """
@@ -83,7 +83,7 @@ internal sealed class RevertCommand(Terminal terminal)
         if (result.GetValue(_all) == result.GetResult(_prefix) is not null)
             result.AddError("revert: specify either --prefix PREFIX or --all");
 
-        // In a script it is most likely a variable that is not set.
+        // In a script, an empty prefix is most likely an unset variable.
         if (result.GetResult(_prefix) is { Tokens: [{ Value: "" }] })
             result.AddError("revert: an empty prefix would revert every key; to do that, use --all");
         if (result.GetResult(_revision) is null && result.GetResult(_at) is null)
@@ -126,7 +126,7 @@ internal sealed class RevertCommand(Terminal terminal)
         {
             bool isInterrupted = cancellationToken.IsCancellationRequested;
 
-            // A refusal speaks of one transaction, and earlier ones may have been written.
+            // A rejection's "Nothing was done" refers to only one transaction, and earlier ones may have been written.
             string reason = ReasonOf(isInterrupted ? new OperationCanceledException() : e)
                 .Replace("Nothing was done: ", "", StringComparison.Ordinal)
                 .Replace("Nothing was done. ", "", StringComparison.Ordinal);
@@ -169,7 +169,7 @@ internal sealed class RevertCommand(Terminal terminal)
         terminal.Error.Write($"Change {RevertReport.Keys(plan.Count)}? Type yes: ");
         using StreamReader input = new(terminal.In, leaveOpen: true);
 
-        // A read of the keyboard cannot be cancelled, so Ctrl+C only ends the wait for it.
+        // Reading from the keyboard cannot be canceled, so Ctrl+C only ends the wait for it.
         string? answer = await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(cancellationToken).ConfigureAwait(false);
         return answer?.Trim().ToUpperInvariant() is "YES" or "Y";
     }

@@ -6,15 +6,17 @@ using DEngine.Server.Http;
 
 namespace DEngine.Server.CommandLine.Reverts;
 
-/// <summary>What <c>dengine revert</c> prints: a line for each key, the plan's totals, and the outcome. As JSON, each of these is one line.</summary>
-/// <param name="terminal">Where it prints.</param>
-/// <param name="isJson">Whether a program reads it.</param>
-/// <param name="plan">Of the revert.</param>
-/// <param name="again">The arguments that make the same revert once more.</param>
-/// <param name="undo">The arguments that undo it.</param>
+/// <summary>
+/// Prints the output of <c>dengine revert</c>: a line for each key, the plan's totals, and the outcome. In JSON mode, each of these is one line.
+/// </summary>
+/// <param name="terminal">The terminal to print to.</param>
+/// <param name="isJson">Whether to print JSON.</param>
+/// <param name="plan">The revert's plan.</param>
+/// <param name="again">The command line that runs the same revert again.</param>
+/// <param name="undo">The command line that undoes the revert.</param>
 internal sealed class RevertReport(Terminal terminal, bool isJson, RevertPlan plan, string again, string undo)
 {
-    /// <summary>How far a revert has come that has not ended, and what to type.</summary>
+    /// <summary>A message that says how far an unfinished revert got, and how to continue or undo it.</summary>
     public string Standing
     {
         get
@@ -60,8 +62,8 @@ internal sealed class RevertReport(Terminal terminal, bool isJson, RevertPlan pl
 
     public void ShowConflict(RevertChange change) => ShowKey("conflict", change.Key);
 
-    /// <param name="result">Of the writes.</param>
-    /// <param name="undone">The reverted keys that did not stay.</param>
+    /// <param name="result">The result of the writes.</param>
+    /// <param name="undone">The reverted keys that have changed again.</param>
     /// <returns>The exit code.</returns>
     public int ShowResult(RevertResult result, List<ReadOnlyMemory<byte>> undone)
     {
@@ -108,7 +110,7 @@ internal sealed class RevertReport(Terminal terminal, bool isJson, RevertPlan pl
     {
         if (!isJson)
         {
-            // A list that people check must not be forged by a key with a line end in it, so a pipe gets the quoted form too.
+            // The key is escaped even for a pipe, so that a key with a line break cannot forge lines in a list that people review.
             terminal.Out.WriteLine($"{action}\t{ScreenText.Show(key.Span)}");
             return;
         }
