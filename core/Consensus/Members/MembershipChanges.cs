@@ -11,7 +11,7 @@ internal static class MembershipChanges
 {
     /// <summary>
     /// Computes the next configuration. If at most one voter is added or removed, the changes are applied directly, because every new majority then overlaps
-    /// every old majority (thesis §4.1, Z3). If more voters change, the result is a joint configuration.
+    /// every old majority (thesis §4.1) (Z3). If more voters change, the result is a joint configuration.
     /// </summary>
     /// <param name="before">The current configuration, which must not be joint.</param>
     /// <param name="changes">The changes, in any order.</param>
