@@ -85,7 +85,7 @@ public sealed partial class Node
     private readonly Forwarder _forwarder;
     private readonly Proposer _proposer;
     private readonly ProposedWrites _proposed;
-    private readonly WriteLedger _ledger;
+    private readonly PendingWriteTracker _ledger;
     private readonly WriteAnswers _answers;
     private readonly RefusalCount _refusals;
     private readonly CommandChecks _jsonChecks;
@@ -100,7 +100,7 @@ public sealed partial class Node
     private readonly OrderRights _orderRights;
     private readonly OrderClient _orderClient;
     private readonly LearnerPromotion _promotion;
-    private readonly EmptyMembers _emptyMembers;
+    private readonly EmptyMemberReplacer _emptyMembers;
 
     // The disk.
     private readonly SaveScheduler _saves;
@@ -110,8 +110,8 @@ public sealed partial class Node
 
     // The key-value store and its pages, if the node has them.
     private readonly StoreKeeper? _storeKeeper;
-    private readonly StoreUpkeep? _upkeep;
-    private readonly ValueDonor? _donor;
+    private readonly StoreMemoryTrimmer? _upkeep;
+    private readonly ValueRepairSource? _donor;
     private readonly PageKeeper? _pages;
     private readonly OfferScheduler? _offers;
 
@@ -158,18 +158,18 @@ public sealed partial class Node
         _condition = new ServingCondition(_raft, _applier, _digests);
         _gaps = new GapFiller(_raft, _sender, start, now);
         _reader = new Reader(_raft, _applier, _condition, _sender, ports.Replies, _options, firstReadId);
-        _ledger = new WriteLedger(_options);
+        _ledger = new PendingWriteTracker(_options);
 
         LeaderServices = new LeaderServices(_raft, barredTime: _options.Raft.ElectionTimeoutMax);
         _promotion = new LearnerPromotion(_raft, _options.Raft);
-        _emptyMembers = new EmptyMembers(_raft, _options.Raft, ports.Network);
+        _emptyMembers = new EmptyMemberReplacer(_raft, _options.Raft, ports.Network);
         Lag = new LagTracker(_raft);
 
         if (_machineHolder is not null) Machines = new MachineKeeper(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
         if (Machines is not null) _services = new ServiceKeeper(Machines, _raft, _timer, _options.Limits);
 
         // Pinned slabs are freed only by a full collection, so a node that runs only the key-value store keeps its smaller heap.
-        _raft.Log.Slabs.IsPinned = _decoder.Slabs.IsPinned = !_applier.HasStore || Machines is { Set.Program.Count: > 0 };
+        _raft.Log.Slabs.IsPinned = _decoder.Slabs.IsPinned = !_applier.HasStore || Machines is { Set.LocalMachines.Count: > 0 };
         Memory = new MemoryKeeper(_raft, () => Store, _ledger, _options, _sender);
         _fullDisks = new FullDisks(_raft, ports.Network, _sender, _options.Raft.ElectionTimeoutMin);
         _raft.HealthOfPeer = peer => new PeerHealth(!_ports.Network.IsConnected(peer), _fullDisks.IsFull(peer), Machines?.CountUnavailableOn(peer) ?? 0);
@@ -181,8 +181,8 @@ public sealed partial class Node
 
         if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store);
         _storeKeeper?.OnRestored(start.Restore?.Ages ?? default, _applier.Time);
-        if (_storeKeeper is not null) _donor = new ValueDonor(_storeKeeper.Store, ports.Snapshots, _sender);
-        if (_storeKeeper is not null) _upkeep = new StoreUpkeep(_storeKeeper.Store, Memory);
+        if (_storeKeeper is not null) _donor = new ValueRepairSource(_storeKeeper.Store, ports.Snapshots, _sender);
+        if (_storeKeeper is not null) _upkeep = new StoreMemoryTrimmer(_storeKeeper.Store, Memory);
         if (_storeKeeper?.Store is IPagedStore paged) _pages = new PageKeeper(paged, _raft, _applier, ports, _sender, _options.Raft);
         _freeSpace = new FreeSpace(_raft, _applier, _options, _fullDisks, _storeKeeper, _pages) { HasDeferredWrites = Machines?.HasDeferredWrites == true };
         if (_pages is not null)
@@ -204,7 +204,7 @@ public sealed partial class Node
             {
                 Store = _storeKeeper?.Store,
                 Runs = new RunSchedule(_raft, _applier, _options.Archive, _options.DigestSpacing),
-                Fulls = new FullSchedule(_raft, _applier, Machines, _options.Archive),
+                Fulls = new FullBackupSchedule(_raft, _applier, Machines, _options.Archive),
                 Capture = Capture,
             };
             Archive = new ArchiveKeeper(_raft, writer, _sender, _options.Archive, _options.Snapshots, now);
@@ -337,7 +337,7 @@ public sealed partial class Node
     /// The index of an unresolved digest mismatch, or 0 if there is none. At this index, this node is known to differ from another, and no majority has decided
     /// which is correct. While it is not 0, requests are rejected as if there were no leader.
     /// </summary>
-    public long DoubtIndex => _digests.DoubtIndex;
+    public long DoubtIndex => _digests.MismatchIndex;
 
     /// <summary>Whether the log has a gap that may be repaired from peers' copies.</summary>
     public bool IsFilling => _gaps.IsFilling;
@@ -391,7 +391,7 @@ public sealed partial class Node
     {
         get
         {
-            bool hasOwnState = AppliedIndex > 0 && (Store is null || _machineHolder is { Set.Program.Count: > 0 });
+            bool hasOwnState = AppliedIndex > 0 && (Store is null || _machineHolder is { Set.LocalMachines.Count: > 0 });
             if (Store?.Keys.Live.Count > 0 || IsStoreReleased || hasOwnState) return true;
             for (long index = AppliedIndex + 1; index <= _raft.Log.LastIndex; index++)
             {

@@ -7,7 +7,7 @@ namespace DEngine.Core.Nodes;
 internal readonly record struct NodeHealth
 {
     /// <summary>Whether the node's state differs from another node's, and no majority has decided yet which is correct.</summary>
-    public required bool IsInDoubt { get; init; }
+    public required bool HasDigestMismatch { get; init; }
 
     public required DirectoryStanding Standing { get; init; }
 
@@ -28,7 +28,7 @@ internal readonly record struct NodeHealth
     public required bool IsCatchingUp { get; init; }
 
     /// <summary>The advice for the operator. If there are several problems, it addresses the one that must be dealt with first.</summary>
-    public Advice Advice => IsInDoubt ? Advice.StartAllNodes : Standing switch
+    public Advice Advice => HasDigestMismatch ? Advice.StartAllNodes : Standing switch
     {
         DirectoryStanding.Member when IsRecovering => IsMajorityLost && !KnowsLeader ? Advice.RestoreMajority : Advice.AwaitLeader,
         DirectoryStanding.Member => IsDiskFull ? Advice.MakeRoom : Advice.None,

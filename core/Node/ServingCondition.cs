@@ -14,8 +14,8 @@ internal sealed class ServingCondition(RaftNode raft, Applier applier, DigestCom
 
     public bool IsStopping { get; private set; }
 
-    /// <inheritdoc cref="DigestComparison.IsInDoubt"/>
-    public bool IsInDoubt => digests.IsInDoubt;
+    /// <inheritdoc cref="DigestComparison.IsStateUntrusted"/>
+    public bool IsInDoubt => digests.IsStateUntrusted;
 
     /// <summary>Whether the node accepts new requests. A leader checks requests against its store, so it accepts none while the store is released.</summary>
     public bool Serves => !IsStopping && !IsInDoubt && !(raft.IsLeader && applier.IsStoreReleased);

@@ -50,7 +50,7 @@ internal interface IStore
     /// <param name="key">The key to look up.</param>
     /// <param name="found">The record, or null if the key does not exist.</param>
     /// <returns>False if the lookup needs a view.</returns>
-    bool TryGetAtOnce(ReadOnlySpan<byte> key, out KeyValueRecord? found)
+    bool TryGetWithoutView(ReadOnlySpan<byte> key, out KeyValueRecord? found)
     {
         found = null;
         return false;

@@ -15,7 +15,7 @@ public sealed class KeyValueRecord
 
     private readonly int _keyLength;
 
-    internal KeyValueRecord(byte[] bytes, int keyLength, ReadOnlyMemory<byte> value, in RecordFacts facts) => (_bytes, _keyLength, Value, Facts) = (bytes, keyLength, value, facts);
+    internal KeyValueRecord(byte[] bytes, int keyLength, ReadOnlyMemory<byte> value, in RecordMetadata facts) => (_bytes, _keyLength, Value, Facts) = (bytes, keyLength, value, facts);
 
     public ReadOnlyMemory<byte> Key => new(_bytes, 0, _keyLength);
 
@@ -35,7 +35,7 @@ public sealed class KeyValueRecord
 
     internal ReadOnlySpan<byte> KeyBytes => new(_bytes, 0, _keyLength);
 
-    internal RecordFacts Facts { get; }
+    internal RecordMetadata Facts { get; }
 
     /// <summary>
     /// The hash of the key, and the applied index of the state that the record was read from. <see cref="RecentReads"/> sets it before it shares the record.
@@ -49,7 +49,7 @@ public sealed class KeyValueRecord
 
     /// <summary>Recreates a record from a snapshot.</summary>
     internal static KeyValueRecord Restore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long createRevision, long modifyRevision, long version) =>
-        new(key.ToArray(), key.Length, value.ToArray(), new RecordFacts(createRevision, modifyRevision, version, Lease: 0));
+        new(key.ToArray(), key.Length, value.ToArray(), new RecordMetadata(createRevision, modifyRevision, version, Lease: 0));
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal KeyValueEntry ToEntry() => Facts.ToEntry(Key, Value);

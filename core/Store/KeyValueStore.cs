@@ -63,7 +63,7 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     /// <inheritdoc/>
     public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record)
     {
-        if (!_published.TryGetAtOnce(key, out record)) record = _published.Load(_views, key);
+        if (!_published.TryGetWithoutView(key, out record)) record = _published.Load(_views, key);
         return record is not null;
     }
 
@@ -71,7 +71,7 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     public KeyValueScan Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, long bytesMax, IList<KeyValueRecord> output) =>
         _published.Hold().Scan(prefix, after, limit, bytesMax, output);
 
-    bool IStore.TryGetAtOnce(ReadOnlySpan<byte> key, out KeyValueRecord? found) => _published.TryGetAtOnce(key, out found);
+    bool IStore.TryGetWithoutView(ReadOnlySpan<byte> key, out KeyValueRecord? found) => _published.TryGetWithoutView(key, out found);
 
     StoreView IStore.Open(ViewOptions options) => _published.Open(_views, options);
 

@@ -38,7 +38,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
 
     public LeaseTable Leases { get; } = new();
 
-    public QuotaBook Quotas => Keys.Quotas;
+    public QuotaTracker Quotas => Keys.Quotas;
 
     public StoreHeader Header => _header;
 
@@ -175,7 +175,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     {
         var hash = default(StateHash);
         hash.Add((ulong)Keys.Live.Count);
-        foreach (Row row in TreeReader.Range(Keys.Live.Present, KeyRange.All)) row.Facts.AddTo(ref hash, row.KeyBytes, (reader ?? values).LoadOnce(row).Span);
+        foreach (Row row in TreeReader.Range(Keys.Live.Current, KeyRange.All)) row.Facts.AddTo(ref hash, row.KeyBytes, (reader ?? values).LoadOnce(row).Span);
         if (_header.HasHistory) hash.Add(Digest);
         return hash.Value();
     }

@@ -200,7 +200,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
     }
 
     private static int CountNewVoters(Membership before, Membership next) =>
-        next.Members.ToArray().Count(member => HasVote(member) && !HasVote(before.Named(member.Id)));
+        next.Members.ToArray().Count(member => HasVote(member) && !HasVote(before.FindOrDefault(member.Id)));
 
     /// <summary>Returns the members that remain once a configuration is no longer joint, and whether each one is a voter.</summary>
     private static SortedDictionary<NodeId, bool> EndOf(Membership membership)

@@ -24,7 +24,7 @@ internal static class WrongEffect
         }
 
         // The record is older than all history, so no list of changes has to include it. Its version distinguishes two such faults.
-        RecordCodec.Write(piece, Key, default, new RecordFacts(CreateRevision: 1, ModifyRevision: 1, Version: appliedIndex, Lease: 0));
+        RecordCodec.Write(piece, Key, default, new RecordMetadata(CreateRevision: 1, ModifyRevision: 1, Version: appliedIndex, Lease: 0));
         changed.Read(piece.WrittenSpan);
         store.Restore(changed, appliedIndex);
     }

@@ -64,8 +64,8 @@ internal static class AnswerJudge
         yield return (MemberOrder.Change([], [Stranger]), OrderStatus.NotMember);
         yield return (MemberOrder.Change([], members.Voters.ToArray()), OrderStatus.LastVoter);
         yield return (MemberOrder.Join(follower.Id, address: null), OrderStatus.Done);
-        yield return (MemberOrder.Join(follower.Id, members.Named(follower.Id).Address), OrderStatus.Done);
-        yield return (MemberOrder.Join(follower.Id, members.Named(leader.Id).Address), OrderStatus.AddressTaken);
+        yield return (MemberOrder.Join(follower.Id, members.FindOrDefault(follower.Id).Address), OrderStatus.Done);
+        yield return (MemberOrder.Join(follower.Id, members.FindOrDefault(leader.Id).Address), OrderStatus.AddressTaken);
         yield return (MemberOrder.Join(leader.Id, SimulatedAddresses.Nowhere), OrderStatus.NumberTaken);
         yield return (MemberOrder.JoinSelf(follower.Id, SimulatedAddresses.Nowhere), OrderStatus.NumberTaken);
         foreach (Member member in members.Members.ToArray())

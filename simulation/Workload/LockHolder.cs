@@ -300,7 +300,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
             Later(Grant);
         }
 
-        if (steps.HasFlag(LeaseSteps.LeaveNode)) _router.LeaveIfSilent(keeper.Patience, Now);
+        if (steps.HasFlag(LeaseSteps.LeaveNode)) _router.LeaveIfSilent(keeper.RenewalTimeout, Now);
         if (steps.HasFlag(LeaseSteps.Renew)) Ask(new StoreCommand.Renew([lease.Id]), OnRenewal);
         if (steps.HasFlag(LeaseSteps.Revoke)) Ask(new StoreCommand.Revoke(lease.Id), OnRevocation);
 

@@ -409,7 +409,7 @@ internal sealed class SimulatedClient : ISessionPort
             _world.Contents.Add(Quantity.MemoryRefusals);
         }
 
-        if (RefusalCodec.Read(outcome, reply) is { IsOfQuota: true } ofQuota) _book.RefusedByQuota(operation, ofQuota);
+        if (RefusalCodec.Read(outcome, reply) is { IsQuotaOrShare: true } ofQuota) _book.RefusedByQuota(operation, ofQuota);
         if (RefusalCodec.Read(outcome, reply) is { Status: CommandStatus.StorageFull, IsStated: false } && !_world.Levels.HasAnyRunBelow(FeatureLevel.Fifth))
             throw new ViolationException($"ANS client {Index} was refused for want of room, and not told the cause");
         switch (outcome)

@@ -57,7 +57,7 @@ internal sealed class SlowReader
     public bool ReadPiece()
     {
         // The model cannot check a new view of a state that has diverged, or whose history an operator has abandoned.
-        bool canBeJudged = !_opened!.IsGivenUp || (_node.HasJudgedState && _node.Branch == _branch);
+        bool canBeJudged = !_opened!.IsReleased || (_node.HasJudgedState && _node.Branch == _branch);
         if (canBeJudged && TryReadOn()) return true;
         _view.Close();
         return false;
@@ -95,7 +95,7 @@ internal sealed class SlowReader
     private StoreView Open()
     {
         // This reader closes its view only when it finishes, so a view that was given up earlier was revoked by the node.
-        _wasRevoked |= _opened is { IsGivenUp: true };
+        _wasRevoked |= _opened is { IsReleased: true };
         return _opened = _node.Store.Open(ViewOptions.Revocable | (_readsEvents ? ViewOptions.WithoutTrees : ViewOptions.None));
     }
 

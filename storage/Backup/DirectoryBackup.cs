@@ -26,7 +26,7 @@ namespace DEngine.Storage.Backups;
 /// <param name="bootId">Identifies the current boot of the machine.</param>
 internal sealed class DirectoryBackup(IDisk copy, long bootId)
 {
-    public const string WaysOut = $"{OtherCopies} If neither is possible, {NodeRecovery.WaysOut}";
+    public const string WaysOut = $"{OtherCopies} If neither is possible, {NodeRecovery.RestoreAdvice}";
 
     private const string OtherCopies = "Save the data directory of another node, or replace the file with an intact copy.";
 

@@ -58,7 +58,7 @@ internal sealed class ImportedStore : IDisposable
                 + $"and modification revision {entry.Revision}, which is not valid");
         }
 
-        _engine.Keys.RestoreBase(entry.Key.Span, entry.Value.Span, new RecordFacts(entry.CreateRevision, entry.Revision, entry.Version, entry.Lease));
+        _engine.Keys.RestoreBase(entry.Key.Span, entry.Value.Span, new RecordMetadata(entry.CreateRevision, entry.Revision, entry.Version, entry.Lease));
         if (entry.Lease == 0) return;
         if (!_leasedKeys.TryGetValue(entry.Lease, out List<byte[]>? keys)) _leasedKeys[entry.Lease] = keys = [];
         keys.Add(entry.Key.ToArray());

@@ -17,7 +17,7 @@ namespace DEngine.Storage.Pages;
 /// <param name="snapshots">The snapshot files of the same directory. This object disposes of them.</param>
 /// <param name="files">The page files.</param>
 /// <param name="store">The paged store, or null if the node's store has no pages.</param>
-internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, PagedStore? store) : ISnapshotStorage, ISetAsideSnapshots, IKeepsImages
+internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, PagedStore? store) : ISnapshotStorage, ISetAsideSnapshots, IImageFileProvider
 {
     /// <summary>
     /// Older snapshots count as costly only if the space that they alone need exceeds the size of the newest checkpoint's pages divided by this number.
@@ -40,7 +40,7 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
 
     public int Repairs => snapshots.Repairs;
 
-    public IImageFiles ImageFiles => ((IKeepsImages)snapshots).ImageFiles;
+    public IImageFiles ImageFiles => ((IImageFileProvider)snapshots).ImageFiles;
 
     public bool AreOlderCostly
     {
@@ -85,7 +85,7 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
     public SnapshotId LoadSetAside(SnapshotId snapshot, SnapshotRestore restore) =>
         LoadWithPages(SetAsideFiles.LoadSetAside, SnapshotName.Damaged(snapshot.Last), snapshot, restore);
 
-    public void TakeBack(SnapshotId snapshot) => SetAsideFiles.TakeBack(snapshot);
+    public void Reinstate(SnapshotId snapshot) => SetAsideFiles.Reinstate(snapshot);
 
     public SnapshotId OlderThan(SnapshotId snapshot) => snapshots.OlderThan(snapshot);
 

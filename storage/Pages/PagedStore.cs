@@ -95,11 +95,11 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public StoreView Open(ViewOptions options = ViewOptions.None) => _published.Open(Views, options);
 
-    public bool TryGetAtOnce(ReadOnlySpan<byte> key, out KeyValueRecord? found) => _published.TryGetAtOnce(key, out found);
+    public bool TryGetWithoutView(ReadOnlySpan<byte> key, out KeyValueRecord? found) => _published.TryGetWithoutView(key, out found);
 
     public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record)
     {
-        if (!TryGetAtOnce(key, out record)) record = _published.Load(Views, key);
+        if (!TryGetWithoutView(key, out record)) record = _published.Load(Views, key);
         return record is not null;
     }
 

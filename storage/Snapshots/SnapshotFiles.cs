@@ -18,7 +18,7 @@ namespace DEngine.Storage.Snapshots;
 /// concurrently.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots, IKeepsImages
+public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots, IImageFileProvider
 {
     private readonly IDisk _disk;
 
@@ -60,7 +60,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
     /// <inheritdoc/>
     public int Repairs { get; private set; }
 
-    IImageFiles IKeepsImages.ImageFiles => field ??= new ImageFiles(_disk, ReserveBytes, PortionBytes);
+    IImageFiles IImageFileProvider.ImageFiles => field ??= new ImageFiles(_disk, ReserveBytes, PortionBytes);
 
     /// <inheritdoc/>
     public SnapshotId Open()
@@ -116,7 +116,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
 
     SnapshotId ISetAsideSnapshots.LoadSetAside(SnapshotId snapshot, SnapshotRestore restore) => Load(SnapshotName.Damaged(snapshot.Last), snapshot, restore);
 
-    void ISetAsideSnapshots.TakeBack(SnapshotId snapshot)
+    void ISetAsideSnapshots.Reinstate(SnapshotId snapshot)
     {
         _disk.Rename(SnapshotName.Damaged(snapshot.Last), SnapshotName.Of(snapshot.Last));
         SyncDirectory();

@@ -72,7 +72,7 @@ internal sealed class ScriptedWriter
         }
 
         TreeSlot slot = _live.Seek(bytes);
-        long address = Rows.Add(new NewRow(bytes, ValueFiles.ValueOf(_index), default(RecordFacts).Next(_index, lease: 0), step: 0));
+        long address = Rows.Add(new NewRow(bytes, ValueFiles.ValueOf(_index), default(RecordMetadata).Next(_index, lease: 0), step: 0));
         if (Set is null) _live.Set(slot, address);
         else Set(slot, _view, address);
         if (slot.Address != 0) Drop(slot.Address);

@@ -61,7 +61,7 @@ public sealed class TreeTests(ITestOutputHelper output)
         ThreadSet.Step("replace");
         slot.Leaf.Replace(slot.Found, address);
         ThreadSet.Step("note");
-        view.Note(address, slot.Address);
+        view.RecordUndo(address, slot.Address);
     }));
 
     private static long Find(PublishedRootCell<ExploredThreads> cell)

@@ -43,7 +43,7 @@ public sealed class ViewTests(ITestOutputHelper output)
         bool isRevoked = false;
         void Loop()
         {
-            view.GiveUp<ExploredThreads>();
+            view.Release<ExploredThreads>();
             isRevoked = true;
             writer.Files.RetireAndSweep(shown);
         }
@@ -55,10 +55,10 @@ public sealed class ViewTests(ITestOutputHelper output)
                 ThreadSet.Step("call");
                 bool isLate = isRevoked;
                 bool hasRead = view.TryRead<ExploredThreads, KeyValueRecord?>(root => root.Find("c"u8), out KeyValueRecord? record);
-                Assert.True(hasRead ? !isLate && record!.ModifyRevision == shown[0].ModifyRevision : view.IsGivenUp);
+                Assert.True(hasRead ? !isLate && record!.ModifyRevision == shown[0].ModifyRevision : view.IsReleased);
             }
 
-            view.GiveUp<ExploredThreads>();
+            view.Release<ExploredThreads>();
         }
 
         return new Trial([Loop, Reader], () => AssertNothingStays(writer));

@@ -135,7 +135,7 @@ public sealed partial class DEngineClient
             if (failure.IsEmpty) client._loginBackoff.OnAccepted();
             else if (WasLoginOverloaded) client._loginBackoff.OnOverloaded(client._clock.Now);
             else client._loginBackoff.OnRefused(client._clock.Now);
-            if (status == CommandStatus.NoLeader) client._router.OnTurnedAway(Id, client._clock.Now);
+            if (status == CommandStatus.NoLeader) client._router.OnConnectionRejected(Id, client._clock.Now);
         }
     }
 }

@@ -44,7 +44,7 @@ public sealed partial class DEngineClient
         lock (_gate)
         {
             _reads.GetValueOrDefault(id)?.Read.Refusal = refusal;
-            _router.OnReadPutOff(connection, id, _clock.Now);
+            _router.OnReadThrottled(connection, id, _clock.Now);
         }
     }
 

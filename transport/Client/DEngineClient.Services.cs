@@ -61,7 +61,7 @@ public sealed partial class DEngineClient
             ServiceAnswer answer = await AskAsync(read, consistency, cancellationToken).ConfigureAwait(false);
 
             // Each such response has made the client switch away from the node.
-            for (int tries = 1; answer is ServiceAnswer.Failure { IsOfThisNode: true } && tries < client.CountEndpoints(); tries++)
+            for (int tries = 1; answer is ServiceAnswer.Failure { IsNodeLocal: true } && tries < client.CountEndpoints(); tries++)
                 answer = await AskAsync(read, consistency, cancellationToken).ConfigureAwait(false);
             return answer is ServiceAnswer.Failure failure ? throw ServiceErrors.Of(failure, read) : answer;
         }
@@ -113,7 +113,7 @@ public sealed partial class DEngineClient
                     read.ServiceAnswer = answer;
                     return new ScanPage([], 0, false);
                 });
-                if (answer is ServiceAnswer.Failure { IsOfThisNode: true }) client._router.OnUnfit(Id, client._clock.Now);
+                if (answer is ServiceAnswer.Failure { IsNodeLocal: true }) client._router.OnWatchEndedByNode(Id, client._clock.Now);
             }
 
             return true;

@@ -307,7 +307,7 @@ public sealed partial class DEngineClient
                 stream.FoundNoRoom = message.Reason is WatchEnd.Overloaded or WatchEnd.Again;
                 stream.GoesToAnotherNode = stream.FoundNoRoom && (!client._router.Uses(Id) || client._watchMoves.OnRefused(client._endpoints.Count, client._clock.Now));
                 stream.End(error, wasRefused: true);
-                if (message.Reason == WatchEnd.Elsewhere || stream.GoesToAnotherNode) client._router.OnUnfit(Id, client._clock.Now);
+                if (message.Reason == WatchEnd.Elsewhere || stream.GoesToAnotherNode) client._router.OnWatchEndedByNode(Id, client._clock.Now);
             }
         }
 

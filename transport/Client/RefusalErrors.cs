@@ -30,8 +30,8 @@ internal static class RefusalErrors
             (RefusalCause.BeyondLimits, _) => new InvalidRequestException(text, refusal.Machine is "" ? ErrorCodes.InvalidRequest : ErrorCodes.TooLarge),
             (RefusalCause.UnfitJson, _) => new InvalidRequestException(text),
             (RefusalCause.UnknownService or RefusalCause.UnknownMessage, _) => new InvalidRequestException(text, ErrorCodes.NotFound) { IsConfidential = true },
-            (_, CommandStatus.Overloaded) => new OverloadedException(text) { IsOfQuota = refusal.IsOfQuota, IsOfOwnQuota = refusal.IsOfOwnQuota },
-            (_, CommandStatus.StorageFull) => new StorageFullException(text) { IsOfQuota = refusal.IsOfQuota, IsOfOwnQuota = refusal.IsOfOwnQuota },
+            (_, CommandStatus.Overloaded) => new OverloadedException(text) { IsQuotaOrShare = refusal.IsQuotaOrShare, IsConfiguredQuota = refusal.IsConfiguredQuota },
+            (_, CommandStatus.StorageFull) => new StorageFullException(text) { IsQuotaOrShare = refusal.IsQuotaOrShare, IsConfiguredQuota = refusal.IsConfiguredQuota },
             _ => new InvalidRequestException(text) { IsConfidential = true },
         };
     }

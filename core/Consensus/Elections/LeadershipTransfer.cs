@@ -12,14 +12,14 @@ internal sealed class LeadershipTransfer
     /// <summary>The node to which leadership is being transferred, or none if no transfer is in progress.</summary>
     public NodeId Target { get; private set; }
 
-    public bool IsUnderWay => !Target.IsNone;
+    public bool IsInProgress => !Target.IsNone;
 
     /// <summary>When the transfer times out, or null if none is in progress.</summary>
-    public TimeSpan? Deadline => IsUnderWay ? _deadline : null;
+    public TimeSpan? Deadline => IsInProgress ? _deadline : null;
 
     public void Begin(NodeId target, TimeSpan deadline)
     {
-        Invariant.Holds(!IsUnderWay, "one transfer at a time", Target, target);
+        Invariant.Holds(!IsInProgress, "one transfer at a time", Target, target);
         Invariant.Holds(!target.IsNone, "leadership is handed to a node");
         Target = target;
         _deadline = deadline;

@@ -50,7 +50,7 @@ internal sealed class DirectoryReports
     }
 
     /// <summary>Records the first peer since startup that has reported a later incarnation of this data directory.</summary>
-    public void OnOlderImage(NodeId from)
+    public void OnStaleCopy(NodeId from)
     {
         Invariant.Holds(_olderImageBy.IsNone, "a directory becomes an older image once", _olderImageBy, from);
         Invariant.Holds(!from.IsNone, "a report comes from a node");

@@ -40,7 +40,7 @@ internal enum SenderVerdict : byte
 /// <param name="silence">How long the previous incarnation must have been silent before a new one is admitted.</param>
 internal sealed class PeerGate(TimeSpan silence)
 {
-    private readonly Dictionary<NodeId, Heard> _heard = [];
+    private readonly Dictionary<NodeId, PeerInfo> _heard = [];
     private readonly Dictionary<NodeId, Refusals> _refused = [];
 
     /// <summary>A counter that rises whenever any peer's directory stamp changes.</summary>
@@ -63,7 +63,7 @@ internal sealed class PeerGate(TimeSpan silence)
     {
         if (own.Directory.IsNone || sender.Directory.IsNone) return SenderVerdict.Admitted;
         if (!own.History.IsRelatedTo(sender.History)) return SenderVerdict.OtherHistory;
-        Heard heard = HeardOf(from);
+        PeerInfo heard = HeardOf(from);
         bool isHeard = heard.Stamp.Directory == sender.Directory;
         if (isHeard && !sender.Continues(heard.Stamp.Incarnation)) return SenderVerdict.EarlierLife;
         NodeIdentity known = member.Identity;
@@ -86,7 +86,7 @@ internal sealed class PeerGate(TimeSpan silence)
     /// <summary>Records a peer's new incarnation that is not admitted yet. Returns false if it was already recorded.</summary>
     public bool TryRecordNextLife(NodeId from, in DirectoryStamp sender)
     {
-        Heard heard = HeardOf(from);
+        PeerInfo heard = HeardOf(from);
         if (heard.Next == sender.Incarnation) return false;
         heard.Next = sender.Incarnation;
         return true;
@@ -97,7 +97,7 @@ internal sealed class PeerGate(TimeSpan silence)
     /// predecessors. Call it for a rejected frame, before <see cref="RecordRejection"/>. It returns true only for the first frame of such an incarnation.
     /// </summary>
     public bool IsNewFork(NodeId from, in DirectoryStamp sender) =>
-        _heard.TryGetValue(from, out Heard? heard) && heard.Stamp.Directory == sender.Directory && !heard.Stamp.Continues(sender.Incarnation)
+        _heard.TryGetValue(from, out PeerInfo? heard) && heard.Stamp.Directory == sender.Directory && !heard.Stamp.Continues(sender.Incarnation)
         && !(_refused.TryGetValue(from, out Refusals refusals) && refusals.Sender == sender);
 
     /// <summary>Records a rejected frame. Returns true once, when frames with this stamp have been rejected for <paramref name="time"/>.</summary>
@@ -115,11 +115,11 @@ internal sealed class PeerGate(TimeSpan silence)
     /// Whether frames from a stale copy of a peer's data directory have been rejected for a long time, and were still being rejected after
     /// <paramref name="since"/>.
     /// </summary>
-    public bool IsOlderImage(NodeId peer, TimeSpan since) => _refused.TryGetValue(peer, out Refusals refusals) && refusals.HasTold && refusals.Latest > since;
+    public bool IsStaleCopy(NodeId peer, TimeSpan since) => _refused.TryGetValue(peer, out Refusals refusals) && refusals.HasTold && refusals.Latest > since;
 
     /// <summary>Returns the newest admitted incarnation of a peer's data directory, or none if the peer was last seen on another directory.</summary>
     public Incarnation LifeOf(NodeId peer, NodeIdentity directory) =>
-        _heard.TryGetValue(peer, out Heard? heard) && heard.Stamp.Directory == directory ? heard.Stamp.Incarnation : Incarnation.None;
+        _heard.TryGetValue(peer, out PeerInfo? heard) && heard.Stamp.Directory == directory ? heard.Stamp.Incarnation : Incarnation.None;
 
     /// <summary>Returns the latest directory stamp that <see cref="Judge"/> has recorded for a peer, or the default if there is none.</summary>
     public ref readonly DirectoryStamp StampOf(NodeId peer) => ref HeardOf(peer).Stamp;
@@ -134,9 +134,9 @@ internal sealed class PeerGate(TimeSpan silence)
 
     public bool IsSilent(NodeId peer, TimeSpan askedBefore) => HeardOf(peer).AskedAt < askedBefore;
 
-    private Heard HeardOf(NodeId peer) => CollectionsMarshal.GetValueRefOrAddDefault(_heard, peer, out _) ??= new Heard();
+    private PeerInfo HeardOf(NodeId peer) => CollectionsMarshal.GetValueRefOrAddDefault(_heard, peer, out _) ??= new PeerInfo();
 
-    private sealed class Heard
+    private sealed class PeerInfo
     {
         /// <summary>The peer's latest directory stamp.</summary>
         public DirectoryStamp Stamp;

@@ -64,7 +64,7 @@ internal sealed class LeaderReads(RaftState state, LeaderLog log, ProgressTracke
     /// <inheritdoc cref="RaftNode.HoldsLeaseAt"/>
     public bool HoldsLeaseAt(TimeSpan instant)
     {
-        if (!log.HasCommittedInTerm || transfer.IsUnderWay) return false;
+        if (!log.HasCommittedInTerm || transfer.IsInProgress) return false;
         return state.IsAlone || (_lease.Until is { } until && instant < until);
     }
 

@@ -50,13 +50,13 @@ internal sealed class Leadership
         _replicator = new Replicator(state, _log, followers, Snapshots, _transfer, time);
         Reads = new LeaderReads(state, _log, followers, _replicator, _transfer);
         Members = new MembershipChanger(state, host, _log, followers, Reads, _transfer, time);
-        Standing = new FollowerStanding(state, host, followers);
+        Standing = new FollowerStatus(state, host, followers);
         Successors = new SuccessorPolicy(state, host, followers, Members);
         state.Commitment.BeginTerm(firstIndex: state.Log.LastIndex + 1);
 
         // A disk read from an earlier term gets a new timeout. Otherwise this leader could step down before it has sent its first entry, and with the longest
         // log it would win every later election too.
-        state.SnapshotSender.OnReadGoesOn(state.Now);
+        state.SnapshotSender.OnReadProgress(state.Now);
     }
 
     public SnapshotFeed Snapshots { get; }
@@ -65,7 +65,7 @@ internal sealed class Leadership
 
     public MembershipChanger Members { get; }
 
-    public FollowerStanding Standing { get; }
+    public FollowerStatus Standing { get; }
 
     public SuccessorPolicy Successors { get; }
 
@@ -113,7 +113,7 @@ internal sealed class Leadership
     public bool Propose(EntryKind kind, ReadOnlyMemory<byte> payload, out LogPosition position)
     {
         position = default;
-        if (_transfer.IsUnderWay) return false;
+        if (_transfer.IsInProgress) return false;
         _replicator.OnProposed();
         position = _log.Append(kind, payload);
         return true;
@@ -122,7 +122,7 @@ internal sealed class Leadership
     /// <summary>Appends a no-op if the voters' date has changed or, with <paramref name="whenIdle"/>, if the log has long been idle.</summary>
     public void RecordTimes(bool whenIdle)
     {
-        if (_transfer.IsUnderWay || !_log.TryBeginDateCheck()) return;
+        if (_transfer.IsInProgress || !_log.TryBeginDateCheck()) return;
 
         // On a very slow link, these entries could outpace a snapshot transfer, so that the follower would need one snapshot after another.
         bool isIdle = whenIdle && _state.CommitIndex == _state.Log.LastIndex && _time.IsLogIdle && !_followers.Pin.IsAdvancing;
@@ -262,7 +262,7 @@ internal sealed class Leadership
     public void FinishPass()
     {
         Members.RecordDirectories();
-        if (_transfer.IsUnderWay) Gathering.Release(_state.Effects.Persist, _state.Now);
+        if (_transfer.IsInProgress) Gathering.Release(_state.Effects.Persist, _state.Now);
         else Gathering.EndPass(_state.Effects.Persist, _state.Now);
         Reads.StartRoundForNewReads();
         foreach (PeerProgress follower in _followers.Peers) _replicator.SendAppends(follower);
@@ -273,7 +273,7 @@ internal sealed class Leadership
     /// <inheritdoc cref="RaftNode.TransferLeadership"/>
     public bool TransferLeadership(NodeId target)
     {
-        if (_transfer.IsUnderWay) return false;
+        if (_transfer.IsInProgress) return false;
         PeerProgress? follower = _followers.Find(target.IsNone ? Successors.Choose() : target);
         if (follower is null || !Successors.IsEligible(follower)) return false;
         _transfer.Begin(follower.Id, _state.Now + _state.Options.ElectionTimeoutMax);

@@ -21,7 +21,7 @@ internal sealed class MembershipChanger(
         get
         {
             if (!log.HasCommittedInTerm) return MembershipStatus.NotReady;
-            bool isBusy = state.MembershipIndex > state.CommitIndex || Membership.IsJoint || transfer.IsUnderWay;
+            bool isBusy = state.MembershipIndex > state.CommitIndex || Membership.IsJoint || transfer.IsInProgress;
             return isBusy ? MembershipStatus.Busy : MembershipStatus.Proposed;
         }
     }
@@ -101,7 +101,7 @@ internal sealed class MembershipChanger(
         if (host.Stamp.Directory.IsNone) return;
         foreach (ref readonly Member member in Membership.Members)
         {
-            if (!member.IsNews(DirectoryOf(member.Id))) continue;
+            if (!member.IsChangedBy(DirectoryOf(member.Id))) continue;
             if (Readiness == MembershipStatus.Proposed) Append(Membership.WithDirectories(DirectoryOf, Membership.History));
             return;
         }

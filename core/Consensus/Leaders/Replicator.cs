@@ -122,7 +122,7 @@ internal sealed class Replicator(
     /// <summary>Sends a new commit index to the followers that no other message has told, or is about to tell.</summary>
     public void SendCommitNotices()
     {
-        bool mayWait = _notices.MayWait(state.Now) && !transfer.IsUnderWay;
+        bool mayWait = _notices.MayWait(state.Now) && !transfer.IsInProgress;
         bool isAnyWaiting = false;
         foreach (PeerProgress follower in followers.Peers)
         {
@@ -165,7 +165,7 @@ internal sealed class Replicator(
 
     /// <summary>Messages to a follower are not delayed during a leadership transfer or a membership change, or while its own clients wait for it.</summary>
     private bool MayBeSpare(PeerProgress follower) =>
-        !transfer.IsUnderWay && state.Now >= follower.HasClientsUntil && follower.CommitSent >= state.MembershipIndex && !follower.IsWitness;
+        !transfer.IsInProgress && state.Now >= follower.HasClientsUntil && follower.CommitSent >= state.MembershipIndex && !follower.IsWitness;
 
     /// <summary>
     /// Returns the log or the backlog block that holds a follower's next entry. If that block is on disk, it starts to read it and returns null.

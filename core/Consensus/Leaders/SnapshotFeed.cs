@@ -71,7 +71,7 @@ internal sealed class SnapshotFeed(RaftState state, LeaderLog log, ProgressTrack
 
         if (read.Offer is not null && read.Offer == state.Offers.Current) state.Offers.Close();
         if (state.Snapshot == read.Snapshot) return false;
-        if (transfer is { IsOfFile: true, Confirmed: > 0 }) ReportRestart(follower);
+        if (transfer is { IsFromFile: true, Confirmed: > 0 }) ReportRestart(follower);
         BeginTransfer(follower);
         return false;
     }

@@ -94,7 +94,7 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan gues
     private PeerRoute RouteTo(NodeId peer)
     {
         (_, string? hint, bool isFirst, _) = _guests.Find(guest => guest.Peer == peer);
-        string?[] addresses = [isFirst ? hint : null, raft.Membership.Named(peer).Address, hint, raft.SaidBy(peer).Address, raft.Listed.Named(peer).Address];
+        string?[] addresses = [isFirst ? hint : null, raft.Membership.FindOrDefault(peer).Address, hint, raft.StampOf(peer).Address, raft.Listed.FindOrDefault(peer).Address];
         return new PeerRoute(peer, [.. addresses.OfType<string>().Distinct()]);
     }
 

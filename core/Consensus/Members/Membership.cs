@@ -99,12 +99,12 @@ public sealed class Membership : IEquatable<Membership>
     public static int MajorityOf(int voters) => (voters / 2) + 1;
 
     /// <summary>Whether a node votes, in either half.</summary>
-    public bool IsVoter(NodeId node) => Named(node).Role != MembershipRole.Learner;
+    public bool IsVoter(NodeId node) => FindOrDefault(node).Role != MembershipRole.Learner;
 
-    public bool IsWitness(NodeId node) => HasWitness && Named(node).IsWitness;
+    public bool IsWitness(NodeId node) => HasWitness && FindOrDefault(node).IsWitness;
 
     /// <summary>Whether a member other than the given node stores the data, that is, is not a witness.</summary>
-    internal bool HasDataBeside(NodeId node)
+    internal bool HasOtherDataMember(NodeId node)
     {
         foreach (Member member in _members)
         {
@@ -114,7 +114,7 @@ public sealed class Membership : IEquatable<Membership>
         return false;
     }
 
-    public bool IsMember(NodeId node) => !Named(node).Id.IsNone;
+    public bool IsMember(NodeId node) => !FindOrDefault(node).Id.IsNone;
 
     /// <summary>Whether a node is one of <see cref="Removed"/>, and has left.</summary>
     public bool WasRemoved(NodeId node) => _removed.Length > 0 && Removed.Contains(node) && !IsMember(node);
@@ -130,15 +130,15 @@ public sealed class Membership : IEquatable<Membership>
     public bool IsAlone(NodeId node) => _voters.Length == 1 && _voters[0] == node && !IsJoint;
 
     /// <summary>Returns the identity of a member's data directory, or none if the node is not a member or its directory is not known.</summary>
-    public NodeIdentity IdentityOf(NodeId node) => Named(node).Identity;
+    public NodeIdentity IdentityOf(NodeId node) => FindOrDefault(node).Identity;
 
-    public Member? Find(NodeId node) => Named(node) is { Id.IsNone: false } member ? member : null;
+    public Member? Find(NodeId node) => FindOrDefault(node) is { Id.IsNone: false } member ? member : null;
 
     /// <summary>
     /// Finds a member like <see cref="Find"/>, but without copying it, because this is called for every frame. Returns a learner without an id if the node is
     /// not a member.
     /// </summary>
-    internal ref readonly Member Named(NodeId node)
+    internal ref readonly Member FindOrDefault(NodeId node)
     {
         foreach (ref readonly Member member in _members.AsSpan())
         {
@@ -209,7 +209,7 @@ public sealed class Membership : IEquatable<Membership>
     public Membership WithDirectories(Func<NodeId, DirectoryStamp> known, HistoryId history)
     {
         ArgumentNullException.ThrowIfNull(known);
-        Member[] members = [.. _members.Select(member => member.Learning(known(member.Id)))];
+        Member[] members = [.. _members.Select(member => member.WithStamp(known(member.Id)))];
 
         // Only the voters form a cluster. A learner that has not started yet must not hold a new cluster at the first level.
         FeatureLevel level = IsInitial ? LevelOf(Array.FindAll(members, member => member.IsVoter)) : Level;

@@ -42,7 +42,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
         Member? member = raft.Membership.Find(node);
         Member? listed = raft.Listed.Find(node);
         bool staysLearner = member is { Attributes: MemberAttributes.ReadOnly } || listed is { IsVoter: false, IsPromotable: false };
-        bool hasAddress = member is not null || listed is not null || raft.SaidBy(node).Address is not null;
+        bool hasAddress = member is not null || listed is not null || raft.StampOf(node).Address is not null;
         return new Replacement(node, hasAddress, becomesVoter: member is { IsVoter: true } || !staysLearner, mayBeNew: member is not null);
     }
 
@@ -85,8 +85,8 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
     private ReplacementStep Make(MembershipTarget target, RaftNode raft, TimeSpan now)
     {
         _before ??= raft.Membership.Find(node);
-        string? address = target == MembershipTarget.Learner ? Address ?? raft.SaidBy(node).Address ?? (_before ?? raft.Listed.Find(node))?.Address : null;
-        MemberAttributes attributes = (_before?.Attributes & ~MemberAttributes.Replacing) ?? (raft.Listed.Named(node).Attributes & MemberAttributes.Witness);
+        string? address = target == MembershipTarget.Learner ? Address ?? raft.StampOf(node).Address ?? (_before ?? raft.Listed.Find(node))?.Address : null;
+        MemberAttributes attributes = (_before?.Attributes & ~MemberAttributes.Replacing) ?? (raft.Listed.FindOrDefault(node).Attributes & MemberAttributes.Witness);
         MembershipStatus status = raft.ChangeMembership([new MembershipChange(node, target, address, attributes)], now);
         switch (status)
         {

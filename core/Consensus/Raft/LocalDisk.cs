@@ -7,7 +7,7 @@ namespace DEngine.Core.Raft;
 /// <summary>What Raft knows about its node's disk: which writes are durable, how long they take, and whether there is free space.</summary>
 internal sealed class LocalDisk(RaftOptions options, long lastIndex, HardState hardState)
 {
-    private readonly DiskPace _pace = new(options.ElectionTimeoutMax);
+    private readonly DiskLatencyTracker _pace = new(options.ElectionTimeoutMax);
 
     /// <summary>When the disk last got free space back. Time spent waiting for space does not count as a slow write.</summary>
     private TimeSpan _spaceSince = TimeSpan.MinValue;

@@ -113,7 +113,7 @@ public sealed partial class RaftNode
     internal ReadIndexRequest NewReadRequest(ulong id, ReadConsistency consistency)
     {
         Invariant.Holds(Role == Role.Follower && !Leader.IsNone, "a follower asks the leader of its own term (R9)", Role, Leader);
-        bool isUnderstood = Options.KnowsEndorsements && SaidBy(Leader).TakesEndorsements;
+        bool isUnderstood = Options.KnowsEndorsements && StampOf(Leader).TakesEndorsements;
         return new ReadIndexRequest(id, consistency) { Endorsement = isUnderstood && Counts && IsMember ? new Endorsement(Term, Identity) : null };
     }
 
@@ -121,7 +121,7 @@ public sealed partial class RaftNode
     /// Whether the applied entries are known to be in the current leader's log. After a restart or an accepted data loss, a node may have applied entries that
     /// were given up, and not know it yet (Y6). An index that the leader has confirmed then says nothing about this node's state.
     /// </summary>
-    internal bool IsLeaders(long appliedIndex) => IsLeader || AgreedIndex >= appliedIndex;
+    internal bool MatchesLeaderThrough(long appliedIndex) => IsLeader || AgreedIndex >= appliedIndex;
 
     /// <summary>Follows the sender as the leader of its term. Returns false if that term is over (figure 2, rule 1), or has another leader.</summary>
     private bool TryFollow(NodeId from, long term, TimeSpan now)

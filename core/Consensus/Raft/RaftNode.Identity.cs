@@ -53,10 +53,10 @@ public sealed partial class RaftNode
             if (_stampOf != Membership)
             {
                 _stampOf = Membership;
-                string? logged = IsKnownAs(Id, Identity) ? Membership.Named(Id).Address : null;
+                string? logged = IsKnownAs(Id, Identity) ? Membership.FindOrDefault(Id).Address : null;
                 _stamp = new DirectoryStamp(
                     Identity, Incarnation, History, _past, Membership.Losses, (uint)Options.ElectionTimeoutMin.TotalMilliseconds,
-                    logged ?? Listed.Named(Id).Address)
+                    logged ?? Listed.FindOrDefault(Id).Address)
                 {
                     Logins = Logins,
                     TakesEndorsements = Options.KnowsEndorsements,
@@ -91,11 +91,11 @@ public sealed partial class RaftNode
         : IsOfOtherCluster ? DirectoryStanding.OtherCluster
         : DirectoryStanding.Member;
 
-    /// <summary>A counter that rises whenever <see cref="SaidBy"/> changes for any peer.</summary>
+    /// <summary>A counter that rises whenever <see cref="StampOf"/> changes for any peer.</summary>
     internal int PeerChanges => Gate.Changes;
 
     /// <summary>The latest directory stamp that has been accepted from a peer, or the default if there is none.</summary>
-    internal ref readonly DirectoryStamp SaidBy(NodeId peer) => ref Gate.StampOf(peer);
+    internal ref readonly DirectoryStamp StampOf(NodeId peer) => ref Gate.StampOf(peer);
 
     private PeerGate Gate => _state.Gate;
 
@@ -125,7 +125,7 @@ public sealed partial class RaftNode
         OnHistoryHeard(from, sender.History);
         bool isAnswer = kind.IsAnswer() || (kind == MessageKind.RecoveryNotice && Role == Role.Leader);
         Incarnation before = Role == Role.Leader ? Gate.LifeOf(from, sender.Directory) : Incarnation.None;
-        SenderVerdict verdict = Gate.Judge(from, sender, Stamp, Membership.Named(from), isAnswer, answering, Role != Role.Leader && ProtectsLeader(), now);
+        SenderVerdict verdict = Gate.Judge(from, sender, Stamp, Membership.FindOrDefault(from), isAnswer, answering, Role != Role.Leader && ProtectsLeader(), now);
         if (verdict != SenderVerdict.Admitted)
         {
             OnFrameRejected(from, sender, kind, verdict, now);
@@ -141,7 +141,7 @@ public sealed partial class RaftNode
         if (verdict == SenderVerdict.EarlierLife && kind != MessageKind.IdentityNotice)
         {
             Incarnation heard = Gate.LifeOf(from, sender.Directory);
-            Incarnation life = sender.Continues(heard) ? Membership.Named(from).Incarnation : heard;
+            Incarnation life = sender.Continues(heard) ? Membership.FindOrDefault(from).Incarnation : heard;
             Effects.Outbox.Send(from, new IdentityNotice(Term, sender.Directory, life, _state.Committed));
 
             // The peer now runs on a copy of its data directory, which may lack entries that it acknowledged.
@@ -176,7 +176,7 @@ public sealed partial class RaftNode
     internal DirectoryStanding StandingOf(PeerProgress peer, TimeSpan since) =>
         peer.IsReplaced ? DirectoryStanding.Replaced
         : peer.AbandonedAt > since ? DirectoryStanding.Abandoned
-        : peer.Recovery is { Reason: RecoveryReason.Superseded } || Gate.IsOlderImage(peer.Id, since) ? DirectoryStanding.OlderImage
+        : peer.Recovery is { Reason: RecoveryReason.Superseded } || Gate.IsStaleCopy(peer.Id, since) ? DirectoryStanding.OlderImage
         : DirectoryStanding.Member;
 
     /// <summary>
@@ -252,7 +252,7 @@ public sealed partial class RaftNode
             return;
         }
 
-        _directoryReports.OnOlderImage(from);
+        _directoryReports.OnStaleCopy(from);
         if (Role != Role.Follower) BecomeFollower(Term, NodeId.None);
         BeginRecovery(RecoveryReason.Superseded);
     }

@@ -63,7 +63,7 @@ public sealed partial class RaftNode
     internal void OnResources(in NodeResources resources, TimeSpan now)
     {
         // A read that has waited for a save gets a new timeout.
-        if (Resources.IsSaving && !resources.IsSaving) _state.SnapshotSender.OnReadGoesOn(now);
+        if (Resources.IsSaving && !resources.IsSaving) _state.SnapshotSender.OnReadProgress(now);
         _state.Disk.OnResources(resources, Now);
     }
 
@@ -74,7 +74,7 @@ public sealed partial class RaftNode
     internal void OnSnapshotReadGoesOn(TimeSpan now)
     {
         _state.AdvanceTo(now);
-        _state.SnapshotSender.OnReadGoesOn(now);
+        _state.SnapshotSender.OnReadProgress(now);
     }
 
     internal void OnReadEnded(TimeSpan now)

@@ -199,9 +199,9 @@ public sealed partial class RaftNode
     /// </summary>
     private void RequestRecoveryReports()
     {
-        _reports.Ask();
+        _reports.BeginRequest();
         EvaluateReports();
-        foreach (PeerProgress peer in Peers) Effects.Outbox.Send(peer.Id, Report(RecoveryStep.Report, _recovery.Id + (ulong)_reports.Question));
+        foreach (PeerProgress peer in Peers) Effects.Outbox.Send(peer.Id, Report(RecoveryStep.Report, _recovery.Id + (ulong)_reports.RequestNumber));
         ReportMissingMembers();
     }
 
@@ -266,7 +266,7 @@ public sealed partial class RaftNode
         ReportRecovery(stage);
     }
 
-    private void AddOwnReport() => _reports.Add(Id, _reports.Question, Report(RecoveryStep.Answer, 0));
+    private void AddOwnReport() => _reports.Add(Id, _reports.RequestNumber, Report(RecoveryStep.Answer, 0));
 
     private RecoveryNotice Report(RecoveryStep step, ulong question) => new(Term, step, question, Log.Last, Recovery, ProtectsLeader(), MayLead, Identity);
 

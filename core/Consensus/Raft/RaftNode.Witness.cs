@@ -55,7 +55,7 @@ public sealed partial class RaftNode
     {
         _state.AdvanceTo(now);
         bool isLookingForLeader = Leader.IsNone && Role != Role.Candidate && IsMember && !IsRecovering && !IsWitness;
-        if (!isLookingForLeader || !Membership.IsWitness(from) || !IsKnownAs(from, SaidBy(from).Directory)) return false;
+        if (!isLookingForLeader || !Membership.IsWitness(from) || !IsKnownAs(from, StampOf(from).Directory)) return false;
         if (entries.IsEmpty || previous != Log.Last || entries[^1].Term > Term) return false;
         foreach (ref readonly Entry entry in entries)
         {

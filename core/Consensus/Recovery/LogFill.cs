@@ -26,7 +26,7 @@ internal sealed class LogFill(IReadOnlyList<LogPiece> pieces, LogPiece end)
     public IReadOnlyList<Entry> Behind => _end.Range(_start, _end.Last.Index);
 
     /// <summary>Returns the next request to send to the peers.</summary>
-    public FillRequest Ask(RaftLog log)
+    public FillRequest CreateRequest(RaftLog log)
     {
         if (_from == 0) _from = log.LastIndex + 1;
         return new FillRequest(_end.First, Math.Clamp(_from, 1, _end.First.Index));
@@ -39,7 +39,7 @@ internal sealed class LogFill(IReadOnlyList<LogPiece> pieces, LogPiece end)
         for (int i = entries.Length - 1; i >= 0; i--)
         {
             if (log.Contains(entries[i].Position)) return FillProgress.Complete;
-            _end.Precede(entries[i]);
+            _end.Prepend(entries[i]);
         }
 
         if (answer.KnowsPrevious && log.Contains(answer.Previous)) return FillProgress.Complete;
@@ -55,7 +55,7 @@ internal sealed class LogFill(IReadOnlyList<LogPiece> pieces, LogPiece end)
     /// Returns the entries to restore, in index order. If none is missing, it returns the log's own entry before the final piece, if there is one, so that the
     /// list is not empty.
     /// </summary>
-    public List<Entry> Fills(RaftLog log)
+    public List<Entry> GetEntriesToRestore(RaftLog log)
     {
         List<Entry> fills = _end.Range(_end.First.Index, _start - 1);
         if (fills.Count == 0 && _start - 1 >= log.FirstIndex) fills.Add(log[_start - 1]);
@@ -110,7 +110,7 @@ internal sealed class LogFill(IReadOnlyList<LogPiece> pieces, LogPiece end)
             for (long index = _end.First.Index - 1; index >= piece.First.Index; index--)
             {
                 if (log.Contains(piece[index].Position)) return true;
-                _end.Precede(piece[index]);
+                _end.Prepend(piece[index]);
             }
         }
 

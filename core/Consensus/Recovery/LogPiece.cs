@@ -23,7 +23,7 @@ internal sealed class LogPiece
     public bool Contains(LogPosition position) => position.Index >= First.Index && position.Index <= Last.Index && this[position.Index].Position == position;
 
     /// <summary>Adds the entry that precedes the first one.</summary>
-    public void Precede(in Entry entry)
+    public void Prepend(in Entry entry)
     {
         Invariant.Holds(entry.Index == First.Index - 1 && entry.Term <= First.Term, "an entry precedes the next (L1)", entry.Position, First);
         _downwards.Add(entry);

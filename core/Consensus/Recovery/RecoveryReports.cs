@@ -22,7 +22,7 @@ internal sealed class RecoveryReports
     private long _firstQuestion;
 
     /// <summary>The number of the latest request for reports, counting from 1, or 0 before the first.</summary>
-    public long Question { get; private set; }
+    public long RequestNumber { get; private set; }
 
     /// <summary>
     /// Returns the end of the longest log that a voter has reported, because a voter has to lead. A node that would not lead is left out, even if it is a voter
@@ -64,7 +64,7 @@ internal sealed class RecoveryReports
     public void Clear()
     {
         _reports.Clear();
-        _firstQuestion = Question;
+        _firstQuestion = RequestNumber;
     }
 
     /// <summary>
@@ -105,7 +105,7 @@ internal sealed class RecoveryReports
     }
 
     /// <summary>Starts a new request for reports from all members.</summary>
-    public void Ask() => Question++;
+    public void BeginRequest() => RequestNumber++;
 
     /// <summary>
     /// Records a member's response to a request. A report from before the request, from any incarnation, says nothing about the member's current state. But the
@@ -113,7 +113,7 @@ internal sealed class RecoveryReports
     /// </summary>
     public void Add(NodeId node, long question, in RecoveryNotice said)
     {
-        if (question > Question || (_reports.TryGetValue(node, out Report known) && known.Question > question)) return;
+        if (question > RequestNumber || (_reports.TryGetValue(node, out Report known) && known.Question > question)) return;
         LogPosition held = said.Reason == RecoveryReason.Damaged && known.Held > said.Last ? known.Held : said.Last;
         _reports[node] = new Report(question, said.Last, held, said.Reason, said.KnowsLeader, said.MayLead);
     }
@@ -158,7 +158,7 @@ internal sealed class RecoveryReports
     /// </summary>
     public NodeId[] FindMissing(Membership membership)
     {
-        if (Question - _firstQuestion < QuestionsUnanswered) return [];
+        if (RequestNumber - _firstQuestion < QuestionsUnanswered) return [];
         if (membership.IsQuorum(voter => Answers(voter, out RecoveryReason reason) && reason == RecoveryReason.None)) return [];
         bool needsLearners = IsMajorityLost(membership);
         List<NodeId> missing = [];
@@ -184,9 +184,9 @@ internal sealed class RecoveryReports
         return isKnown && !IsSilent(report);
     }
 
-    private bool IsSilent(in Report report) => report.Question <= Question - QuestionsUnanswered;
+    private bool IsSilent(in Report report) => report.Question <= RequestNumber - QuestionsUnanswered;
 
-    private bool IsFresh(in Report report) => report.Question > Question - QuestionsBack;
+    private bool IsFresh(in Report report) => report.Question > RequestNumber - QuestionsBack;
 
     private readonly record struct Report(long Question, LogPosition Last, LogPosition Held, RecoveryReason Reason, bool KnowsLeader, bool MayLead);
 }

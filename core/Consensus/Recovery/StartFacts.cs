@@ -33,16 +33,16 @@ internal sealed record StartFacts
     public required LogRecovery Log { get; init; }
 
     /// <summary>The log needs a snapshot up to this index.</summary>
-    public required long RestsOn { get; init; }
+    public required long RequiredSnapshotIndex { get; init; }
 
     /// <summary>Whether the log needs a newer snapshot than the loaded one, and no corrupted file explains that (D10).</summary>
-    public bool IsSnapshotMissing => DamagedSnapshots.Count == 0 && Snapshot.Last.Index < RestsOn;
+    public bool IsSnapshotMissing => DamagedSnapshots.Count == 0 && Snapshot.Last.Index < RequiredSnapshotIndex;
 
     /// <summary>
     /// Whether the log does not join the snapshot, although nothing is corrupted or missing. That means that the node crashed between storing the snapshot and
     /// truncating the log (K4).
     /// </summary>
-    public bool IsCutInterrupted => Log.Recovery == RecoveryReason.None && DamagedSnapshots.Count == 0 && !IsSnapshotMissing && LogMisses(Snapshot.Last);
+    public bool IsTruncationInterrupted => Log.Recovery == RecoveryReason.None && DamagedSnapshots.Count == 0 && !IsSnapshotMissing && LogMisses(Snapshot.Last);
 
     /// <summary>
     /// Returns the index that a snapshot must reach for the log to continue from it. The log's compaction record gives that index, even if no entry is left
@@ -60,7 +60,7 @@ internal sealed record StartFacts
     {
         LogPosition last = Entries[^1].Position;
         bool isOvertaken = last.Index < Snapshot.Last.Index && last.Term <= Snapshot.Last.Term;
-        return !isOvertaken && RestsOn <= older.Index && !LogMisses(older);
+        return !isOvertaken && RequiredSnapshotIndex <= older.Index && !LogMisses(older);
     }
 
     /// <summary>Whether the log begins within a snapshot, and either ends before the snapshot's last entry or has a different entry at that index.</summary>

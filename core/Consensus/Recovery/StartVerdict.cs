@@ -40,7 +40,7 @@ internal sealed record StartVerdict
         bool isLost = facts.IsSnapshotMissing || (facts.DamagedSnapshots is [var newest, ..] && log.LastIndex < newest.Last.Index);
 
         // An empty log is truncated too, because that record lets a later startup see that the node lacks only the snapshot.
-        bool lacksOnlySnapshot = isLost && facts.Entries.Count == 0 && found.Recovery == RecoveryReason.None && facts.RestsOn > facts.Snapshot.Last.Index;
+        bool lacksOnlySnapshot = isLost && facts.Entries.Count == 0 && found.Recovery == RecoveryReason.None && facts.RequiredSnapshotIndex > facts.Snapshot.Last.Index;
         string damage = SnapshotDamageOf(facts);
         return new StartVerdict
         {
@@ -49,7 +49,7 @@ internal sealed record StartVerdict
             SnapshotDamage = damage,
             IsSnapshotLost = isLost,
             DiscardsEntries = discardsEntries,
-            RestartsBehind = discardsEntries ? facts.Snapshot.Last.Index : lacksOnlySnapshot ? facts.RestsOn : null,
+            RestartsBehind = discardsEntries ? facts.Snapshot.Last.Index : lacksOnlySnapshot ? facts.RequiredSnapshotIndex : null,
             Storage = found with
             {
                 Repairs = found.Repairs + facts.SnapshotRepairs,
@@ -73,7 +73,7 @@ internal sealed record StartVerdict
     }
 
     private static string SnapshotDamageOf(StartFacts facts) => facts.IsSnapshotMissing && facts.SnapshotProblems.Count == 0
-        ? $"The snapshot of entries up to {facts.RestsOn}, which the log depends on, is missing"
+        ? $"The snapshot of entries up to {facts.RequiredSnapshotIndex}, which the log depends on, is missing"
         : string.Join("; ", facts.SnapshotProblems);
 
     /// <summary>A snapshot's term may reach the disk before the node's record of that term. The node cannot have voted in a term that it never wrote down.</summary>

@@ -10,7 +10,7 @@ namespace DEngine.Core.Replication;
 ///                                                          ProbingToCatchUp
 /// </code>
 /// A wiped follower gets only heartbeats until a membership change has admitted its new data directory. An operator requests that change
-/// (<see cref="Members.Replacement"/>), or the leader makes it after a configured time (<c>core/Node/Members/EmptyMembers.cs</c>). The follower then
+/// (<see cref="Members.Replacement"/>), or the leader makes it after a configured time (<c>core/Node/Members/EmptyMemberReplacer.cs</c>). The follower then
 /// starts at <see cref="Probing"/>, and its rejection of the first probe shows that its log is empty.
 /// </summary>
 internal enum PeerStage : byte

@@ -18,13 +18,13 @@ internal sealed class SnapshotSender(SnapshotPolicy policy, StepLimits limits = 
     private TimeSpan _readProgressAt;
 
     /// <summary>The number of reads that have been requested and have not completed.</summary>
-    public int ReadsUnderWay { get; private set; }
+    public int PendingReads { get; private set; }
 
     /// <summary>
     /// When the disk last made progress on a read, or was given one while none was pending. Null if no read is pending. This detects a hung disk even when
     /// there is nothing to write.
     /// </summary>
-    public TimeSpan? ReadingSince => ReadsUnderWay > 0 ? _readProgressAt : null;
+    public TimeSpan? ReadingSince => PendingReads > 0 ? _readProgressAt : null;
 
     /// <summary>Returns when the rate limit allows the next chunk of a transfer, or null if the transfer's window is closed.</summary>
     public TimeSpan? NextBytesAt(SnapshotTransfer transfer) => IsWindowOpen(transfer) ? _nextBytesAt : null;
@@ -58,17 +58,17 @@ internal sealed class SnapshotSender(SnapshotPolicy policy, StepLimits limits = 
 
     public void BeginRead(TimeSpan now)
     {
-        if (ReadsUnderWay++ == 0) _readProgressAt = now;
+        if (PendingReads++ == 0) _readProgressAt = now;
     }
 
     /// <summary>Records progress on a long read. The bytes before the requested ones are verified first, and they can be gigabytes.</summary>
-    public void OnReadGoesOn(TimeSpan now) => _readProgressAt = now;
+    public void OnReadProgress(TimeSpan now) => _readProgressAt = now;
 
     /// <summary>Records that a read has completed.</summary>
     public void EndRead(TimeSpan now)
     {
         // A read that an earlier incarnation requested may complete without having been counted here.
-        if (ReadsUnderWay > 0) ReadsUnderWay--;
+        if (PendingReads > 0) PendingReads--;
         _readProgressAt = now;
     }
 

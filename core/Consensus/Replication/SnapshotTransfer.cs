@@ -40,7 +40,7 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     internal StateOffer? Offer { get; init; }
 
     /// <summary>Whether the bytes come from one of the leader's snapshot files, which later saves delete.</summary>
-    internal bool IsOfFile => Offer is null && InMemory.IsEmpty;
+    internal bool IsFromFile => Offer is null && InMemory.IsEmpty;
 
     /// <summary>Rises while the peer confirms bytes, and while it builds the state from them.</summary>
     internal long Progress => Confirmed + RestoreSteps;

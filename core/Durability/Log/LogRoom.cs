@@ -29,7 +29,7 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
         {
             if (Leaves(_fullBelow, options.RoomMarginBytes)) return false;
             storage.GiveBack();
-            Look();
+            Measure();
             return !Leaves(_fullBelow, options.RoomMarginBytes);
         }
     }
@@ -54,21 +54,21 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
     public void OnWritten(long bytes) => _written += bytes + Entry.HeaderSize;
 
     /// <summary>Measures the free space, but only occasionally, because that needs a system call.</summary>
-    public void LookIfDue()
+    public void MeasureIfNeeded()
     {
-        if (FreeBytes == long.MaxValue || (_written >= options.RoomLookBytes && !_isBesideSnapshot)) Look();
+        if (FreeBytes == long.MaxValue || (_written >= options.RoomLookBytes && !_isBesideSnapshot)) Measure();
     }
 
     /// <summary>
     /// Measures the free space periodically. A save in progress uses the space that is reserved for it, so that space is not subtracted a second time.
     /// </summary>
-    public void LookAgain()
+    public void MeasurePeriodically()
     {
         long free = storage.FreeBytes;
         if (!_isBesideSnapshot || free > FreeBytes - _written) See(free);
     }
 
-    public void Look() => See(storage.FreeBytes);
+    public void Measure() => See(storage.FreeBytes);
 
     private static bool AddsData(PersistBatch part)
     {
@@ -94,7 +94,7 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
 
         // A snapshot that is being written uses the space that is reserved for it. Until it ends, only the log's own writes are subtracted.
         bool isNear = FreeBytes - _written - bytes < 2 * left;
-        if (_isStale || FreeBytes == long.MaxValue || (isNear && _written > 0 && !_isBesideSnapshot)) Look();
+        if (_isStale || FreeBytes == long.MaxValue || (isNear && _written > 0 && !_isBesideSnapshot)) Measure();
         return FreeBytes - _written - bytes >= left;
     }
 }

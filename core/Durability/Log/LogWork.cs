@@ -55,7 +55,7 @@ public sealed class LogWork
         _room = new LogRoom(storage, options);
 
         // Measure now, because the free space is reported as a metric and a follower may write nothing for a long time.
-        _room.Look();
+        _room.Measure();
         _flush = new FlushSchedule(options.Flush);
         _scrub = new ScrubSchedule(options.Scrub, now);
     }
@@ -136,10 +136,10 @@ public sealed class LogWork
     public LogStep Step(TimeSpan now)
     {
         if (IsSyncDone || _flush.IsOverdue(now) || _flush.IsDue(now)) return new LogStep(0, Synced: StepSync(now), Refused: false);
-        if (IsFull) _room.Look();
+        if (IsFull) _room.Measure();
         if (now >= _lookAt)
         {
-            _room.LookAgain();
+            _room.MeasurePeriodically();
             _lookAt = now + (_options.FullRetryInterval * RetriesPerLook);
         }
 
@@ -250,7 +250,7 @@ public sealed class LogWork
     /// <summary>Determines whether the log is now full, so that the node frees space with a snapshot and admits no more commands in the meantime.</summary>
     private void LookForRoom(TimeSpan now)
     {
-        _room.LookIfDue();
+        _room.MeasureIfNeeded();
 
         // The order matters: evaluating the free space first also asks a log that had a rejected write to release what space it can.
         IsFull = _room.IsFull || _isRefused;
@@ -274,7 +274,7 @@ public sealed class LogWork
             _flush.OnWritten(part, now);
             bytes += _parts.CurrentBytes;
             _room.OnWritten(_parts.CurrentBytes);
-            if (part.DropBefore is not null) _room.Look();
+            if (part.DropBefore is not null) _room.Measure();
             DroppedBefore = Math.Max(DroppedBefore, part.DropBefore ?? 0);
 
             // The entries after a closed gap are written only once the closing of the gap is durable.
@@ -357,7 +357,7 @@ public sealed class LogWork
         _part.DropBefore = drop;
         if (!TryWritePart(_part)) return false;
         _madeRoomBefore = drop;
-        _room.Look();
+        _room.Measure();
         DroppedBefore = Math.Max(DroppedBefore, drop);
         return true;
     }

@@ -14,5 +14,5 @@ internal interface ISetAsideSnapshots
     SnapshotId LoadSetAside(SnapshotId snapshot, SnapshotRestore restore);
 
     /// <summary>Durably puts a snapshot back into use.</summary>
-    void TakeBack(SnapshotId snapshot);
+    void Reinstate(SnapshotId snapshot);
 }

@@ -85,7 +85,7 @@ public sealed record SnapshotPolicy
     /// <summary>Gets how long the node waits before it retries a snapshot that failed on a full disk.</summary>
     public TimeSpan RetryInterval { get; init; } = TimeSpan.FromSeconds(10);
 
-    internal DiskFloors FloorsFor(in DiskUse use) =>
+    internal DiskFloors FloorsFor(in DiskUsage use) =>
         new(LogReserveBytes ?? Math.Min(DiskFloors.DefaultReserveBytes, ReserveBytes / 3 * 2), use, LowMarginBytes: ReserveBytes);
 
     /// <summary>Returns true if enough entries have been applied since the last snapshot to start the next one.</summary>

@@ -21,7 +21,7 @@ namespace DEngine.Core.DiskSpace;
 /// </param>
 /// <param name="Use">What the node has stored.</param>
 /// <param name="LowMarginBytes">The minimum margin of <see cref="Low"/> in addition to the space for two saves.</param>
-internal readonly record struct DiskFloors(long ReserveBytes, DiskUse Use = default, long LowMarginBytes = 0)
+internal readonly record struct DiskFloors(long ReserveBytes, DiskUsage Use = default, long LowMarginBytes = 0)
 {
     public const long DefaultReserveBytes = 8 << 20;
 

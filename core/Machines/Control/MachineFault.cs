@@ -40,7 +40,7 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
         + "If there is none, see \"Recovery\" in docs/guides/durable-state-machines.md.";
 
     /// <summary>Advice that lists the possible reasons why replicas differ, starting with the most likely.</summary>
-    public const string WhereToLook =
+    public const string DivergenceAdvice =
         "Check the application's code for an Apply that uses a clock, random numbers or fields, and for an Apply or initial state that was changed without a new "
         + "version. A changed JSON format of the state, such as another encoder or collection type, also causes this. Faulty RAM is the least likely cause.";
 
@@ -52,12 +52,12 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
     /// <summary>
     /// The prefix of the cause of a halt after a restore. Such a halt has no kind of its own, because a cluster below feature level 0.5 could not report one.
     /// </summary>
-    public const string OfRestore = "its restored state may not be the old cluster's, because ";
+    public const string RestoreCausePrefix = "its restored state may not be the old cluster's, because ";
 
     /// <summary>
     /// The prefix of the cause of a halt that is due to the files of a durable state machine. Older releases could not read a new kind of halt.
     /// </summary>
-    public const string OfFiles = "its files cannot be used at entry ";
+    public const string FilesCausePrefix = "its files cannot be used at entry ";
 
     public static MachineFault Read(BinaryReader reader) => new(reader.ReadEnum<HaltKind>(), reader.ReadInt64(), reader.ReadString());
 
@@ -82,18 +82,18 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
     /// <remarks>The first sentence and the advice for a changed default can become a reply that replicas compare, so they must never be reworded.</remarks>
     public string Describe(string name, NodeId node) => $"The state machine \"{name}\" has halted on node {node.Value}: {Cause}. " + Kind switch
     {
-        HaltKind.Command when Cause.StartsWith(OfFiles, StringComparison.Ordinal) =>
+        HaltKind.Command when Cause.StartsWith(FilesCausePrefix, StringComparison.Ordinal) =>
             $"{FilesAdvice} Only if this command fails on all nodes, skip it: `dengine machine skip {name} {Index}` (SkipCommandAsync).",
         HaltKind.Command =>
             $"Fix the application's code and restart it, or skip the command on all nodes: `dengine machine skip {name} {Index}` (SkipCommandAsync).",
-        HaltKind.Differs when Cause.StartsWith(OfRestore, StringComparison.Ordinal) =>
+        HaltKind.Differs when Cause.StartsWith(RestoreCausePrefix, StringComparison.Ordinal) =>
             "No data is lost. Restore to a point after the next full backup. Or, unless the cause is a version upgrade or an adoption, run the first release of the "
             + "application that had that version. To continue with the state that this code computes from the restored commands, and verify it yourself: "
             + $"`dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
-        HaltKind.Differs => $"{WhereToLook} The node copies the state from a healthy replica. If it halts again, roll its code back before you stop another node. "
+        HaltKind.Differs => $"{DivergenceAdvice} The node copies the state from a healthy replica. If it halts again, roll its code back before you stop another node. "
             + $"Only if no replica is healthy and this code is correct, copy its state to all nodes: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
         HaltKind.Save => "Its commands are kept. Fix the application's code and restart it.",
-        HaltKind.Restore when Cause.StartsWith(OfFiles, StringComparison.Ordinal) => FilesAdvice,
+        HaltKind.Restore when Cause.StartsWith(FilesCausePrefix, StringComparison.Ordinal) => FilesAdvice,
         HaltKind.Restore => "No data is lost. Run a version of the application that can read the state. A new member of a JSON state needs a default value.",
         HaltKind.Outdated => "No data is lost. Run a version of the application that has it.",
         HaltKind.Overruled => "The node copies the state from a healthy replica. If there is none, start the members that are down. Only if they are lost, "

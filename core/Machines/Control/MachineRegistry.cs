@@ -13,26 +13,26 @@ internal sealed class MachineRegistry
     private NodeId[] _members = [];
 
     /// <summary>The announcements of the members that store data, by node ID. A member that has not announced its state machines is absent.</summary>
-    public SortedDictionary<uint, Announcement> Programs { get; } = [];
+    public SortedDictionary<uint, Announcement> Announcements { get; } = [];
 
     public SortedDictionary<string, MachineRecord> Records { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The voters that store data. A majority of them decides a comparison.</summary>
     public NodeId[] Voters { get; private set; } = [];
 
-    public bool IsBlank => Programs.Count == 0 && Records.Values.All(record => record.IsBlank);
+    public bool IsBlank => Announcements.Count == 0 && Records.Values.All(record => record.IsBlank);
 
     public static MachineRegistry Read(BinaryReader reader)
     {
         var read = new MachineRegistry();
-        foreach ((uint node, Announcement program) in reader.ReadList(() => (reader.ReadUInt32(), Announcement.Read(reader)))) read.Programs[node] = program;
+        foreach ((uint node, Announcement program) in reader.ReadList(() => (reader.ReadUInt32(), Announcement.Read(reader)))) read.Announcements[node] = program;
         foreach ((string name, MachineRecord record) in reader.ReadList(() => (reader.ReadName(), MachineRecord.Read(reader)))) read.Records[name] = record;
         return read;
     }
 
     public void Write(BinaryWriter writer)
     {
-        writer.WriteList(Programs, program =>
+        writer.WriteList(Announcements, program =>
         {
             writer.Write(program.Key);
             program.Value.Write(writer);
@@ -49,7 +49,7 @@ internal sealed class MachineRegistry
     /// <summary>
     /// Returns the code that a member has announced for a state machine, or null if the member has announced nothing or does not have that state machine.
     /// </summary>
-    public MachineCode? CodeOf(NodeId member, string name) => Programs.GetValueOrDefault(member.Value)?.Machines.GetValueOrDefault(name);
+    public MachineCode? CodeOf(NodeId member, string name) => Announcements.GetValueOrDefault(member.Value)?.Machines.GetValueOrDefault(name);
 
     /// <summary>Returns the oldest code that any member has for a state machine. The state machine's first command is applied with that version.</summary>
     public MachineCode OldestOf(string name) =>
@@ -60,7 +60,7 @@ internal sealed class MachineRegistry
         Member[] withData = Array.FindAll(membership.Members.ToArray(), member => !member.IsWitness);
         _members = [.. withData.Select(member => member.Id)];
         Voters = [.. withData.Where(member => member.IsVoter).Select(member => member.Id)];
-        foreach (uint gone in Programs.Keys.Where(IsGone).ToArray()) Programs.Remove(gone);
+        foreach (uint gone in Announcements.Keys.Where(IsGone).ToArray()) Announcements.Remove(gone);
         foreach (MachineRecord record in Records.Values)
         {
             foreach (uint gone in record.Halts.Keys.Where(IsGone).ToArray()) record.Halts.Remove(gone);
@@ -100,8 +100,8 @@ internal sealed class MachineRegistry
 
     public void OnAnnounce(MachineControl.Announce announce)
     {
-        if (!_members.Contains(announce.Node) || Programs.GetValueOrDefault(announce.Node.Value)?.IsSameAs(announce.Program) == true) return;
-        Programs[announce.Node.Value] = announce.Program;
+        if (!_members.Contains(announce.Node) || Announcements.GetValueOrDefault(announce.Node.Value)?.IsSameAs(announce.Program) == true) return;
+        Announcements[announce.Node.Value] = announce.Program;
         foreach ((string name, MachineRecord record) in Records.Where(record => record.Value.IsUsed))
         {
             record.Comparison.OnChanged();

@@ -58,7 +58,7 @@ internal readonly record struct MachineStep(
 
     /// <summary>Whether the step runs one of the application's handlers, as opposed to only the engine's bookkeeping.</summary>
     public bool RunsCode => Kind is StepKind.Command or StepKind.Version || IsBatch
-        || (Kind == StepKind.Service && (ServiceCommand.IsCall(Bytes.Span) || ServiceCommand.IsForKept(Bytes.Span)));
+        || (Kind == StepKind.Service && (ServiceCommand.IsCall(Bytes.Span) || ServiceCommand.MayRunStoredCommand(Bytes.Span)));
 
     /// <summary>The oldest version that the application's code must still support to execute a step that <see cref="RunsCode"/>.</summary>
     public int OldestVersion => Kind == StepKind.Version ? PreviousVersion : Context.Version;

@@ -14,7 +14,7 @@ internal readonly record struct ImageSpace(IImageFiles? Files, StepLimits Limits
 }
 
 /// <summary>An <see cref="Snapshots.ISnapshotStorage"/> that also keeps the files of images.</summary>
-internal interface IKeepsImages
+internal interface IImageFileProvider
 {
     IImageFiles ImageFiles { get; }
 }

@@ -4,6 +4,6 @@ namespace DEngine.Core.StateMachine.Json;
 internal static class CommandFailures
 {
     /// <summary>Returns whether an exception occurs on every node alike, as opposed to being specific to this process or its installation.</summary>
-    public static bool IsSameEverywhere(Exception failure) => failure is not (OutOfMemoryException or InsufficientExecutionStackException
+    public static bool IsDeterministic(Exception failure) => failure is not (OutOfMemoryException or InsufficientExecutionStackException
         or FileNotFoundException or FileLoadException or BadImageFormatException or TypeLoadException or TypeInitializationException or MissingMemberException);
 }

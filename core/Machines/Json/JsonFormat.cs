@@ -22,8 +22,8 @@ internal sealed record JsonFormat<T>
     /// <param name="strictness">What a document must contain in order to be read.</param>
     public JsonFormat(JsonSerializerOptions? options, JsonRules rules, JsonStrictness strictness = JsonStrictness.Loose)
     {
-        (First, Exact) = options is null && !rules.ActsNative ? ByReflection[(int)strictness].Value : Resolve(options, strictness, rules.ActsNative);
-        Rules = rules with { Members = StoredMembers.For(Exact.Options, rules.ActsNative) };
+        (First, Exact) = options is null && !rules.SimulatesNativeAot ? ByReflection[(int)strictness].Value : Resolve(options, strictness, rules.SimulatesNativeAot);
+        Rules = rules with { Members = StoredMembers.For(Exact.Options, rules.SimulatesNativeAot) };
         _copier = new ValueCopier(Exact);
         rules.Types.Add(First);
     }
@@ -81,7 +81,7 @@ internal sealed record JsonFormat<T>
     {
         JsonRules rules = RulesOf(isStrict: true, FeatureLevel.Newest);
         using JsonScope.Entered entered = new JsonScope(rules).Enter();
-        if (!_copier.Vouches(value, what, rules)) _ = RoundTrip.Write(value, Exact, what, rules);
+        if (!_copier.TryVerify(value, what, rules)) _ = RoundTrip.Write(value, Exact, what, rules);
     }
 
     /// <param name="document">A message.</param>
@@ -184,7 +184,7 @@ internal sealed record JsonFormat<T>
     {
         var scope = new JsonScope(rules);
         using JsonScope.Entered entered = scope.Enter();
-        byte[] document = _copier.Vouches(value, what, rules) ? JsonSerializer.SerializeToUtf8Bytes(value, Exact) : RoundTrip.Write(value, Exact, what, rules);
+        byte[] document = _copier.TryVerify(value, what, rules) ? JsonSerializer.SerializeToUtf8Bytes(value, Exact) : RoundTrip.Write(value, Exact, what, rules);
         return scope.NeedsSecondLevel && level < FeatureLevel.Second ? throw JsonFormat.RefuseAtFirstLevel(what) : document;
     }
 }

@@ -41,7 +41,7 @@ internal static class JsonOptions
     /// Returns the options for callers in any language. All members are written, and their names are in camel case unless the application has provided options.
     /// </summary>
     public static JsonSerializerOptions Plain(JsonSerializerOptions? given) =>
-        ServiceJson.OfCaller(given ?? new(ServiceJson.ByReflection()) { PropertyNamingPolicy = JsonNamingPolicy.CamelCase }, isPlain: true);
+        ServiceJson.CreateCallerOptions(given ?? new(ServiceJson.ByReflection()) { PropertyNamingPolicy = JsonNamingPolicy.CamelCase }, isPlain: true);
 
     public static JsonSerializerOptions InAnyCase(JsonSerializerOptions given)
     {
@@ -74,7 +74,7 @@ internal static class JsonOptions
     /// </summary>
     /// <param name="given">The application's options, whose converters take precedence.</param>
     /// <param name="root">The contract of the type to be written, under the strict options.</param>
-    /// <param name="isNative">See <see cref="JsonRules.ActsNative"/>.</param>
+    /// <param name="isNative">See <see cref="JsonRules.SimulatesNativeAot"/>.</param>
     public static JsonSerializerOptions Exact(JsonSerializerOptions given, JsonTypeInfo root, bool isNative)
     {
         // The engine's converters would lose references between values, and the number handling of a property.

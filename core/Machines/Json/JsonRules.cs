@@ -22,9 +22,9 @@ internal sealed record JsonRules(JsonWarnings Warnings, bool IsStrict)
     /// <summary>
     /// Whether to simulate Native AOT in tests on the regular runtime. Reflection then shows no fields, and has no code for a struct as a type argument.
     /// </summary>
-    public bool ActsNative { get; init; }
+    public bool SimulatesNativeAot { get; init; }
 
-    public bool IsNative => ActsNative || !RuntimeFeature.IsDynamicCodeSupported;
+    public bool IsNative => SimulatesNativeAot || !RuntimeFeature.IsDynamicCodeSupported;
 
     /// <summary>
     /// Whether the document belongs to an entry below feature level 0.5, so that a Native AOT application reads and validates it as release 0.4 does.

@@ -31,7 +31,7 @@ internal sealed class MessageTolerance
 
     /// <summary>Returns the rules for checking one type of message.</summary>
     /// <param name="message">The contract of the message.</param>
-    /// <param name="actsNative">See <see cref="JsonRules.ActsNative"/>.</param>
+    /// <param name="actsNative">See <see cref="JsonRules.SimulatesNativeAot"/>.</param>
     public static JsonRules RulesFor(JsonTypeInfo message, bool actsNative = false) => new(new JsonWarnings(), IsStrict: false)
     {
         Tolerance = new MessageTolerance(message),

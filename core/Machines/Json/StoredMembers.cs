@@ -33,7 +33,7 @@ internal sealed class StoredMembers
     public StoredMembers FieldsOnly => field ??= _contracts is null ? this : new(null, _hidesFields);
 
     /// <param name="contracts">The options that provide the contracts of the application's types.</param>
-    /// <param name="hidesFields">See <see cref="JsonRules.ActsNative"/>.</param>
+    /// <param name="hidesFields">See <see cref="JsonRules.SimulatesNativeAot"/>.</param>
     public static StoredMembers For(JsonSerializerOptions contracts, bool hidesFields = false) =>
         hidesFields || !RuntimeFeature.IsDynamicCodeSupported ? new(contracts, hidesFields) : OfRuntime;
 

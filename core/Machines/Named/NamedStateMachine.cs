@@ -254,7 +254,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     {
         ServiceCommand.Call call => RefusalOfName(call) ?? Service!.RefusalOfJson(call),
         ServiceCommand entry and (ServiceCommand.EndCall or ServiceCommand.Resolve { IsRetry: true })
-            when Service?.Applied.KeptFor(entry, default) is { } kept && Service.ObstacleTo(kept) is { } obstacle =>
+            when Service?.Applied.KeptFor(entry, default) is { } kept && Service.FindReasonCannotRun(kept) is { } obstacle =>
             new(CommandStatus.Malformed, RefusalCause.UnfitJson) { Subject = obstacle },
         not null when Service is not null => null,
         _ => Refusal.Unreadable with { Machine = Name },

@@ -45,7 +45,7 @@ public sealed partial class StateMachineSet
         var built = (SetRestore)restore;
         built.EndPart();
         _store?.Restore(built.Store!, appliedIndex);
-        (Registry, IsIsolating, PublishedIndex, HasNews) = (built.Registry ?? new MachineRegistry(), built.Registry is not null, appliedIndex, true);
+        (Registry, IsIsolating, PublishedIndex, NeedsAttention) = (built.Registry ?? new MachineRegistry(), built.Registry is not null, appliedIndex, true);
         _level = default;
         Changes++;
         foreach (string name in built.Parts.Keys) Registry.RecordOf(name).IsUsed = true;
@@ -70,7 +70,7 @@ public sealed partial class StateMachineSet
     /// <exception cref="IOException">The state of a durable state machine cannot be read.</exception>
     internal List<string> PrepareCapture(ISnapshotStorage storage, SnapshotId snapshot, bool discardsUnusable = false)
     {
-        Images = new ImageSpace((storage as IKeepsImages)?.ImageFiles);
+        Images = new ImageSpace((storage as IImageFileProvider)?.ImageFiles);
         string?[] warnings = [.. _replicas.Select(replica => OfflineReplica.Recover(replica, snapshot, isSalvage: discardsUnusable))];
         foreach (Replica replica in _replicas.Where(replica => IsIsolating && replica is { IsRunning: true, Record.IsUsed: true })) replica.TrySave();
         foreach (Replica replica in _replicas.Where(replica => replica is { IsRunning: false, LastGoodState: null, Record.IsUsed: true }))

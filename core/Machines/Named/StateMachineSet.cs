@@ -47,7 +47,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         _store = store;
         _named = [.. machines.OrderBy(named => named.Name, StringComparer.Ordinal)];
         _replicas = [.. _named.Select(named => new Replica(named.Name, named, this))];
-        foreach (NamedStateMachine named in _named) Program[named.Name] = named.Describe();
+        foreach (NamedStateMachine named in _named) LocalMachines[named.Name] = named.Describe();
     }
 
     /// <inheritdoc/>
@@ -79,7 +79,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     internal MachineRegistry Registry { get; private set; } = new();
 
     /// <summary>The descriptions of this application's state machines, by name.</summary>
-    internal SortedDictionary<string, MachineCode> Program { get; } = new(StringComparer.Ordinal);
+    internal SortedDictionary<string, MachineCode> LocalMachines { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The replicas of this application's state machines and of all others that the log names, sorted by name.</summary>
     internal ReadOnlySpan<Replica> Replicas => _replicas;
@@ -90,7 +90,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     internal TimeSpan TimeAhead { get; set; }
 
     /// <summary>Whether something has happened that the node may have to act on.</summary>
-    internal bool HasNews { get; set; }
+    internal bool NeedsAttention { get; set; }
 
     /// <summary>A counter that is incremented whenever the members' announcements or the cluster's versions may have changed.</summary>
     internal int Changes { get; private set; }
@@ -172,7 +172,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         if (level <= _level) return;
         _level = level;
         foreach (NamedStateMachine named in _named) (named.Machine as IJsonStateMachine)?.Level = level;
-        if (level >= FeatureLevel.Second) IsIsolating = HasNews = true;
+        if (level >= FeatureLevel.Second) IsIsolating = NeedsAttention = true;
     }
 
     internal void OnMembers(Membership membership)
@@ -228,7 +228,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
 
     private void ApplyControl(MachineControl control, in ApplyContext context, IBufferWriter<byte> reply)
     {
-        HasNews = true;
+        NeedsAttention = true;
         if (control is MachineControl.Announce or MachineControl.Raise or MachineControl.Report) Changes++;
         if (control is MachineControl.Announce announce) OnAnnounce(announce, context.Index);
         if (control is not MachineControl.OfMachine ofMachine) return;

@@ -119,7 +119,7 @@ internal abstract class MachineJob : IDisposable
     }
 
     /// <summary>Finds a state machine's image and steps in a snapshot. A small image is copied into memory, and a large one stays where it is.</summary>
-    internal sealed class Recall(ImageSpace space, byte[] prefix, long snapshotIndex) : MachineJob
+    internal sealed class ReadFromSnapshot(ImageSpace space, byte[] prefix, long snapshotIndex) : MachineJob
     {
         /// <summary>The number of bytes that are charged for a read that has found no piece.</summary>
         private const int ChunkBytes = 64 << 10;

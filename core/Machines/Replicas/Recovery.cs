@@ -136,7 +136,7 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
         }
 
         long baseIndex = History.BaseIndex;
-        if (History.Image is null) return snapshot.Last.Index == baseIndex ? new MachineJob.Recall(set.Images, replica.Prefix, baseIndex) : null;
+        if (History.Image is null) return snapshot.Last.Index == baseIndex ? new MachineJob.ReadFromSnapshot(set.Images, replica.Prefix, baseIndex) : null;
         if (!_wantsRebuild || !CanRun) return null;
         _wantsRebuild = false;
         return BuildFrom(History.Image);
@@ -144,10 +144,10 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
 
     public void OnJobDone(MachineJob job)
     {
-        if (job is MachineJob.Recall) _hasFailedToRecall = job.Failure is not null;
+        if (job is MachineJob.ReadFromSnapshot) _hasFailedToRecall = job.Failure is not null;
         switch (job)
         {
-            case MachineJob.Recall { Failure: null, Image: { } image } recall when History.Image is null && recall.SnapshotIndex == History.BaseIndex:
+            case MachineJob.ReadFromSnapshot { Failure: null, Image: { } image } recall when History.Image is null && recall.SnapshotIndex == History.BaseIndex:
                 History.Prepend(image, recall.Steps);
                 break;
             case MachineJob.Build { Failure: ImageLostException } lost:

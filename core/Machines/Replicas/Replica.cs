@@ -147,7 +147,7 @@ internal sealed class Replica
     public string? Outage => !IsRunning ? Fault?.Describe(Name, _set.Node) ?? $"The state machine \"{Name}\" is catching up on node {_set.Node.Value}."
         : Record.Comparison.DisputedIndex == 0 ? null
         : $"The state machine \"{Name}\" has halted: its replicas differ at entry {Record.Comparison.DisputedIndex}, and no majority agrees. "
-            + $"{MachineFault.WhereToLook} Start the voters that are down, roll back what was updated, or choose the node whose state is correct: "
+            + $"{MachineFault.DivergenceAdvice} Start the voters that are down, roll back what was updated, or choose the node whose state is correct: "
             + $"`dengine machine adopt {Name} NODE` (AdoptStateAsync).";
 
     /// <summary>Adds the next step to the journal, and executes it unless the replica is halted or catching up.</summary>
@@ -349,7 +349,7 @@ internal sealed class Replica
         if (Fault is not null) _set.Tell(new MachineResumed(Name, index));
         Fault = null;
         _captures?.OnResumed();
-        _set.HasNews = true;
+        _set.NeedsAttention = true;
         TellOutage();
     }
 
@@ -382,7 +382,7 @@ internal sealed class Replica
     }
 
     public void HaltMismatched(in RecordedStep next, long index) => Halt(
-        HaltKind.Restore, index, $"{MachineFault.OfFiles}{index}, because they do not match the log: their next entry is {next.Index} of term {next.Term}");
+        HaltKind.Restore, index, $"{MachineFault.FilesCausePrefix}{index}, because they do not match the log: their next entry is {next.Index} of term {next.Term}");
 
     public void HaltUnsaved(long index, Exception failure) =>
         Halt(HaltKind.Save, index, $"the application's code cannot save the state as of entry {index} ({MachineFault.Quote(failure)})", failure);
@@ -402,7 +402,7 @@ internal sealed class Replica
             isCodeFault = false;
             HaltKind kind = fault.Kind == HaltKind.Command && local is not StorageDamagedException ? HaltKind.Command : HaltKind.Restore;
             string during = step is { } failed && CommandNameOf(failed) is { Length: > 0 } command ? $", the command{command}" : "";
-            fault = new MachineFault(kind, fault.Index, $"{MachineFault.OfFiles}{fault.Index}{during} ({MachineFault.Quote(local)})");
+            fault = new MachineFault(kind, fault.Index, $"{MachineFault.FilesCausePrefix}{fault.Index}{during} ({MachineFault.Quote(local)})");
             if (local is StorageDamagedException corruption) durable.Directories.Current?.Corruption = corruption;
             else transientFailure = local;
         }
@@ -425,7 +425,7 @@ internal sealed class Replica
         _recovery.OnHalted();
         _checks?.Clear();
         DropOffer();
-        _set.HasNews = true;
+        _set.NeedsAttention = true;
         TellOutage();
     }
 

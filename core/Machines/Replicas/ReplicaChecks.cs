@@ -122,7 +122,7 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
     private EarlierShape? FindEarlierShape()
     {
         if (_earlier.Changes == set.Changes) return _earlier.Shape;
-        IEnumerable<MachineCode> announced = set.Registry.Programs.Values
+        IEnumerable<MachineCode> announced = set.Registry.Announcements.Values
             .Select(program => program.Machines.GetValueOrDefault(replica.Name)).OfType<MachineCode>();
         _earlier = (set.Changes, code.ShapeBefore([replica.Record.Code, .. announced]));
         return _earlier.Shape;

@@ -86,7 +86,7 @@ internal sealed class MessageFormat<T>(JsonFormat<T> stored, JsonSerializerOptio
     public override ulong HashMeaning(ReadOnlySpan<byte> json)
     {
         object? message = Read(json);
-        using (new JsonScope(stored.Rules).Enter()) return new MeaningHash(new SilentMembers(json)).Of(message, stored.First);
+        using (new JsonScope(stored.Rules).Enter()) return new MeaningHash(new IgnoredMembers(json)).Of(message, stored.First);
     }
 
     public override byte[] WritePlain(object? message) => JsonSerializer.SerializeToUtf8Bytes((T)message!, Plain);

@@ -73,7 +73,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     public ServiceCommand.Configure Setup { get; set; } = new(EventLog.DefaultBytesMax, []);
 
     /// <summary>The limits for idempotency keys, which must be the same on every node. The simulator reduces them.</summary>
-    public IdempotencyBounds KeyBounds { get; set; } = IdempotencyBounds.Usual;
+    public IdempotencyBounds KeyBounds { get; set; } = IdempotencyBounds.Default;
 
     /// <summary>Whether this node, while it is the leader, neither fires timers nor gives up calls. The host sets it before the node starts.</summary>
     public bool IsHeld { get; set; }
@@ -163,7 +163,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         }
         catch (Exception unfit) when (unfit is not OutOfMemoryException)
         {
-            return new(CommandStatus.Malformed, RefusalCause.UnfitJson) { Subject = DescribeUnfit(type, unfit) };
+            return new(CommandStatus.Malformed, RefusalCause.UnfitJson) { Subject = DescribeInvalidJson(type, unfit) };
         }
     }
 
@@ -172,7 +172,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         call.IdempotencyKey.Length > 0 && KeySpellings.Find(Applied.Keys, caller, call.IdempotencyKey, level) is not null;
 
     /// <summary>Returns the error text for a message that cannot be read.</summary>
-    public static string DescribeUnfit(MessageType type, Exception unfit) =>
+    public static string DescribeInvalidJson(MessageType type, Exception unfit) =>
         $"The JSON is not a valid {type.Name}: {(unfit is InvalidDataException { InnerException: { } inner } ? inner : unfit).Message}";
 
     /// <summary>Applies the body of a <see cref="ServiceCommand"/>, and writes a <see cref="ServiceReply"/>.</summary>
@@ -232,7 +232,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// Returns the reason why this application could not run a timer or a call result, and would halt on it, or null if it can run it. Thread-safe.
     /// </summary>
     [SuppressMessage("Design", "CA1031", Justification = "The constructors of the application's messages may throw anything.")]
-    public string? ObstacleTo(KeptCommand kept)
+    public string? FindReasonCannotRun(KeptCommand kept)
     {
         try
         {
@@ -296,7 +296,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         CommandType type = CommandNamed(call.Message);
 
         // An event handler sends all its commands for one event with the same key. Other callers can guess that key, and must not be able to claim it.
-        string? owner = call.IsOfHandler ? $"\0{type.Name}" : context.Caller;
+        string? owner = call.IsFromHandler ? $"\0{type.Name}" : context.Caller;
         string key = RememberedKeys.KeyOf(owner, call.IdempotencyKey);
         var fingerprint = new MessageFingerprint(type, call.Json, context.Level);
         if (KeySpellings.Find(Applied.Keys, owner, call.IdempotencyKey, context.Level) is { } first)

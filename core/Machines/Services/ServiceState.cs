@@ -61,7 +61,7 @@ internal sealed class ServiceState<TState> : ServiceCore
         {
             return new CommandOutcome(Change(context, command, handler), Failure: null);
         }
-        catch (Exception failure) when (CommandFailures.IsSameEverywhere(failure))
+        catch (Exception failure) when (CommandFailures.IsDeterministic(failure))
         {
             context.Events?.OnFailed(context.Index, failure);
             return new CommandOutcome([], failure);

@@ -59,7 +59,7 @@ internal sealed class LoginKeeper(RaftNode raft, Applier applier)
     /// </summary>
     /// <param name="hasCaughtUp">Whether a linearizable read has been confirmed since the request arrived.</param>
     /// <param name="isJudgedAgain">Whether the request can take effect only at the leader, which authorizes it again.</param>
-    public AccessState? Deciding(bool hasCaughtUp, bool isJudgedAgain)
+    public AccessState? GetAuthoritativeUsers(bool hasCaughtUp, bool isJudgedAgain)
     {
         (AccessState required, AccessState newest) = Foresee();
         if (!required.IsEnabled) required = Access.Published;
@@ -74,7 +74,7 @@ internal sealed class LoginKeeper(RaftNode raft, Applier applier)
     private AccessState Presumed(AccessState state) => (_presumed = _presumed.From == state ? _presumed : (state, RootAccount.Presume(state))).State!;
 
     private bool IsTrueOf(in LoginRule rule, AccessState state) =>
-        rule.IsRequired == state.IsEnabled && (!state.IsEnabled || (rule.At.Index >= state.EnabledAt && !rule.IsGivenUpBy(raft.Membership.Losses)));
+        rule.IsRequired == state.IsEnabled && (!state.IsEnabled || (rule.At.Index >= state.EnabledAt && !rule.IsDiscardedBy(raft.Membership.Losses)));
 
     private void RequireAgain(TimeSpan now)
     {

@@ -41,7 +41,7 @@ internal readonly record struct Admission(AccessVerdict Verdict, CallerMark Mark
         if (!rights.IsEnabled) return default;
         CallerMark mark = caller.MarkIn(rights);
         if (request.Query is StoreQuery.Users users) return new((answer?.Access ?? rights.ViewOf(mark, users)).VerdictOn(users), mark);
-        if (rights.RightsOf(mark) is not { } given) return new(AccessVerdict.Unauthenticated, mark);
+        if (rights.PermissionsOf(mark) is not { } given) return new(AccessVerdict.Unauthenticated, mark);
         bool isAllowed = request.Kind switch
         {
             StoreRequestKind.OfUser => true,

@@ -36,7 +36,7 @@ internal readonly record struct StoreRequest(StoreRequestKind Kind, ReadOnlyMemo
 
     public static StoreRequest OfRoot(string operation) => new(StoreRequestKind.OfRoot, Operation: operation);
 
-    /// <inheritdoc cref="StateMachine.Access.Rights.MayUse(string, ServiceAccess, string)" path="/param"/>
+    /// <inheritdoc cref="StateMachine.Access.UserPermissions.MayUse(string, ServiceAccess, string)" path="/param"/>
     public static StoreRequest OfService(string service, ServiceAccess access, string message) =>
         new(StoreRequestKind.OfService) { Service = new ServicePermission(service, access, message) };
 

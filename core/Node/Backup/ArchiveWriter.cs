@@ -54,7 +54,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
 
     public required RunSchedule Runs { private get; init; }
 
-    public required FullSchedule Fulls { private get; init; }
+    public required FullBackupSchedule Fulls { private get; init; }
 
     /// <summary>The store, or null if the node has no key-value store.</summary>
     public required IStore? Store { private get; init; }
@@ -71,7 +71,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     public long Failures { get; private set; }
 
     /// <summary>The status of the long jobs, as of the last pass.</summary>
-    public ArchiveDuties Duties { get; private set; }
+    public ArchiveJobStatus Duties { get; private set; }
 
     public bool IsFullDue => IsWriting && Fulls.DueSince is not null;
 
@@ -118,14 +118,14 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         if (_long is null && now >= _mergeAt && _hasSurveyed && applier.Level >= FeatureLevel.Fifth && Progress.Tip is { History: var history }
             && _merges.Plan(history, now) is { } merge)
             Submit(merge, now);
-        Duties = new ArchiveDuties(Fulls.Newest?.DateMs is { } dateMs ? TimeSpan.FromMilliseconds(Math.Max(0, PresentAt(now).DateMs - dateMs)) : null,
+        Duties = new ArchiveJobStatus(Fulls.Newest?.DateMs is { } dateMs ? TimeSpan.FromMilliseconds(Math.Max(0, PresentAt(now).DateMs - dateMs)) : null,
             (now - Fulls.DueSince) ?? default, (now - _surveyTriedAt) ?? default);
         return true;
     }
 
     /// <summary>Makes the waiting entries be written without waiting for the interval, because the node is about to stop.</summary>
     /// <returns>Whether waiting can still get an entry up to that index into the archive, or complete a backup that a state machine needs.</returns>
-    public bool Hurry(long index, TimeSpan now)
+    public bool FlushBeforeStop(long index, TimeSpan now)
     {
         _isLeaving = true;
         Runs.RunAt(now);
@@ -143,7 +143,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     }
 
     /// <summary>Returns whether a job is still in progress.</summary>
-    public bool IsUnderWay(ArchiveJob job) => job == _long || job == _short;
+    public bool IsInProgress(ArchiveJob job) => job == _long || job == _short;
 
     public void OnDone(ArchiveJob job, TimeSpan now)
     {
@@ -388,4 +388,4 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
 /// <param name="FullAge">The age of the newest full backup from which runs lead to the tip, or null if none is known.</param>
 /// <param name="FullOverdue">How long a full backup has been overdue.</param>
 /// <param name="ListingOverdue">How long the leader has been trying to list the archive.</param>
-internal readonly record struct ArchiveDuties(TimeSpan? FullAge, TimeSpan FullOverdue, TimeSpan ListingOverdue);
+internal readonly record struct ArchiveJobStatus(TimeSpan? FullAge, TimeSpan FullOverdue, TimeSpan ListingOverdue);

@@ -16,7 +16,7 @@ namespace DEngine.Core.Divergence;
 internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSender sender, INodeObserver observer, ReadGate gate, NodeOptions options)
 {
     private readonly DigestPoll _poll = new();
-    private DigestStanding[] _standings = [];
+    private PeerDigestStatus[] _standings = [];
     private long _standingsTerm;
     private TimeSpan _nextDigestAt;
     private long _noticedIndex;
@@ -31,13 +31,13 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     /// The index of an unresolved digest mismatch, or 0 if there is none. At this index, this node is known to differ from another, and no majority has decided
     /// which is correct. While it is not 0, requests are rejected as if there were no leader.
     /// </summary>
-    public long DoubtIndex { get; private set; }
+    public long MismatchIndex { get; private set; }
 
     /// <summary>Stops this node's reports. A leader then does not count it as <see cref="IsUpToDate"/>, and does not move leadership to it by preference.</summary>
     public bool WithholdsReports { private get; set; }
 
     /// <summary>Whether the state may differ from the cluster's state at the applied index, so that nothing is served.</summary>
-    public bool IsInDoubt => DoubtIndex > 0 || raft.IsAbandoned || raft.IsWitness;
+    public bool IsStateUntrusted => MismatchIndex > 0 || raft.IsAbandoned || raft.IsWitness;
 
     /// <summary>The time at which <see cref="CompareIfDue"/> next has work to do, or null if this node is not the leader.</summary>
     public TimeSpan? NextDeadline => raft.IsLeader ? _nextDigestAt : null;
@@ -51,7 +51,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     /// </summary>
     public bool TryGetReported(NodeId peer, out long index, out ulong digest)
     {
-        DigestStanding? standing = IsComparing ? StandingOf(peer) : null;
+        PeerDigestStatus? standing = IsComparing ? StandingOf(peer) : null;
         index = standing?.ReportedIndex ?? 0;
         digest = standing?.ReportedDigest ?? 0;
         return index > 0;
@@ -79,7 +79,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         long index = IndexToCompare();
         if (!applier.TryGetDigest(index, out ulong digest)) return;
         (_previousNoticedIndex, _noticedIndex) = (_noticedIndex, index);
-        foreach (DigestStanding standing in _standings)
+        foreach (PeerDigestStatus standing in _standings)
         {
             sender.Send(standing.Peer, new DigestNotice(raft.Term, index, digest, ByMajority: index <= ConfirmedIndex));
 
@@ -109,8 +109,8 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         bool isAsBefore = IsComparing && peers.Length == _standings.Length;
         for (int i = 0; isAsBefore && i < peers.Length; i++) isAsBefore = peers[i].Id == _standings[i].Peer;
         if (isAsBefore) return;
-        _standings = new DigestStanding[peers.Length];
-        for (int i = 0; i < peers.Length; i++) _standings[i] = new DigestStanding(peers[i].Id);
+        _standings = new PeerDigestStatus[peers.Length];
+        for (int i = 0; i < peers.Length; i++) _standings[i] = new PeerDigestStatus(peers[i].Id);
         _standingsTerm = raft.Term;
         (_previousNoticedIndex, _noticedIndex) = (0, 0);
     }
@@ -214,7 +214,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         if (report.Digest != own) JudgeOwn(report, own);
         Confirm(AgreedByMajority());
         if (!IsOdd(standing) && standing.DiffersFrom > 0) Doubt(from, report.Index, own, report.Digest);
-        foreach (DigestStanding other in _standings)
+        foreach (PeerDigestStatus other in _standings)
         {
             // A peer that has already been notified is notified again at the next comparison, and not after every response.
             bool isNews = ConfirmedIndex > confirmed || (other == standing && !wasOdd);
@@ -241,8 +241,8 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     {
         if (index <= ConfirmedIndex) return;
         ConfirmedIndex = index;
-        if (DoubtIndex == 0 || DoubtIndex > index) return;
-        DoubtIndex = 0;
+        if (MismatchIndex == 0 || MismatchIndex > index) return;
+        MismatchIndex = 0;
         observer.OnEvent(new StateConfirmed(index));
     }
 
@@ -250,22 +250,22 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     {
         // A majority has confirmed this node's digests up to the confirmed index. A mismatch with a learner decides nothing.
         if (index <= ConfirmedIndex || !raft.Membership.IsVoter(other)) return;
-        if (!IsInDoubt) observer.OnEvent(new StateDiffers(other, index, own, others));
-        DoubtIndex = Math.Max(DoubtIndex, index);
+        if (!IsStateUntrusted) observer.OnEvent(new StateDiffers(other, index, own, others));
+        MismatchIndex = Math.Max(MismatchIndex, index);
         gate.Hide();
     }
 
     /// <summary>Returns whether a peer has a different digest at an index where a majority is known to have the leader's.</summary>
-    private bool IsOdd(DigestStanding standing) => standing.DiffersFrom > 0 && standing.DiffersFrom <= ConfirmedIndex;
+    private bool IsOdd(PeerDigestStatus standing) => standing.DiffersFrom > 0 && standing.DiffersFrom <= ConfirmedIndex;
 
     private void TellMajority(NodeId peer, long index)
     {
         if (applier.TryGetDigest(index, out ulong digest)) sender.Send(peer, new DigestNotice(raft.Term, index, digest, ByMajority: true));
     }
 
-    private DigestStanding? StandingOf(NodeId peer)
+    private PeerDigestStatus? StandingOf(NodeId peer)
     {
-        foreach (DigestStanding standing in _standings)
+        foreach (PeerDigestStatus standing in _standings)
         {
             if (standing.Peer == peer) return standing;
         }

@@ -28,7 +28,7 @@ internal sealed class InboxQueue(int itemsMax, long bytesMax, Func<TimeSpan> clo
     public bool HoldsUpPeers => !_isClosed && _peers.Count > 0;
 
     /// <summary>Returns whether the loop should sleep before it takes items, given the time that it may wait.</summary>
-    public bool LetsSleep(TimeSpan wait) => IsEmpty && wait > TimeSpan.Zero && !_isClosed;
+    public bool ShouldSleep(TimeSpan wait) => IsEmpty && wait > TimeSpan.Zero && !_isClosed;
 
     /// <inheritdoc cref="IInbox.TryPost"/>
     public PostResult TryPost(in InboxItem item)

@@ -13,7 +13,7 @@ internal sealed class WorkQueue<TWork>
     public bool IsStopping { get; private set; }
 
     /// <summary>Whether the worker may sleep, because no work is submitted and no stop has begun.</summary>
-    public bool LetsSleep => _submitted.Count == 0 && !IsStopping;
+    public bool IsIdle => _submitted.Count == 0 && !IsStopping;
 
     /// <summary>Queues work for the worker. Returns false, and drops the work, if a stop has begun.</summary>
     public bool TrySubmit(TWork work)

@@ -21,7 +21,7 @@ namespace DEngine.Core.Nodes.Machines;
 /// </param>
 internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
 {
-    private readonly Dictionary<Replica, Trial> _trials = [];
+    private readonly Dictionary<Replica, HaltHistory> _trials = [];
 
     /// <summary>Each member's startup count from before the log recorded this node's startup.</summary>
     private (NodeId Member, uint Starts)[] _startsBefore = [];
@@ -46,7 +46,7 @@ internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
         LoneHalt? found = null;
         foreach (Replica replica in set.Replicas)
         {
-            if (!_trials.TryGetValue(replica, out Trial? trial)) _trials[replica] = trial = new Trial();
+            if (!_trials.TryGetValue(replica, out HaltHistory? trial)) _trials[replica] = trial = new HaltHistory();
             LoneHalt? halt = Judge(replica, trial, members, mayBeUp, now);
             found ??= halt;
         }
@@ -54,7 +54,7 @@ internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
         return found;
     }
 
-    private LoneHalt? Judge(Replica replica, Trial trial, Membership members, Predicate<NodeId> mayBeUp, TimeSpan now)
+    private LoneHalt? Judge(Replica replica, HaltHistory trial, Membership members, Predicate<NodeId> mayBeUp, TimeSpan now)
     {
         // A replayed state is hashed off the event loop, and may still turn out to differ.
         if (replica.IsRunning && (trial.HasRun || replica is { IsVerified: true, CodeFault: null }))
@@ -93,10 +93,10 @@ internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
         Others().Where(other => set.Registry.CodeOf(other.Member, replica.Name) is not null && !replica.Record.Halts.ContainsKey(other.Member.Value));
 
     private IEnumerable<(NodeId Member, uint Starts)> Others() =>
-        set.Registry.Programs.Where(program => program.Key != set.Node.Value).Select(program => (new NodeId(program.Key), program.Value.Starts));
+        set.Registry.Announcements.Where(program => program.Key != set.Node.Value).Select(program => (new NodeId(program.Key), program.Value.Starts));
 
     /// <summary>Tracks the halts of one replica since the start of this process.</summary>
-    private sealed class Trial
+    private sealed class HaltHistory
     {
         /// <summary>Whether the replica has caught up with the present without making the node unready.</summary>
         public bool HasRun { get; private set; }

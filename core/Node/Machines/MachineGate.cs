@@ -99,7 +99,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         foreach (ref readonly Member member in raft.Membership.Members)
         {
             if (member.IsWitness || member.Id == raft.Id) continue;
-            ref readonly DirectoryStamp stamp = ref raft.SaidBy(member.Id);
+            ref readonly DirectoryStamp stamp = ref raft.StampOf(member.Id);
             if (stamp.AppliesBatches || stamp.Incarnation.IsNone) continue;
 
             // A stamp from before the member's last restart says nothing about the release that it runs now.
@@ -129,7 +129,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         foreach ((uint node, MachineRecord.Halt halt) in replica.Record.Halts)
         {
             var member = new NodeId(node);
-            if (member != raft.Id && replica.Record.Bytes - halt.SinceBytes > bytesMax && _room.IsHeard(member, now))
+            if (member != raft.Id && replica.Record.Bytes - halt.SinceBytes > bytesMax && _room.IsReachable(member, now))
                 return Halted($"{halt.Fault.Describe(Name, member)} New commands are rejected: that node's backlog exceeds {bytesMax} bytes.", mayPass: false);
         }
 
@@ -143,7 +143,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         foreach (ref readonly Member member in raft.Membership.Members)
         {
             if (member.IsWitness) continue;
-            if (!set.Registry.Programs.TryGetValue(member.Id.Value, out Announcement? program))
+            if (!set.Registry.Announcements.TryGetValue(member.Id.Value, out Announcement? program))
             {
                 if (member.Id == raft.Id || network.IsConnected(member.Id)) silent = member.Id;
             }
@@ -157,7 +157,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         // halts.
         if (silent.IsNone) return null;
         _waitsUntil ??= now + (2 * options.Raft.ElectionTimeoutMax);
-        return now < _waitsUntil || !set.Registry.Programs.ContainsKey(raft.Id.Value) ? Refuse(RefusalCause.MachinesUnannounced, mayPass: true).At(silent) : null;
+        return now < _waitsUntil || !set.Registry.Announcements.ContainsKey(raft.Id.Value) ? Refuse(RefusalCause.MachinesUnannounced, mayPass: true).At(silent) : null;
     }
 
     /// <summary>
@@ -188,7 +188,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
             uint hash = Vocabulary.HashOf(word);
 
             // A halted replica applies nothing, so it does not matter which words it can read.
-            uint lacking = set.Registry.Programs.Keys.FirstOrDefault(node =>
+            uint lacking = set.Registry.Announcements.Keys.FirstOrDefault(node =>
                 node != raft.Id.Value && !replica.Record.Halts.ContainsKey(node) && set.Registry.CodeOf(new NodeId(node), Name)?.Knows(hash) == false);
             if (!cluster.Knows(hash))
             {

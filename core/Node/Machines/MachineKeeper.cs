@@ -28,12 +28,12 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     /// <summary>Hashing a state takes at most one part in this many of the snapshot thread's time.</summary>
     private const int StateCheckShare = 10;
 
-    private readonly Dictionary<Replica, Care> _cares = [];
+    private readonly Dictionary<Replica, ReplicaContext> _cares = [];
     private readonly Action<NodeEvent> _observer = ports.Observer.OnEvent;
     private readonly Predicate<NodeId> _isConnected = ports.Network.IsConnected;
     private readonly HaltWatch _halts = new(set, options.Raft.ElectionTimeoutMax);
     private readonly ScratchImages _scratch = new(ports.Snapshots);
-    private Announcement _program = new(raft.Incarnation.Starts, set.Program);
+    private Announcement _program = new(raft.Incarnation.Starts, set.LocalMachines);
     private Announcement? _announced;
     private TimeSpan _announceAt;
     private int _announcements;
@@ -62,7 +62,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         get;
         set
         {
-            Set.HasNews |= field != value;
+            Set.NeedsAttention |= field != value;
             field = value;
         }
     }
@@ -115,7 +115,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     }
 
     /// <summary>When the next tick is due, or null if there is nothing to manage.</summary>
-    public TimeSpan? NextDeadline => !IsActive ? null : set.HasNews || NextToCatchUp is not null ? TimeSpan.Zero : _nextTickAt;
+    public TimeSpan? NextDeadline => !IsActive ? null : set.NeedsAttention || NextToCatchUp is not null ? TimeSpan.Zero : _nextTickAt;
 
     /// <summary>A replica that has catch-up steps to take, or null if there is none.</summary>
     public Replica? NextToCatchUp
@@ -214,7 +214,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
 
     /// <summary>Whether there is anything to manage. A cluster whose applications have no state machines writes nothing about them.</summary>
     private bool IsActive => set.IsIsolating && !raft.LacksData && !raft.Membership.IsWitness(raft.Id)
-        && (set.Replicas.Length > 0 || set.Registry.Programs.Count > 0);
+        && (set.Replicas.Length > 0 || set.Registry.Announcements.Count > 0);
 
     private TimeSpan Patience => options.Raft.ElectionTimeoutMax;
 
@@ -255,7 +255,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     {
         foreach (Replica replica in set.Replicas)
         {
-            if (replica is { Code: not null, Record.IsUsed: true } && !IsLarge(replica, heapBytes)) replica.WantsSize = set.HasNews = true;
+            if (replica is { Code: not null, Record.IsUsed: true } && !IsLarge(replica, heapBytes)) replica.WantsSize = set.NeedsAttention = true;
         }
     }
 
@@ -316,7 +316,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     {
         // A node announces its release immediately. Otherwise a first command or a version upgrade would be based on the release that the node ran before its
         // restart.
-        set.HasNews |= _appliedTerm != applied.Term && IsActive;
+        set.NeedsAttention |= _appliedTerm != applied.Term && IsActive;
         _appliedTerm = applied.Term;
         if (raft.Snapshot.Last.Index <= applied.Index)
         {
@@ -324,8 +324,8 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         }
 
         if (!_scratch.IsEmpty) _scratch.DeleteUnused(IsUsed);
-        if (!IsActive || (now < _nextTickAt && !set.HasNews)) return;
-        (_nextTickAt, set.HasNews) = (now + options.Raft.HeartbeatInterval, false);
+        if (!IsActive || (now < _nextTickAt && !set.NeedsAttention)) return;
+        (_nextTickAt, set.NeedsAttention) = (now + options.Raft.HeartbeatInterval, false);
 
         // A node that is replaying its log would respond to events that the cluster has long moved past.
         bool maySpeak = !raft.Leader.IsNone && raft.IsMember && applied.Term == raft.Term && raft.CommitIndex - applied.Index < options.ApplyEntriesMax;
@@ -335,7 +335,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         {
             replica.HaltIfHotReloaded(applied.Index);
             CommitAppliedEntries(replica);
-            Care care = CareOf(replica);
+            ReplicaContext care = CareOf(replica);
             RefusesGrowth |= care.Gate.Room.RefusalOfGrowth(now) is { Status: CommandStatus.StorageFull };
             care.Files?.Tick(applied, isFetching: care.Transfer.Progress is not null, now);
             care.Source.Tick(now);
@@ -363,7 +363,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
             foreach (Replica replica in set.Replicas) OnJobDone(replica, CareOf(replica), job, now);
         }
 
-        set.HasNews = true;
+        set.NeedsAttention = true;
     }
 
     /// <summary>Called just before the node captures its own snapshot.</summary>
@@ -387,14 +387,14 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     {
         if (!IsActive || set.Find(request.Name) is not { } replica) return;
         CareOf(replica).Source.OnRequest(from, request, set.PublishedIndex, now);
-        set.HasNews |= replica.IsOfferWanted;
+        set.NeedsAttention |= replica.IsOfferWanted;
     }
 
     public void OnStateChunk(NodeId from, in StateChunk chunk, ReadOnlySpan<byte> bytes, TimeSpan now)
     {
         if (!IsActive || set.Find(chunk.Name) is not { } replica) return;
         CareOf(replica).Transfer.OnChunk(from, chunk, bytes, now);
-        set.HasNews |= replica.IsRecovering;
+        set.NeedsAttention |= replica.IsRecovering;
     }
 
     /// <summary>
@@ -405,7 +405,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
 
     private static bool MayBeLarge(Replica replica, long heapBytes) => replica.IsBeingSized || IsLarge(replica, heapBytes);
 
-    private Care CareOf(Replica replica) => _cares.TryGetValue(replica, out Care? care) ? care : _cares[replica] = new Care(
+    private ReplicaContext CareOf(Replica replica) => _cares.TryGetValue(replica, out ReplicaContext? care) ? care : _cares[replica] = new ReplicaContext(
         new MachineGate(set, replica, Feeds, raft, ports.Network, options),
         new StateSource(replica, raft, sender, ports.Snapshots, options),
         new StateTransfer(replica, set.Images, raft, sender, ports, options),
@@ -432,19 +432,19 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     }
 
     /// <summary>Handles a finished job for one replica. Does nothing if the job belongs to another replica or is obsolete.</summary>
-    private void OnJobDone(Replica replica, Care care, MachineJob job, TimeSpan now)
+    private void OnJobDone(Replica replica, ReplicaContext care, MachineJob job, TimeSpan now)
     {
         if (job is MachineJob.Load load) care.Source.OnLoaded(load, set.PublishedIndex, now);
         if (!(job is MachineJob.Append append ? care.Transfer.OnAppended(append, now) : replica.OnJobDone(job))) return;
         if (job is MachineJob.Read) care.StateCheckAt = now + ((now - care.JobBegunAt) * StateCheckShare);
         if (job.Failure is not { } failure) return;
-        if (job is MachineJob.Recall) care.RecallAt = now + options.Snapshots.RetryInterval;
+        if (job is MachineJob.ReadFromSnapshot) care.RecallAt = now + options.Snapshots.RetryInterval;
         if (job is MachineJob.Read { Written: not null }) care.Source.OnOfferFailed(failure, now);
         string? work = job switch
         {
             MachineJob.Read { Written: not null } => "offer",
             MachineJob.Append => "receive",
-            MachineJob.Recall => "read back",
+            MachineJob.ReadFromSnapshot => "read back",
             MachineJob.Build => "build",
             _ => null,
         };
@@ -456,7 +456,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     /// </summary>
     private void TellLoneHalt(TimeSpan now)
     {
-        _halts.IsAnnounced = _halts.IsAnnounced || set.Registry.Programs.GetValueOrDefault(raft.Id.Value)?.IsSameAs(_program) == true;
+        _halts.IsAnnounced = _halts.IsAnnounced || set.Registry.Announcements.GetValueOrDefault(raft.Id.Value)?.IsSameAs(_program) == true;
         LoneHalt? found = _halts.Judge(raft.Membership, !raft.Leader.IsNone, _isConnected, now);
         LoneRepair = found is null ? null : RepairOf(set.Find(found.Name)!);
         if (found != _loneHalt) set.Tell(new LoneHaltChanged(_loneHalt = found));
@@ -483,7 +483,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     private void Announce(TimeSpan now)
     {
         if (set.Level >= FeatureLevel.Fourth) RenewProgram();
-        Announcement? logged = set.Registry.Programs.GetValueOrDefault(raft.Id.Value);
+        Announcement? logged = set.Registry.Announcements.GetValueOrDefault(raft.Id.Value);
         if (logged is not null && (ReferenceEquals(logged, _announced) || logged.IsSameAs(_program)))
         {
             (_announced, _announcements) = (logged, 0);
@@ -496,7 +496,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         }
     }
 
-    private void BeginJob(Replica replica, Care care, LogPosition applied, TimeSpan now)
+    private void BeginJob(Replica replica, ReplicaContext care, LogPosition applied, TimeSpan now)
     {
         if (replica.BeginJob(now >= care.RecallAt ? raft.Snapshot : default) is not { } job) return;
         if (job is MachineJob.Read { Written: not null }) care.Source.OnOffering(applied);
@@ -505,7 +505,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     }
 
     /// <summary>Returns the most urgent control command that the log lacks for a state machine, or null if there is none.</summary>
-    private MachineControl? NextWord(Replica replica, Care care, TimeSpan now)
+    private MachineControl? NextWord(Replica replica, ReplicaContext care, TimeSpan now)
     {
         Comparison comparison = replica.Record.Comparison;
         MachineFault? reported = replica.Record.Halts.GetValueOrDefault(raft.Id.Value)?.Fault;
@@ -546,13 +546,13 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     private void HandOver(TimeSpan now)
     {
         Replica[] replicas = set.Replicas.ToArray();
-        NodeId successor = raft.FindSuccessor(peer => now - raft.ProgressOf(peer)?.HeardAt < Patience && set.Registry.Programs.ContainsKey(peer.Value)
+        NodeId successor = raft.FindSuccessor(peer => now - raft.ProgressOf(peer)?.HeardAt < Patience && set.Registry.Announcements.ContainsKey(peer.Value)
             && Array.Exists(replicas, replica => replica.Fault is not null && !replica.Record.Halts.ContainsKey(peer.Value))
             && !Array.Exists(replicas, replica => replica.Fault is null && replica.Record.Halts.ContainsKey(peer.Value)));
         _handOverAt = now + (!successor.IsNone && raft.TransferLeadership(successor, now) ? 10 * Patience : options.Raft.HeartbeatInterval);
     }
 
-    private sealed class Care(MachineGate gate, StateSource source, StateTransfer transfer, DirectoryKeeper? files)
+    private sealed class ReplicaContext(MachineGate gate, StateSource source, StateTransfer transfer, DirectoryKeeper? files)
     {
         public MachineGate Gate => gate;
 

@@ -46,7 +46,7 @@ internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceF
         get
         {
             if (_shortages.Changes != set.Changes)
-                _shortages = (set.Changes, set.Registry.Programs.Values.Any(static program => program.Machines.Values.Any(static code => code.Shortage.HeapBytes > 0)));
+                _shortages = (set.Changes, set.Registry.Announcements.Values.Any(static program => program.Machines.Values.Any(static code => code.Shortage.HeapBytes > 0)));
             return _shortages.IsAny;
         }
     }
@@ -85,7 +85,7 @@ internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceF
     }
 
     /// <summary>Returns true if a member is reachable. A member that is down accumulates nothing, and must not block the others.</summary>
-    public bool IsHeard(NodeId member, TimeSpan now) =>
+    public bool IsReachable(NodeId member, TimeSpan now) =>
         raft.IsLeader ? now - raft.ProgressOf(member)?.HeardAt < 3 * options.Raft.ElectionTimeoutMax : network.IsConnected(member);
 
     /// <summary>
@@ -114,7 +114,7 @@ internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceF
         if (!IsAnyHeapShort) return null;
         foreach (NodeId voter in set.Registry.Voters)
         {
-            if (set.Registry.CodeOf(voter, machine.Name) is { Shortage: { HeapBytes: > 0 } shortage } && (voter == raft.Id || IsHeard(voter, now))) return (voter, shortage);
+            if (set.Registry.CodeOf(voter, machine.Name) is { Shortage: { HeapBytes: > 0 } shortage } && (voter == raft.Id || IsReachable(voter, now))) return (voter, shortage);
         }
 
         return null;

@@ -19,10 +19,10 @@ internal static class NewerCode
     public static Refusal Explain(Refusal refusal, ClassifiedCommand command, MachineRegistry registry, NodeId leader)
     {
         if (refusal.Cause is not (RefusalCause.UnknownService or RefusalCause.UnknownMessage or RefusalCause.UnfitJson or RefusalCause.Unreadable)) return refusal;
-        if (command.Kind == CommandKind.Store || !registry.Programs.ContainsKey(leader.Value)) return refusal;
+        if (command.Kind == CommandKind.Store || !registry.Announcements.ContainsKey(leader.Value)) return refusal;
         string name = command.Name;
         MachineCode? own = registry.CodeOf(leader, name);
-        foreach ((uint member, Announcement program) in registry.Programs)
+        foreach ((uint member, Announcement program) in registry.Announcements)
         {
             if (program.Machines.GetValueOrDefault(name) is not { } other || other.Version < own?.Version) continue;
             if (own is null) return new(CommandStatus.Malformed, RefusalCause.MachineMissing) { Machine = name };

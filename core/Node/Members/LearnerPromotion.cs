@@ -27,7 +27,7 @@ internal sealed class LearnerPromotion(RaftNode raft, RaftOptions options)
         _learners.RemoveAll(learner => raft.ProgressOf(learner.Peer.Id) != learner.Peer);
         foreach (PeerProgress peer in raft.Peers)
         {
-            if (raft.Membership.Named(peer.Id).Attributes.HasFlag(MemberAttributes.Promotable)) Watch(peer, now);
+            if (raft.Membership.FindOrDefault(peer.Id).Attributes.HasFlag(MemberAttributes.Promotable)) Watch(peer, now);
         }
 
         Membership before = raft.Membership;

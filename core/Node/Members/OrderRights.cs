@@ -35,6 +35,6 @@ internal sealed class OrderRights(RaftNode raft, Applier applier, OrderServer se
 
         // Release 0.2 only states that it has checked the caller. A newer release names the caller once it has learned that this node's release is as new.
         if (request.Caller == default) return raft.KnowsCallers(from) ? OrderStatus.Busy : null;
-        return rights.RightsOf(request.Caller) is not { } given ? OrderStatus.Unauthenticated : given.IsRoot ? null : OrderStatus.Denied;
+        return rights.PermissionsOf(request.Caller) is not { } given ? OrderStatus.Unauthenticated : given.IsRoot ? null : OrderStatus.Denied;
     }
 }

@@ -57,13 +57,13 @@ internal sealed class OrderServer(RaftNode raft, AddressBook addresses, LeaderSe
 
     public void OnProbe(NodeId from, JoinProbe probe)
     {
-        if (probe.Address is not null) _orders.Find(order => order.ProbeId == probe.Id)?.OnReached(probe, raft.SaidBy(from).Directory);
+        if (probe.Address is not null) _orders.Find(order => order.ProbeId == probe.Id)?.OnReached(probe, raft.StampOf(from).Directory);
         else if (OwnProbe(probe.Id) is { Address: not null } own) sender.Send(from, own);
     }
 
     private JoinProbe OwnProbe(ulong id)
     {
-        Member own = raft.Listed.Named(raft.Id);
+        Member own = raft.Listed.FindOrDefault(raft.Id);
         return new JoinProbe(id, own.Address, own.Attributes == MemberAttributes.ReadOnly, own.IsVoter || own.IsPromotable, own.IsWitness || raft.LacksData);
     }
 
@@ -84,7 +84,7 @@ internal sealed class OrderServer(RaftNode raft, AddressBook addresses, LeaderSe
         else if (order.Kind == OrderKind.JoinSelf && answer.Status > OrderStatus.Done && order.Node != raft.Id)
         {
             raft.Effects.Events.Add(new JoinFailed(order, answer));
-            if (answer.Status == OrderStatus.WasRemoved) raft.TellIfNoMember(order.Node, raft.SaidBy(order.Node).Directory);
+            if (answer.Status == OrderStatus.WasRemoved) raft.TellIfNoMember(order.Node, raft.StampOf(order.Node).Directory);
         }
 
         return answer;

@@ -60,7 +60,7 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, LeaderSe
 
         // A migrated log has no addresses, so the directory distinguishes a restarting learner from another node with the same ID.
         bool isMigratedLearner = raft.History.Root == Applier.MigratedBranch && known is { Address: null, Identity: var directory }
-            && (directory.IsNone || directory == raft.SaidBy(node).Directory);
+            && (directory.IsNone || directory == raft.StampOf(node).Directory);
         if (order.Kind == OrderKind.JoinSelf && isMigratedLearner) return Done;
         var taken = new OrderAnswer(OrderStatus.NumberTaken, node, known?.Address);
         if (order.Kind == OrderKind.JoinSelf && known is not null) return taken;

@@ -78,7 +78,7 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
     public void Answer(TimeSpan now)
     {
         // The indexes of later batches are almost always higher, so a batch loses little by waiting for the one before it.
-        while (_waitingForApply.TryPeek(out ConfirmedBatch oldest) && oldest.Index <= applier.AppliedIndex && raft.IsLeaders(applier.AppliedIndex))
+        while (_waitingForApply.TryPeek(out ConfirmedBatch oldest) && oldest.Index <= applier.AppliedIndex && raft.MatchesLeaderThrough(applier.AppliedIndex))
         {
             _waitingForApply.Dequeue();
             ReleaseApplied(oldest.Tokens);

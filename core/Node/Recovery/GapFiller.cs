@@ -115,7 +115,7 @@ internal sealed class GapFiller
         }
     }
 
-    private void AskForFill(NodeId peer, LogFill fill) => _sender.Send(peer, fill.Ask(_raft.Log));
+    private void AskForFill(NodeId peer, LogFill fill) => _sender.Send(peer, fill.CreateRequest(_raft.Log));
 
     /// <summary>Abandons the gap repair if this pass has changed the log, because the new entries replace those after the gap.</summary>
     public void StopIfReplaced()
@@ -146,8 +146,8 @@ internal sealed class GapFiller
                 AskForFill(from, fill);
                 break;
             case FillProgress.Complete:
-                if (_mayBeFilled) _raft.TryFill(fill.Fills(_raft.Log), fill.Behind, now);
-                else _raft.TryExtend(_joined = [.. fill.Fills(_raft.Log), .. fill.Behind], now);
+                if (_mayBeFilled) _raft.TryFill(fill.GetEntriesToRestore(_raft.Log), fill.Behind, now);
+                else _raft.TryExtend(_joined = [.. fill.GetEntriesToRestore(_raft.Log), .. fill.Behind], now);
                 _fill = null;
                 break;
             case FillProgress.Impossible:
@@ -168,7 +168,7 @@ internal sealed class GapFiller
             if (progress == FillProgress.Some) AskForFill(from, fill);
             if (progress is FillProgress.None or FillProgress.Some) continue;
             _earlierFills.RemoveAt(i);
-            if (progress == FillProgress.Complete && !(_joined?[^1].Position >= fill.Behind[^1].Position)) _joined = [.. fill.Fills(_raft.Log), .. fill.Behind];
+            if (progress == FillProgress.Complete && !(_joined?[^1].Position >= fill.Behind[^1].Position)) _joined = [.. fill.GetEntriesToRestore(_raft.Log), .. fill.Behind];
         }
     }
 }

@@ -20,7 +20,7 @@ public sealed record NodeRecovery
     /// <summary>
     /// The options for a data directory that no peer can repair, starting with the one that loses the least data. The text continues a sentence.
     /// </summary>
-    internal const string WaysOut =
+    internal const string RestoreAdvice =
         "keep the data directory, and restore into a new one. If the cluster has an archive (backup.to), 'dengine snapshot restore --from ARCHIVE' "
         + "loses the least data: usually only the last few seconds. Otherwise, 'dengine snapshot restore FILE' restores a backup. As a last resort, "
         + "'dengine snapshot save FILE --data-dir DIR --salvage' creates a backup of the data that is still readable, and lists what is lost.";
@@ -117,7 +117,7 @@ public sealed record NodeRecovery
         {
             throw new IOException(
                 $"{failure.Message} No data was discarded. Check the disk and the file's permissions, and restart the node. If the disk keeps failing "
-                + $"and the other members have a leader, replace this member (docs/operating/recovery.md). If no other node has the data, {WaysOut}",
+                + $"and the other members have a leader, replace this member (docs/operating/recovery.md). If no other node has the data, {RestoreAdvice}",
                 failure);
         }
     }
@@ -137,7 +137,7 @@ public sealed record NodeRecovery
             Snapshot = facts.Snapshot,
             Restore = reader.Restore,
             Storage = verdict.Storage,
-            ImageFiles = (snapshots as IKeepsImages)?.ImageFiles,
+            ImageFiles = (snapshots as IImageFileProvider)?.ImageFiles,
         };
     }
 
@@ -152,6 +152,6 @@ public sealed record NodeRecovery
             $"{damage}. This node is the only voter, and its log cannot be used without that snapshot. No log entry was changed. Restore an intact copy of "
             + "the snapshot-*.snap file, or of the page file named in this message, and restart the node. If the cluster has since gained other voters, "
             + "list them in cluster.initial_cluster instead, and the node will get the data from them. "
-            + $"If there is no copy, {WaysOut} See \"If a node refuses to start\" in docs/operating/recovery.md.");
+            + $"If there is no copy, {RestoreAdvice} See \"If a node refuses to start\" in docs/operating/recovery.md.");
     }
 }

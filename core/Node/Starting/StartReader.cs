@@ -44,9 +44,9 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
             SnapshotRepairs = snapshots.Repairs,
             Entries = entries,
             Log = found,
-            RestsOn = restsOn,
+            RequiredSnapshotIndex = restsOn,
         };
-        if (!facts.IsCutInterrupted) return facts;
+        if (!facts.IsTruncationInterrupted) return facts;
 
         SnapshotId older = snapshots.OlderThan(_snapshot);
         if (facts.PrefersOlder(older.Last) && TryLoadOlder(older)) facts = facts with { Snapshot = _snapshot, Contradicted = facts.Snapshot };

@@ -11,7 +11,7 @@ internal sealed record PagesDamaged(string? Damage, bool HasPeers) : NodeEvent
     public ReadOnlyMemory<byte> Key { get; init; }
 
     /// <summary>Whether the error may be transient: the operating system fails the read, but the bytes may be intact.</summary>
-    public bool MayPass { get; init; }
+    public bool MayBeTransient { get; init; }
 }
 
 /// <summary>

@@ -32,7 +32,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
 
     private readonly ValueRepair _repair = new(store, raft, sender, options.ElectionTimeoutMin);
     private readonly RecheckSchedule _rechecks = new(store, ports.Snapshots, options.ElectionTimeoutMin);
-    private readonly Func<TreeView> _live = () => store.Engine.Keys.Live.Present;
+    private readonly Func<TreeView> _live = () => store.Engine.Keys.Live.Current;
     private Func<Row, ReadOnlyMemory<byte>?>? _inMemory;
     private ValueFetch? _fetch;
 
@@ -186,7 +186,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         if (hasChanged || (damage != _toldDamage && now >= _nextTellAt))
         {
             (_toldDamage, _nextTellAt) = (damage, now + options.ElectionTimeoutMin);
-            ports.Observer.OnEvent(new PagesDamaged(damage, HasPeers) { Key = lost?.Record.Key.ToArray(), MayPass = mayPass });
+            ports.Observer.OnEvent(new PagesDamaged(damage, HasPeers) { Key = lost?.Record.Key.ToArray(), MayBeTransient = mayPass });
         }
 
         if (damage is null) return;

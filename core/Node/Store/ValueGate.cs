@@ -49,11 +49,11 @@ internal sealed class ValueGate(IPagedStore store, RaftNode raft, ISnapshotPort 
 
         // Earlier entries may change which branch a transaction takes, so only the result for a settled state is final.
         var needed = new HeldValues(State, store.Engine.Parser);
-        _ = needed.TryGather(payload, () => store.Engine.Keys.Live.Present, FindInMemory);
+        _ = needed.TryGather(payload, () => store.Engine.Keys.Live.Current, FindInMemory);
         if (needed.FirstMissed is { } missed && !store.IsUnreadable(missed)) return new(GateWait.ForRead);
         if (!isSettled) return new(GateWait.ForLog);
         return needed.FirstMissed is not { } lost ? new(GateWait.None, needed)
-            : new(GateWait.None, Refusal: new(CommandStatus.NoLeader, RefusalCause.LostValue) { Subject = ShownKey.Of(lost.KeyBytes) });
+            : new(GateWait.None, Refusal: new(CommandStatus.NoLeader, RefusalCause.LostValue) { Subject = KeyFormatter.Of(lost.KeyBytes) });
     }
 
     /// <summary>Makes the first command in the queue wait, and starts to read its values if it waits for them.</summary>
@@ -112,7 +112,7 @@ internal sealed class ValueGate(IPagedStore store, RaftNode raft, ISnapshotPort 
         int left = store.Engine.Limits.Of(StepLimit.GateValues, CandidatesMax);
         foreach (KeyRange range in keys)
         {
-            foreach (Row row in TreeReader.Range(store.Engine.Keys.Live.Present, range))
+            foreach (Row row in TreeReader.Range(store.Engine.Keys.Live.Current, range))
             {
                 if (left-- == 0 || all.Bytes > HeldBytesMax || FindInMemory(row) is not { } value) return null;
                 all.Hold(row, value);

@@ -12,7 +12,7 @@ namespace DEngine.Core.Writes;
 /// while its outcome is still certain.
 /// </summary>
 internal sealed class Forwarder(
-    RaftNode raft, ServingCondition condition, WriteLedger ledger, WriteAnswers answers, MessageSender sender, INetwork network, TimeSpan timeout, ulong firstId)
+    RaftNode raft, ServingCondition condition, PendingWriteTracker ledger, WriteAnswers answers, MessageSender sender, INetwork network, TimeSpan timeout, ulong firstId)
 {
     private readonly WaitingTable<Forwarded> _waiting = new(firstId);
 

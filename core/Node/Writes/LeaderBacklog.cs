@@ -11,7 +11,7 @@ namespace DEngine.Core.Writes;
 /// Rejects a command if the leader's backlog for its state machine would take too long to apply. Members stay below that limit by queuing their own operations
 /// (<see cref="OperationBacklog"/>), but clients with their own sessions do not. A command never waits here, because it would delay all later writes.
 /// </summary>
-internal sealed class LeaderBacklog(RaftNode raft, Applier applier, WriteLedger ledger, NodeOptions options)
+internal sealed class LeaderBacklog(RaftNode raft, Applier applier, PendingWriteTracker ledger, NodeOptions options)
 {
     /// <summary>A follower must get its result, or its rejection, well before it stops waiting for the leader.</summary>
     private readonly TimeSpan _backlogMax = options.ForwardTimeout / 2;

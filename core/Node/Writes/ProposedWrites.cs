@@ -13,7 +13,7 @@ namespace DEngine.Core.Writes;
 /// Tracks the writes that this leader has appended to its log, until their entries are applied or its term ends. It then releases their costs and responds to
 /// them.
 /// </summary>
-internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, AccessControl access, WriteLedger ledger, WriteAnswers answers, ForwardedCopies copies)
+internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, AccessControl access, PendingWriteTracker ledger, WriteAnswers answers, ForwardedCopies copies)
 {
     /// <summary>The proposals, in log order.</summary>
     private readonly Queue<Proposal> _proposals = new();
@@ -25,7 +25,7 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
     public int Count => _proposals.Count;
 
     /// <param name="position">The position of the write's entry.</param>
-    /// <param name="write">The write, which is already counted in the <see cref="WriteLedger"/>.</param>
+    /// <param name="write">The write, which is already counted in the <see cref="PendingWriteTracker"/>.</param>
     /// <param name="cost">The sum of the costs that the checks returned.</param>
     /// <param name="parsed">The command, if a check has parsed it and it is worth keeping.</param>
     public void Add(LogPosition position, in Write write, in WriteCost cost, StoreCommand? parsed)

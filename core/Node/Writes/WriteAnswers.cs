@@ -47,6 +47,6 @@ internal sealed class WriteAnswers(RaftNode raft, IReplySink replies, MessageSen
     {
         ReadOnlySpan<byte> reply = refusal.At(raft.Id).Encode();
         bool knowsCauses = raft.KnowsCauses(target.Route == ReplyRoute.Peer ? target.Peer : raft.Id);
-        Answer(target, refusal.Status, knowsCauses ? reply : RefusalCodec.ForRelease(refusal.Status, reply), now);
+        Answer(target, refusal.Status, knowsCauses ? reply : RefusalCodec.ForLegacyRelease(refusal.Status, reply), now);
     }
 }

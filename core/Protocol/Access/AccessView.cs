@@ -3,7 +3,7 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Protocol.Access;
 
 /// <summary>The kind of a query about users and roles. The numbers are sent over the network, so never change them.</summary>
-internal enum AccessQuestion : byte
+internal enum AccessQueryKind : byte
 {
     AuthStatus = 0,
     ListUsers = 1,
@@ -16,13 +16,13 @@ internal enum AccessQuestion : byte
     GetRoleWithServices = 6,
 }
 
-internal static class AccessQuestions
+internal static class AccessQueryKindExtensions
 {
     /// <summary>Returns the equivalent query for a node that does not support services.</summary>
-    public static AccessQuestion WithoutServices(this AccessQuestion question) => question switch
+    public static AccessQueryKind WithoutServices(this AccessQueryKind question) => question switch
     {
-        AccessQuestion.ListRolesWithServices => AccessQuestion.ListRoles,
-        AccessQuestion.GetRoleWithServices => AccessQuestion.GetRole,
+        AccessQueryKind.ListRolesWithServices => AccessQueryKind.ListRoles,
+        AccessQueryKind.GetRoleWithServices => AccessQueryKind.GetRole,
         _ => question,
     };
 }
@@ -51,9 +51,9 @@ internal sealed record AccessView(StoreAuthStatus Status, IReadOnlyList<StoreUse
 
     public AccessVerdict VerdictOn(StoreQuery.Users query) => query.Question switch
     {
-        AccessQuestion.AuthStatus => AccessVerdict.Allowed,
-        AccessQuestion.GetUser when Users.Any(user => user.Name == query.Name) => AccessVerdict.Allowed,
-        AccessQuestion.GetRole or AccessQuestion.GetRoleWithServices when Roles.Any(role => role.Name == query.Name) => AccessVerdict.Allowed,
+        AccessQueryKind.AuthStatus => AccessVerdict.Allowed,
+        AccessQueryKind.GetUser when Users.Any(user => user.Name == query.Name) => AccessVerdict.Allowed,
+        AccessQueryKind.GetRole or AccessQueryKind.GetRoleWithServices when Roles.Any(role => role.Name == query.Name) => AccessVerdict.Allowed,
         _ => Whole,
     };
 

@@ -20,7 +20,7 @@ internal readonly record struct LoginRule(ulong Root, LogPosition At, bool IsReq
     public void Write(ref BodyWriter body) => body.UInt64(Root).Position(At).Boolean(IsRequired);
 
     /// <summary>Returns true if an accepted data loss has discarded the entry.</summary>
-    public bool IsGivenUpBy(AcceptedLosses losses)
+    public bool IsDiscardedBy(AcceptedLosses losses)
     {
         foreach (ref readonly AcceptedLoss loss in losses.All)
         {

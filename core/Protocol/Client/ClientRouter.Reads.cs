@@ -66,7 +66,7 @@ public sealed partial class ClientRouter
     /// <summary>
     /// Handles a read that a quota has rejected. The read is retried with exponential backoff, and fails as overloaded if its deadline expires first.
     /// </summary>
-    internal void OnReadPutOff(long connection, ulong id, TimeSpan now)
+    internal void OnReadThrottled(long connection, ulong id, TimeSpan now)
     {
         if (connection != _connection) return;
         Heard(ProofOf(ReadStatus.Overloaded, ReadConsistency.Eventual), now);

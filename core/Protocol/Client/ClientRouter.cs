@@ -21,7 +21,7 @@ public sealed partial class ClientRouter
     private readonly Dialer _dialer;
     private readonly HomeCluster _home;
     private int _endpoints;
-    private readonly UnansweredAttempts _unanswered = new();
+    private readonly PendingAttempts _unanswered = new();
     private long _connection;
     private int _payloadBytesMax;
     private TimeSpan _connectedAt;
@@ -159,7 +159,7 @@ public sealed partial class ClientRouter
     /// Handles a node that has ended a watch because it is stopping, is partitioned, or has no capacity for the watch. The client disconnects, unless this is
     /// its only endpoint.
     /// </summary>
-    internal void OnUnfit(long connection, TimeSpan now)
+    internal void OnWatchEndedByNode(long connection, TimeSpan now)
     {
         if (connection == _connection && _endpoints > 1) Leave(now);
     }
@@ -189,7 +189,7 @@ public sealed partial class ClientRouter
     /// Handles a full node's notice that it reads nothing more from the connection, which means that no attempt without a response has been executed. The
     /// client disconnects.
     /// </summary>
-    internal void OnTurnedAway(long connection, TimeSpan now)
+    internal void OnConnectionRejected(long connection, TimeSpan now)
     {
         if (connection != _connection) return;
         _port.HangUp(connection);
@@ -252,7 +252,7 @@ public sealed partial class ClientRouter
     private void Heard(bool? foundLeader, TimeSpan now)
     {
         _lastHeard = now;
-        _dialer.OnHeard();
+        _dialer.OnResponse();
         if (foundLeader == true) _home.OnServed();
         if (foundLeader == true) _lastServed = now;
         if (foundLeader == true) _leaderlessSince = null;

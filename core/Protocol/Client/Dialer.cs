@@ -105,7 +105,7 @@ internal sealed class Dialer
     public void Prefer(NodeId leader) => _preferred = leader;
 
     /// <summary>Resets the backoff, because a node has responded.</summary>
-    public void OnHeard() => _failures = 0;
+    public void OnResponse() => _failures = 0;
 
     public void Resize(int endpoints)
     {

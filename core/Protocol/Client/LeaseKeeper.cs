@@ -11,7 +11,7 @@ internal enum LeaseSteps : byte
     /// <summary>Notify the holder that it can no longer rely on the lease. This is requested only once.</summary>
     Lose = 1,
 
-    /// <summary>The node has been silent for <see cref="LeaseKeeper.Patience"/>. See <see cref="ClientRouter.LeaveIfSilent"/>.</summary>
+    /// <summary>The node has been silent for <see cref="LeaseKeeper.RenewalTimeout"/>. See <see cref="ClientRouter.LeaveIfSilent"/>.</summary>
     LeaveNode = 2,
 
     /// <summary>Send a renewal, and report its outcome with the time of this tick.</summary>
@@ -81,7 +81,7 @@ internal sealed class LeaseKeeper
     public TimeSpan Margin => _counted - TrustedTime;
 
     /// <summary>How long a renewal may take before another one is sent concurrently. Either of them may keep the lease alive.</summary>
-    public TimeSpan Patience => Interval / 2;
+    public TimeSpan RenewalTimeout => Interval / 2;
 
     /// <summary>The delay before a failed request is retried.</summary>
     public TimeSpan RetryPause => Min(Interval / 8, RetryPauseMax);
@@ -111,8 +111,8 @@ internal sealed class LeaseKeeper
         // If the whole cluster is slow, switching nodes would only lose the response. But the third renewal is the last one that leaves time for a switch, so
         // the threshold is lower from then on.
         TimeSpan silence = now - _silentSince;
-        bool isLate = silence > (silence < 2 * Patience ? 2 * _renewed.Took : _renewed.Took);
-        (_unansweredSince, _renewAt) = (now, now + Patience);
+        bool isLate = silence > (silence < 2 * RenewalTimeout ? 2 * _renewed.Took : _renewed.Took);
+        (_unansweredSince, _renewAt) = (now, now + RenewalTimeout);
         return isLate ? LeaseSteps.LeaveNode | LeaseSteps.Renew : LeaseSteps.Renew;
     }
 

@@ -51,7 +51,7 @@ public sealed partial class SessionClient
         public bool MayBeApplied { get; set; }
 
         /// <summary>Whether the last response told the operation to wait for memory or for a quota.</summary>
-        public bool IsPutOff { get; set; }
+        public bool IsDeferred { get; set; }
 
         /// <summary>
         /// The encoded rejection in the last response, if that response asked for a retry. It is returned to the caller if the operation is given up.

@@ -361,8 +361,8 @@ public sealed partial class SessionClient
         // An operation that lacks memory, disk space or quota must not block the window, because renewals and deletions can still succeed.
         bool waitsForRoom = RefusalCodec.CauseIn(status, reply) is RefusalCause.MemoryInUse or RefusalCause.RateQuota or RefusalCause.QuotaUndecided;
         bool isInTheWay = (waitsForRoom || status == CommandStatus.StorageFull) && (long)(_bySequence.Next - operation.Sequence) > _options.WindowMax / 2;
-        operation.IsPutOff = status == CommandStatus.Overloaded && waitsForRoom && !isInTheWay;
-        operation.LastRefusal = status == CommandStatus.NoLeader || operation.IsPutOff ? reply.ToArray() : null;
+        operation.IsDeferred = status == CommandStatus.Overloaded && waitsForRoom && !isInTheWay;
+        operation.LastRefusal = status == CommandStatus.NoLeader || operation.IsDeferred ? reply.ToArray() : null;
         switch (status)
         {
             case CommandStatus.Applied:
@@ -383,7 +383,7 @@ public sealed partial class SessionClient
                 break;
             case CommandStatus.NoLeader:
             case CommandStatus.SessionWindowExceeded:
-            case CommandStatus.Overloaded when operation.IsPutOff:
+            case CommandStatus.Overloaded when operation.IsDeferred:
                 RetryLater(operation);
                 break;
             case CommandStatus.Overloaded:
@@ -428,10 +428,10 @@ public sealed partial class SessionClient
     private void GiveUp(Operation operation)
     {
         bool unknown = operation.MayBeApplied || operation.Attempt != 0;
-        bool isOverloaded = operation.IsPutOff && !_cancelled.Contains(operation.Id);
+        bool isOverloaded = operation.IsDeferred && !_cancelled.Contains(operation.Id);
         if (unknown) Finish(operation, OperationOutcome.Unknown, default);
         else if (isOverloaded) Finish(operation, OperationOutcome.Overloaded, operation.LastRefusal);
-        else Finish(operation, OperationOutcome.NoLeader, operation.IsPutOff ? null : operation.LastRefusal);
+        else Finish(operation, OperationOutcome.NoLeader, operation.IsDeferred ? null : operation.LastRefusal);
     }
 
     private void Finish(Operation operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)

@@ -19,7 +19,7 @@ internal static class AnswerReader
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> ExactOptions = [];
 
     /// <param name="json">The JSON as the state machine wrote it.</param>
-    /// <param name="contract">The type's contract, created with the options of <see cref="ServiceJson.OfCaller"/>.</param>
+    /// <param name="contract">The type's contract, created with the options of <see cref="ServiceJson.CreateCallerOptions"/>.</param>
     /// <exception cref="JsonException">The JSON does not match the type.</exception>
     public static T? Read<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> contract)
     {

@@ -68,12 +68,12 @@ internal abstract record ServiceAnswer
     /// <summary>An exception, encoded for a native client.</summary>
     /// <param name="Code">One of <see cref="ErrorCodes"/>, or <see cref="HandlerThrew"/>.</param>
     /// <param name="Message">The human-readable message. If a handler threw, it has the same format as the body of <see cref="ServiceStatus.Failed"/>.</param>
-    /// <param name="IsOfThisNode">Whether the failure is specific to this node, so that another member can serve the request.</param>
-    internal sealed record Failure(string Code, string Message, bool IsOfThisNode = false) : ServiceAnswer
+    /// <param name="IsNodeLocal">Whether the failure is specific to this node, so that another member can serve the request.</param>
+    internal sealed record Failure(string Code, string Message, bool IsNodeLocal = false) : ServiceAnswer
     {
         public const string HandlerThrew = "apply_failed";
 
         protected override void Write(FieldWriter fields) =>
-            ServiceRead.WriteName(fields.Byte(FailureKind), Code).Bytes(Encoding.UTF8.GetBytes(Message)).Flags(IsOfThisNode);
+            ServiceRead.WriteName(fields.Byte(FailureKind), Code).Bytes(Encoding.UTF8.GetBytes(Message)).Flags(IsNodeLocal);
     }
 }

@@ -66,18 +66,18 @@ internal abstract record ServiceCommand
     }
 
     /// <summary>Returns whether a command is a service command of a kind that a request from the network must not contain.</summary>
-    public static bool IsOfNode(ReadOnlySpan<byte> command) =>
+    public static bool IsLocalOnly(ReadOnlySpan<byte> command) =>
         TryFind(command, out ReadOnlySpan<byte> named) && NamePrefix.After(named) is [not (byte)ServiceCommandKind.RemoteCall, ..];
 
     /// <summary>Returns whether a body is a <see cref="Call"/>. A <see cref="CommandBatch"/> is one only to earlier releases.</summary>
     public static bool IsCall(ReadOnlySpan<byte> body) =>
         (body is [(byte)ServiceCommandKind.RemoteCall or (byte)ServiceCommandKind.LocalCall, ..] && !CommandBatch.IsIn(body)) || IsCallOfHandler(body);
 
-    /// <inheritdoc cref="Call.IsOfHandler"/>
+    /// <inheritdoc cref="Call.IsFromHandler"/>
     public static bool IsCallOfHandler(ReadOnlySpan<byte> body) => body is [(byte)ServiceCommandKind.HandlerCall, ..];
 
     /// <summary>Returns whether a body may run a command that the service has stored: a timer's command, or the result of a call.</summary>
-    public static bool IsForKept(ReadOnlySpan<byte> body) => body is [(byte)ServiceCommandKind.Fire or (byte)ServiceCommandKind.EndCall or (byte)ServiceCommandKind.Resolve, ..];
+    public static bool MayRunStoredCommand(ReadOnlySpan<byte> body) => body is [(byte)ServiceCommandKind.Fire or (byte)ServiceCommandKind.EndCall or (byte)ServiceCommandKind.Resolve, ..];
 
     /// <summary>Returns whether a string is a valid key: it is not empty, is not too long, and round-trips through UTF-8.</summary>
     public static bool IsKey(string key) =>
@@ -95,7 +95,7 @@ internal abstract record ServiceCommand
             (ServiceCommandKind.RemoteCall or ServiceCommandKind.LocalCall or ServiceCommandKind.HandlerCall) and var kind =>
                 new Call(ReadText(fields), IdempotencyKey: ReadText(fields), fields.Bytes(), IsRemote: kind == ServiceCommandKind.RemoteCall)
                 {
-                    IsOfHandler = kind == ServiceCommandKind.HandlerCall,
+                    IsFromHandler = kind == ServiceCommandKind.HandlerCall,
                 },
             ServiceCommandKind.Fire => new Fire(),
             ServiceCommandKind.Configure => new Configure(fields.Number(min: 1), fields.List(HandlersMax, static fields => new HandlerId(ReadText(fields), ReadText(fields)))),
@@ -150,9 +150,9 @@ internal abstract record ServiceCommand
         /// Whether one of the service's event handlers sent the command. Such a command is exempt from the limits on events, keys and memory. Otherwise, a
         /// handler that has to finish in order to free up space never could.
         /// </summary>
-        public bool IsOfHandler { get; init; }
+        public bool IsFromHandler { get; init; }
 
-        protected override ServiceCommandKind Kind => IsRemote ? ServiceCommandKind.RemoteCall : IsOfHandler ? ServiceCommandKind.HandlerCall : ServiceCommandKind.LocalCall;
+        protected override ServiceCommandKind Kind => IsRemote ? ServiceCommandKind.RemoteCall : IsFromHandler ? ServiceCommandKind.HandlerCall : ServiceCommandKind.LocalCall;
 
         protected override void Write(FieldWriter fields) => WriteText(WriteText(fields, Message), IdempotencyKey).Bytes(Json.Span);
     }

@@ -26,7 +26,7 @@ internal static class ServiceJson
     /// <param name="isPlain">True to write all members without any checks, or false to write messages in the form for the log.</param>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = CheckedAtStart)]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]
-    public static JsonSerializerOptions OfCaller(JsonSerializerOptions? given, bool isPlain = false)
+    public static JsonSerializerOptions CreateCallerOptions(JsonSerializerOptions? given, bool isPlain = false)
     {
         JsonSerializerOptions options = given is null ? ByReflection() : new(given);
         options.PropertyNameCaseInsensitive = true;

@@ -32,7 +32,7 @@ internal readonly record struct MemoryNotice(long Term, long Bytes, long DataByt
     /// Returns a copy of the notice that reports a full disk. Below level 0.5, the receiver may run an earlier release, which reads <see cref="IsOutgrown"/>
     /// together with an odd <see cref="Bytes"/> as a full disk.
     /// </summary>
-    public MemoryNotice OfFullDisk(FeatureLevel level) =>
+    public MemoryNotice WithFullDisk(FeatureLevel level) =>
         level >= FeatureLevel.Fifth ? this with { IsDiskFull = true } : this with { Bytes = Bytes | 1, IsOutgrown = true };
 
     public static MemoryNotice Read(ref BodyReader body)

@@ -35,10 +35,10 @@ internal sealed record Refusal(CommandStatus Status, RefusalCause Cause)
     public static Refusal QuotasNeedUpgrade { get; } = NeedsLevel("Quotas", FeatureLevel.Fifth);
 
     /// <summary>Whether the rejection is due to a quota or an owner's share, and not to a cluster-wide limit.</summary>
-    public bool IsOfQuota => Cause is >= RefusalCause.LeaseShare and <= RefusalCause.QuotaUndecided;
+    public bool IsQuotaOrShare => Cause is >= RefusalCause.LeaseShare and <= RefusalCause.QuotaUndecided;
 
     /// <inheritdoc cref="IsOwnQuota"/>
-    public bool IsOfOwnQuota => IsOwnQuota(Cause);
+    public bool IsConfiguredQuota => IsOwnQuota(Cause);
 
     /// <summary>The node on which the problem is.</summary>
     public NodeId Node { get; init; }

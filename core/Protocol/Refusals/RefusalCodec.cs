@@ -65,7 +65,7 @@ internal static class RefusalCodec
     /// Converts a reply for a node or a client of a release before 0.5. Only a rejection with an explicit cause is converted, and any other reply is returned
     /// unchanged.
     /// </summary>
-    public static ReadOnlySpan<byte> ForRelease(CommandStatus status, ReadOnlySpan<byte> reply) => !IsStated(status, reply) ? reply : (RefusalCause)reply[1] switch
+    public static ReadOnlySpan<byte> ForLegacyRelease(CommandStatus status, ReadOnlySpan<byte> reply) => !IsStated(status, reply) ? reply : (RefusalCause)reply[1] switch
     {
         RefusalCause.MemoryInUse or RefusalCause.MemoryBudget or RefusalCause.HeapFull or RefusalCause.EventBound or RefusalCause.FedMachineFull => MemoryWord,
         RefusalCause.LargeDeletion => DeletionWord,

@@ -88,15 +88,15 @@ internal sealed class AccessControl(IStore? store)
     /// Returns true for a command that only a node or the application that embeds it can propose. No request from the network may contain such a command.
     /// </summary>
     private bool IsOfNode(ReadOnlySpan<byte> command) =>
-        NamePrefix.IsIn(command) || StoreCommand.IsMaintenance(command) || (Level >= FeatureLevel.Fourth && ServiceCommand.IsOfNode(command));
+        NamePrefix.IsIn(command) || StoreCommand.IsMaintenance(command) || (Level >= FeatureLevel.Fourth && ServiceCommand.IsLocalOnly(command));
 
     private AccessVerdict Judge(CallerMark caller, ReadOnlySpan<byte> command)
     {
         if (caller.Kind == CallerKind.Anonymous && IsOfNode(command)) return AccessVerdict.Allowed;
-        if (State.RightsOf(caller) is not { } rights) return AccessVerdict.Unauthenticated;
+        if (State.PermissionsOf(caller) is not { } rights) return AccessVerdict.Unauthenticated;
 
         // Not even root may fire a timer, or send a command that the service does not expose.
-        if (Level >= FeatureLevel.Fourth && caller.Kind != CallerKind.Trusted && ServiceCommand.IsOfNode(command)) return AccessVerdict.Denied;
+        if (Level >= FeatureLevel.Fourth && caller.Kind != CallerKind.Trusted && ServiceCommand.IsLocalOnly(command)) return AccessVerdict.Denied;
 
         // Release 0.4 cannot parse such a transaction, but accepts it as a leader. All replicas must give the same reply as that release.
         if (Level < FeatureLevel.Fifth && !rights.IsRoot && StoreCommand.IsTransaction(command) && TxnRules.NeedsFifthLevel(store?.Engine.Parser.Read(command)))

@@ -100,28 +100,28 @@ internal sealed class AccessState
     public Account? FindLogin(long login) => _tables.FindLogin(login);
 
     /// <summary>Returns a caller's permissions, or null if authentication is required and the caller has no valid credentials.</summary>
-    public Rights? RightsOf(CallerMark caller) =>
-        !IsEnabled || caller.Kind == CallerKind.Trusted ? Rights.Root : caller.Kind == CallerKind.Anonymous ? null : _tables.RightsOf(caller.Login);
+    public UserPermissions? PermissionsOf(CallerMark caller) =>
+        !IsEnabled || caller.Kind == CallerKind.Trusted ? UserPermissions.Root : caller.Kind == CallerKind.Anonymous ? null : _tables.PermissionsOf(caller.Login);
 
     /// <param name="caller">The caller that requests the view.</param>
     /// <param name="query">The query that limits root's view to the users and roles that it asks about, or null to include all of them.</param>
     public AccessView ViewOf(CallerMark caller, StoreQuery.Users? query = null)
     {
         AccessView view = FullViewOf(caller, query);
-        bool knowsServices = query?.Question is null or AccessQuestion.ListRolesWithServices or AccessQuestion.GetRoleWithServices;
+        bool knowsServices = query?.Question is null or AccessQueryKind.ListRolesWithServices or AccessQueryKind.GetRoleWithServices;
         return knowsServices || view.Roles.All(static role => role.ServicePermissions.Count == 0) ? view
             : view with { Roles = [.. view.Roles.Select(static role => role with { ServicePermissions = [] })], OmitsServices = true };
     }
 
     private AccessView FullViewOf(CallerMark caller, StoreQuery.Users? query)
     {
-        if (RightsOf(caller) is not { } rights) return View([], [], AccessVerdict.Unauthenticated);
+        if (PermissionsOf(caller) is not { } rights) return View([], [], AccessVerdict.Unauthenticated);
         if (!rights.IsRoot && FindLogin(caller.Login) is { } own) return View([own], _tables.RolesOf(own), AccessVerdict.Denied);
         return query?.Question switch
         {
-            AccessQuestion.AuthStatus => View([], [], AccessVerdict.Allowed),
-            AccessQuestion.GetUser => View(FindUser(query.Name) is { } user ? [user] : [], [], AccessVerdict.Allowed),
-            AccessQuestion.GetRole or AccessQuestion.GetRoleWithServices => View([], _tables.FindRole(query.Name) is { } role ? [role] : [], AccessVerdict.Allowed),
+            AccessQueryKind.AuthStatus => View([], [], AccessVerdict.Allowed),
+            AccessQueryKind.GetUser => View(FindUser(query.Name) is { } user ? [user] : [], [], AccessVerdict.Allowed),
+            AccessQueryKind.GetRole or AccessQueryKind.GetRoleWithServices => View([], _tables.FindRole(query.Name) is { } role ? [role] : [], AccessVerdict.Allowed),
             _ => View(_tables.Users.Values, _tables.Roles.Values, AccessVerdict.Allowed),
         };
     }

@@ -55,11 +55,11 @@ internal sealed record AccessTables
     /// Returns the permissions of the user with the given login ID, or null if there is no such user. The result is cached until the user or any role changes.
     /// Threads that race compute equal results.
     /// </summary>
-    public Rights? RightsOf(long login)
+    public UserPermissions? PermissionsOf(long login)
     {
         if (!Logins.TryGetValue(login, out Login? found)) return null;
         if (found.Known is { } known && known.RolesVersion == RolesVersion) return known.Rights;
-        var rights = new Rights(found.User.Has(AccessFields.Root), [.. RolesOf(found.User)]);
+        var rights = new UserPermissions(found.User.Has(AccessFields.Root), [.. RolesOf(found.User)]);
         found.Known = new KnownRights(rights, RolesVersion);
         return rights;
     }
@@ -131,7 +131,7 @@ internal sealed record AccessTables
         return (bytes.WrittenCount, hash.Value());
     }
 
-    private sealed record KnownRights(Rights Rights, object RolesVersion);
+    private sealed record KnownRights(UserPermissions Rights, object RolesVersion);
 
     private sealed class Login(Account user)
     {

@@ -27,7 +27,7 @@ internal sealed class VersionedKeys
         (_fill, Values, Rows) = (fill, values, new RowStore(fill.SlabRowsMax, values.Place, fill.Limits));
         (Live, Deleted) = (new KeyValueTree(fill, Rows), new KeyValueTree(fill, Rows));
         Recent = new RecentReads(fill.RecentMarks, values.RecentBytesMax);
-        Quotas = new QuotaBook(Live);
+        Quotas = new QuotaTracker(Live);
     }
 
     public IValueStore Values { get; }
@@ -42,7 +42,7 @@ internal sealed class VersionedKeys
 
     public SharedWork Shared { get; } = new();
 
-    public QuotaBook Quotas { get; }
+    public QuotaTracker Quotas { get; }
 
     public ChangeList Changes => _changes with { Rows = Rows.Table };
 
@@ -68,7 +68,7 @@ internal sealed class VersionedKeys
 
     public StoreSize HistorySize => new(HistoryBytes - _historyValueBytes, _historyValueBytes);
 
-    public IndexWear Wear =>
+    public IndexChurn Wear =>
         new(Rows.RetiredBytes, (Live.RetiredNodes + Deleted.RetiredNodes) * TreeNode.Bytes, (Live.Count + Deleted.Count) * TreeNode.Bytes / (_fill.CountMax / 2));
 
     public static long BytesOf(Row row) => (long)row.KeyLength + row.ValueLength;
@@ -93,10 +93,10 @@ internal sealed class VersionedKeys
     }
 
     /// <returns>The deleted version, or null if the key did not exist.</returns>
-    public Row? Delete(ReadOnlySpan<byte> key, long revision, int step) => Delete(new NewRow(key, [], RecordFacts.OfTombstone(revision), step), isInPage: false);
+    public Row? Delete(ReadOnlySpan<byte> key, long revision, int step) => Delete(new NewRow(key, [], RecordMetadata.OfTombstone(revision), step), isInPage: false);
 
     /// <summary>Restores a put from a snapshot's history.</summary>
-    public void RestorePut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step)
+    public void RestorePut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordMetadata facts, int step)
     {
         TreeSlot slot = Live.Seek(key);
         var row = new NewRow(key, value, facts, step);
@@ -104,7 +104,7 @@ internal sealed class VersionedKeys
     }
 
     /// <summary>Restores a version that is older than the snapshot's history.</summary>
-    public void RestoreBase(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts) => SetBase(new NewRow(key, value, facts, step: 0), isInPage: false);
+    public void RestoreBase(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordMetadata facts) => SetBase(new NewRow(key, value, facts, step: 0), isInPage: false);
 
     /// <summary>Adds the next version from a checkpoint's pages. The value store already has its value.</summary>
     /// <param name="paged">A row from a page's summary. It keeps its address.</param>
@@ -151,8 +151,8 @@ internal sealed class VersionedKeys
     public int Validate()
     {
         (ulong sum, long bytes, long versions, ChangeList changes) = (0, 0, 0, Changes);
-        TreeValidator.Validate(Deleted.Present, Deleted.Count, _fill);
-        foreach (Row row in TreeReader.Range(Live.Present, KeyRange.All))
+        TreeValidator.Validate(Deleted.Current, Deleted.Count, _fill);
+        foreach (Row row in TreeReader.Range(Live.Current, KeyRange.All))
         {
             Meet(row);
             bytes += BytesOf(row);
@@ -172,7 +172,7 @@ internal sealed class VersionedKeys
         Invariant.Holds(versions == 0, "the live rows of the slabs are the versions of the state (V5)", versions, 0);
         Invariant.Holds(sum == Digest, "the digest that is kept is that of the records (S2)", sum, Digest);
         Invariant.Holds(bytes == LiveBytes, "the bytes that are counted are those of the records", bytes, LiveBytes);
-        return TreeValidator.Validate(Live.Present, Live.Count, _fill);
+        return TreeValidator.Validate(Live.Current, Live.Count, _fill);
 
         void Meet(Row row) => (sum, versions) = (sum + new LoadedRow(row, Values.Load(row)).ComputeDigest(), versions + 1);
     }

@@ -7,7 +7,7 @@ using DEngine.Protocol.Quotas;
 namespace DEngine.Core.StateMachine.Quotas;
 
 /// <summary>The quota of a prefix, and its current usage.</summary>
-internal sealed record PrefixQuota(Quota Quota, PrefixUse Use)
+internal sealed record PrefixQuota(Quota Quota, PrefixUsage Use)
 {
     public static Comparer<PrefixQuota> Order { get; } = Comparer<PrefixQuota>.Create(static (left, right) => left.Use.Prefix.AsSpan().SequenceCompareTo(right.Use.Prefix));
 }
@@ -46,7 +46,7 @@ internal sealed record QuotaTable
         kind == QuotaKind.User ? Users.GetValueOrDefault(name) : PlaceOf(Encoding.UTF8.GetBytes(name)) is >= 0 and var place ? Prefixes[place].Quota : null;
 
     /// <summary>
-    /// Returns the quota with the longest prefix that matches a key, or null if there is none. <see cref="Around"/> returns the shorter matches.
+    /// Returns the quota with the longest prefix that matches a key, or null if there is none. <see cref="Enclosing"/> returns the shorter matches.
     /// </summary>
     public PrefixQuota? Covering(ReadOnlySpan<byte> key)
     {
@@ -63,14 +63,14 @@ internal sealed record QuotaTable
     }
 
     /// <summary>Returns the quota with the longest prefix that encloses another quota's prefix, or null if there is none.</summary>
-    public PrefixQuota? Around(PrefixQuota inner) => inner.Use.Prefix.Length == 0 ? null : Covering(inner.Use.Prefix.AsSpan(..^1));
+    public PrefixQuota? Enclosing(PrefixQuota inner) => inner.Use.Prefix.Length == 0 ? null : Covering(inner.Use.Prefix.AsSpan(..^1));
 
     /// <summary>Adds a quota, or replaces the quota of the same user or prefix. A prefix keeps its counts.</summary>
     public QuotaTable With(Quota quota)
     {
         ulong digest = Digest + DigestOf(quota) - (Find(quota.Kind, quota.Name) is { } old ? DigestOf(old) : 0);
         if (quota.Kind == QuotaKind.User) return this with { Users = Users.SetItem(quota.Name, quota), Digest = digest };
-        var use = new PrefixUse(quota.Name);
+        var use = new PrefixUsage(quota.Name);
         int place = PlaceOf(use.Prefix);
         return this with { Prefixes = place >= 0 ? Prefixes.SetItem(place, Prefixes[place] with { Quota = quota }) : Prefixes.Insert(~place, new(quota, use)), Digest = digest };
     }

@@ -23,7 +23,7 @@ internal ref struct NewRow
 
     public int ValueLength;
 
-    public RecordFacts Facts;
+    public RecordMetadata Facts;
 
     public int Step;
 
@@ -34,7 +34,7 @@ internal ref struct NewRow
 
     public bool IsPreviousTombstone;
 
-    public NewRow(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordFacts facts, int step)
+    public NewRow(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RecordMetadata facts, int step)
     {
         Key = key;
         Value = value;

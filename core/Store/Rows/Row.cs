@@ -41,7 +41,7 @@ internal readonly struct Row
         long revision = ReadNumber(bytes, ref at);
         Step = (int)Math.Min((ulong)ReadNumber(bytes, ref at), int.MaxValue);
         long version = ReadNumber(bytes, ref at), age = ReadNumber(bytes, ref at);
-        Facts = new RecordFacts(revision - age, revision, version, Lease: ReadNumber(bytes, ref at));
+        Facts = new RecordMetadata(revision - age, revision, version, Lease: ReadNumber(bytes, ref at));
         ValueLength = (int)Math.Min((ulong)ReadNumber(bytes, ref at), int.MaxValue);
         bool isTailRight = ReadLength(bytes, ref at) == TailLength;
         _end = at = isTailRight ? at + TailLength : int.MaxValue;
@@ -58,7 +58,7 @@ internal readonly struct Row
 
     public int Slot { get; }
 
-    public RecordFacts Facts { get; }
+    public RecordMetadata Facts { get; }
 
     /// <summary>The transaction step that created the version. It orders the changes within one revision.</summary>
     public int Step { get; }

@@ -77,7 +77,7 @@ internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits 
         long before = slab.DeadBytes;
         slab.MarkDead(row);
         _diedBytes += slab.DeadBytes - before;
-        if (slab.IsDue) _dueBytes += slab.DeadBytes - before;
+        if (slab.NeedsCleaning) _dueBytes += slab.DeadBytes - before;
         else if (slab != _open && IsSparse(slab)) MarkDue(slab, slab.DeadBytes);
     }
 
@@ -127,11 +127,11 @@ internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits 
         while (cleaned < _due.Count && bytesLeft > 0)
         {
             int due = Table.IndexOf(_due[cleaned].FirstAddress), first = due > end && IsSmall(slabs[due - 1]) ? due - 1 : due;
-            for (end = first; end <= due || (end < slabs.Length && bytesLeft > 0 && (slabs[end].IsDue || IsSmall(slabs[end]))); end++)
+            for (end = first; end <= due || (end < slabs.Length && bytesLeft > 0 && (slabs[end].NeedsCleaning || IsSmall(slabs[end]))); end++)
             {
                 bytesLeft -= slabs[end].LiveColumnBytes;
                 RetiredBytes += slabs[end].Bytes;
-                if (slabs[end].IsDue) cleaned++;
+                if (slabs[end].NeedsCleaning) cleaned++;
             }
 
             runs.Add((first, end, CopySurvivors(slabs[first..end])));
@@ -154,8 +154,8 @@ internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits 
 
     private void MarkDue(Slab slab, long freedBytes)
     {
-        if (!slab.IsDue) _due.Add(slab);
-        slab.IsDue = true;
+        if (!slab.NeedsCleaning) _due.Add(slab);
+        slab.NeedsCleaning = true;
         _dueBytes += freedBytes;
     }
 

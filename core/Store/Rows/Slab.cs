@@ -50,7 +50,7 @@ internal sealed class Slab(long firstAddress, SlabSize expected)
     public int DeadCount { get; private set; }
 
     /// <summary>Whether the slab is waiting to be cleaned.</summary>
-    public bool IsDue { get; set; }
+    public bool NeedsCleaning { get; set; }
 
     public bool HasValues => _values is not null;
 

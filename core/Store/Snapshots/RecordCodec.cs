@@ -12,7 +12,7 @@ internal static class RecordCodec
 {
     private const int HeaderBytes = 4 + 4 + 8 + 8 + 8;
 
-    internal static int Write(IBufferWriter<byte> output, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts)
+    internal static int Write(IBufferWriter<byte> output, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordMetadata facts)
     {
         int size = HeaderBytes + key.Length + value.Length;
         Span<byte> bytes = output.GetSpan(size);

@@ -75,7 +75,7 @@ internal class StoreRestore(StoreEngine engine) : IStateRestore
             return;
         }
 
-        var facts = new RecordFacts(fields.Number(1, revision), revision, fields.Number(min: 1), fields.Number());
+        var facts = new RecordMetadata(fields.Number(1, revision), revision, fields.Number(min: 1), fields.Number());
         ReadOnlySpan<byte> value = fields.Bytes().Span;
         if (!fields.IsValid) return;
         if (kind == StoreItem.Base) engine.Keys.RestoreBase(key, value, facts);

@@ -7,7 +7,7 @@ internal sealed partial class StoreEngine
 {
     private StoreReply Transact(Txn transaction, in ApplyContext context)
     {
-        var steps = new TxnSteps(transaction, Keys.Live.Present, Held);
+        var steps = new TxnSteps(transaction, Keys.Live.Current, Held);
 
         // No step deletes a key that another step puts, so the keys to delete can be listed in advance.
         long[]?[] deletions = new long[steps.Operations.Count][];

@@ -99,7 +99,7 @@ internal sealed class TxnSteps
     {
         if (condition.Target == CompareTarget.Value)
             return record is { } found && MayLoad(found) && Fits(_values.Load(found).Span.SequenceCompareTo(condition.Value.Span), condition.Result);
-        RecordFacts facts = record?.Facts ?? default;
+        RecordMetadata facts = record?.Facts ?? default;
         long number = condition.Target switch
         {
             CompareTarget.Version => facts.Version,

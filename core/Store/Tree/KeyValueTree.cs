@@ -34,7 +34,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
     internal long RetiredNodes { get; private set; }
 
     /// <summary>A view for the writer's own reads, which is valid until the tree next changes.</summary>
-    internal TreeView Present => new(Root, rows.Table);
+    internal TreeView Current => new(Root, rows.Table);
 
     /// <summary>Returns a view of the current tree, and ends the writer's ownership of every node created so far.</summary>
     internal TreeView Freeze() => new(Root, rows.Table, rows.NextAddress, _stamp++);
@@ -73,12 +73,12 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
         }
 
         TSteps.Step();
-        if (slot.Leaf.Stamp != _stamp) _published!.Note(address, slot.Address);
+        if (slot.Leaf.Stamp != _stamp) _published!.RecordUndo(address, slot.Address);
         TSteps.Step();
         slot.Leaf.Replace(slot.Found, address);
     }
 
-    private bool MayOverwrite(TreeNode node) => node.Stamp > _heldStamp && _published?.TakesNote(rows.NextAddress, _notesMax) == true;
+    private bool MayOverwrite(TreeNode node) => node.Stamp > _heldStamp && _published?.CanRecordUndo(rows.NextAddress, _notesMax) == true;
 
     /// <summary>Returns the node if the writer owns it, and otherwise a copy that the writer owns.</summary>
     private TreeNode Own(TreeNode node)
@@ -104,7 +104,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
         if (parent is null || (parent.Stamp != _stamp && !MayOverwrite(parent))) return null;
         var copy = (LeafNode)Own(leaf);
         TSteps.Step();
-        if (parent.Stamp != _stamp) _published!.Note(copy, leaf);
+        if (parent.Stamp != _stamp) _published!.RecordUndo(copy, leaf);
         TSteps.Step();
         parent.Replace(parent.ChildFor(key), copy);
         return copy;

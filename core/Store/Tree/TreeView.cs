@@ -36,18 +36,18 @@ internal sealed class TreeView(TreeNode root, SlabTable rows, long nextAddress =
     public long Stamp => stamp;
 
     /// <summary>Returns true if the writer may replace one more slot before it creates the version with this address.</summary>
-    public bool TakesNote(long address, int notesMax = NotesMax) => address - nextAddress < notesMax && (_newestLeafNote?.Count ?? 0) < notesMax;
+    public bool CanRecordUndo(long address, int notesMax = NotesMax) => address - nextAddress < notesMax && (_newestLeafNote?.Count ?? 0) < notesMax;
 
     /// <summary>Records the old content of a slot. Call it on the writer's thread, before the slot is replaced.</summary>
-    public void Note(long written, long replaced)
+    public void RecordUndo(long written, long replaced)
     {
         int distance = (int)(written - nextAddress);
         if (distance >= _replacedAddresses.Length) Column.Reserve(ref _replacedAddresses, Math.Max(NotesMin, 2 * distance));
         _replacedAddresses[distance] = replaced;
     }
 
-    /// <inheritdoc cref="Note(long, long)"/>
-    public void Note(LeafNode written, LeafNode replaced) => Volatile.Write(ref _newestLeafNote, new LeafNote(written, replaced, _newestLeafNote));
+    /// <inheritdoc cref="RecordUndo(long, long)"/>
+    public void RecordUndo(LeafNode written, LeafNode replaced) => Volatile.Write(ref _newestLeafNote, new LeafNote(written, replaced, _newestLeafNote));
 
     /// <summary>Maps the address that is in a slot now to the address that was there when the view was created.</summary>
     /// <returns>The original address, or 0 if the view is not held and the slot was replaced after the next publish.</returns>

@@ -24,7 +24,7 @@ internal sealed class OpenViews
 
     /// <summary>Returns the revocable views that have not been revoked yet, oldest first.</summary>
     public List<StoreView> ListRevocable() =>
-        [.. _views.Select(static pair => pair.Value).Where(static view => (view.Options & ViewOptions.Revocable) != 0 && !view.IsGivenUp).OrderBy(static view => view.Number)];
+        [.. _views.Select(static pair => pair.Value).Where(static view => (view.Options & ViewOptions.Revocable) != 0 && !view.IsReleased).OrderBy(static view => view.Number)];
 
 #pragma warning disable RS0030 // The fences of the remarks.
     /// <summary>Creates and registers a view. This is the first step of <see cref="PublishedRootCell{TSteps}.Open"/>.</summary>

@@ -60,7 +60,7 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
     /// <inheritdoc cref="Recent"/>
     internal SharedWork? Shared { get; init; }
 
-    internal IndexWear Wear { get; init; }
+    internal IndexChurn Wear { get; init; }
 
     internal StepLimits Limits { get; init; }
 
@@ -126,4 +126,4 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
 /// <param name="RetiredSlabBytes">The cumulative size of the slabs that have been removed from the table.</param>
 /// <param name="RetiredNodeBytes">The cumulative size of the nodes that have been removed from the trees.</param>
 /// <param name="TreeBytes">The approximate current size of the trees.</param>
-internal readonly record struct IndexWear(long RetiredSlabBytes, long RetiredNodeBytes, long TreeBytes);
+internal readonly record struct IndexChurn(long RetiredSlabBytes, long RetiredNodeBytes, long TreeBytes);

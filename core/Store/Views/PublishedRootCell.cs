@@ -110,8 +110,8 @@ internal sealed class PublishedRootCell<TSteps>
         return address > 0 && root.Rows[address] is var row ? new LoadedRow(row, root.Values.Load(row)).ToRecord() : null;
     }
 
-    /// <inheritdoc cref="IStore.TryGetAtOnce"/>
-    internal bool TryGetAtOnce(ReadOnlySpan<byte> key, out KeyValueRecord? found)
+    /// <inheritdoc cref="IStore.TryGetWithoutView"/>
+    internal bool TryGetWithoutView(ReadOnlySpan<byte> key, out KeyValueRecord? found)
     {
         RecentReads? recents = Peek().Recent;
         TSteps.Step();

@@ -59,7 +59,7 @@ internal sealed class StoreView : IDisposable
     public PublishedRoot? RootIfOpen => _root;
 
     /// <summary>Whether the view has been revoked or disposed of. It then closes as soon as no read is in progress.</summary>
-    public bool IsGivenUp => Volatile.Read(ref _isGivenUp) != 0;
+    public bool IsReleased => Volatile.Read(ref _isGivenUp) != 0;
 
     /// <summary>The time at which the <see cref="ViewBudget"/> last noticed that the view had been read.</summary>
     public TimeSpan LastReadAt { get; private set; }
@@ -82,14 +82,14 @@ internal sealed class StoreView : IDisposable
     public bool TryRead<TResult>(Func<PublishedRoot, TResult> read, out TResult result) => TryRead<NoSteps, TResult>(read, out result);
 
     /// <summary>Closes or revokes the view. Thread-safe and idempotent.</summary>
-    public void Dispose() => GiveUp<NoSteps>();
+    public void Dispose() => Release<NoSteps>();
 
 #pragma warning disable RS0030 // The loop revokes a view that another thread may be reading.
     /// <inheritdoc cref="TryRead{TResult}"/>
     public bool TryRead<TSteps, TResult>(Func<PublishedRoot, TResult> read, out TResult result)
         where TSteps : struct, ISteps
     {
-        for (int users; !IsGivenUp && (users = Volatile.Read(ref _users)) > 0;)
+        for (int users; !IsReleased && (users = Volatile.Read(ref _users)) > 0;)
         {
             TSteps.Step();
             if (Interlocked.CompareExchange(ref _users, users + 1, users) != users) continue;
@@ -110,7 +110,7 @@ internal sealed class StoreView : IDisposable
     }
 
     /// <inheritdoc cref="Dispose"/>
-    public void GiveUp<TSteps>()
+    public void Release<TSteps>()
         where TSteps : struct, ISteps
     {
         TSteps.Step();

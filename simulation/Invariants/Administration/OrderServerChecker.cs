@@ -128,8 +128,8 @@ internal sealed class OrderServerChecker(RaftNode raft, RaftOptions options)
             (OrderStatus.NotJoined, _) => order.Promoted.Contains(node) && !_members.IsMember(node),
             (OrderStatus.NotMember, _) => !_members.IsMember(node) && (order.Kind == OrderKind.Transfer || !_members.WasRemoved(node)),
             (OrderStatus.NotVoter, _) => _members.IsMember(node) && !_members.IsVoter(node),
-            (OrderStatus.ReadOnly, _) => _members.Named(node).Attributes.HasFlag(MemberAttributes.ReadOnly),
-            (OrderStatus.Outdated, _) => answer.Level == _members.Level && raft.SaidBy(node).Incarnation.Level < answer.Level,
+            (OrderStatus.ReadOnly, _) => _members.FindOrDefault(node).Attributes.HasFlag(MemberAttributes.ReadOnly),
+            (OrderStatus.Outdated, _) => answer.Level == _members.Level && raft.StampOf(node).Incarnation.Level < answer.Level,
             (OrderStatus.Witness, _) => _members.IsWitness(node),
             (OrderStatus.WasRemoved, OrderKind.JoinSelf) => _members.WasRemoved(node),
             (OrderStatus.LastVoter, OrderKind.Change) =>
@@ -137,7 +137,7 @@ internal sealed class OrderServerChecker(RaftNode raft, RaftOptions options)
             (OrderStatus.LastVoter, _) => !OtherServers().Any(),
             (OrderStatus.NumberTaken, _) => _members.Find(node) is { } taken && taken.Address != order.Address
                 && (order.Kind == OrderKind.JoinSelf || served.Reached != (order.Address, taken.Identity)),
-            (OrderStatus.AddressTaken, _) => _members.Named(node).Address is { } address && address == answer.Address,
+            (OrderStatus.AddressTaken, _) => _members.FindOrDefault(node).Address is { } address && address == answer.Address,
             (OrderStatus.OtherAddress, _) => !_members.IsMember(node) && answer.Address == served.Reached.Address && answer.Address != order.Address,
             _ => false,
         };

@@ -64,10 +64,10 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
 
     private void Refresh(TimeSpan now)
     {
-        _learners.RemoveAll(learner => raft.ProgressOf(learner.Peer.Id) != learner.Peer || !raft.Membership.Named(learner.Peer.Id).IsPromotable);
+        _learners.RemoveAll(learner => raft.ProgressOf(learner.Peer.Id) != learner.Peer || !raft.Membership.FindOrDefault(learner.Peer.Id).IsPromotable);
         foreach (PeerProgress peer in raft.Peers)
         {
-            if (raft.Membership.Named(peer.Id).IsPromotable && Find(peer.Id) is null) _learners.Add(new Learner(peer) { GotOnAt = now, MayHaveGotOnAt = now });
+            if (raft.Membership.FindOrDefault(peer.Id).IsPromotable && Find(peer.Id) is null) _learners.Add(new Learner(peer) { GotOnAt = now, MayHaveGotOnAt = now });
         }
     }
 

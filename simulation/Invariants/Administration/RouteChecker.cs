@@ -38,7 +38,7 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     public void AfterOrder(MemberOrder order)
     {
         bool hasJoined = !ReferenceEquals(_noted, raft.Membership) && order.Kind is OrderKind.Join or OrderKind.JoinSelf && order.Node != raft.Id;
-        if (hasJoined && RouteTo(order.Node)?.Addresses[0] != raft.Membership.Named(order.Node).Address)
+        if (hasJoined && RouteTo(order.Node)?.Addresses[0] != raft.Membership.FindOrDefault(order.Node).Address)
             throw Wrong(order.Node, "has not tried the address that it gives to");
     }
 
@@ -57,7 +57,7 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     {
         if (raft.Membership.IsMember(target)) return;
         _used.Add(target);
-        if (raft.SaidBy(target).Address is not null && RouteTo(target) is null) throw Wrong(target, "sends without a route to");
+        if (raft.StampOf(target).Address is not null && RouteTo(target) is null) throw Wrong(target, "sends without a route to");
     }
 
     public void OnPass(TimeSpan now)
@@ -90,7 +90,7 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
             // A single-node cluster need not look for the founder of another cluster.
             if (raft.IsAlone && raft.Listed.IsAlone(peer) && !raft.Membership.IsMember(peer)) continue;
             IReadOnlyList<string> actual = RouteTo(peer)?.Addresses ?? [];
-            string?[] said = [raft.Membership.Named(peer).Address, raft.SaidBy(peer).Address, raft.Listed.Named(peer).Address];
+            string?[] said = [raft.Membership.FindOrDefault(peer).Address, raft.StampOf(peer).Address, raft.Listed.FindOrDefault(peer).Address];
             string[] due = peer != raft.Id && named.Any(member => member.Id == peer) ? [.. said.OfType<string>().Distinct()] : [];
             bool isGuest = peer != raft.Id && (now - _orderAt < _guestTime || (_usedAt.TryGetValue(peer, out TimeSpan at) && now - at < _guestTime));
             if (isGuest ? due.Except(actual).Any() : !actual.SequenceEqual(due))

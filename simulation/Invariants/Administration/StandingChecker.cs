@@ -30,14 +30,14 @@ internal sealed class StandingChecker(RaftNode raft, RaftOptions options)
     /// <summary>Returns true if a frame comes from the directory and incarnation that the node last heard from, and that its log names.</summary>
     public bool IsFamiliar(NodeId from, in DirectoryStamp sender)
     {
-        ref readonly Member member = ref raft.Membership.Named(from);
+        ref readonly Member member = ref raft.Membership.FindOrDefault(from);
         return member.Identity == sender.Directory && member.Incarnation == sender.Incarnation && WasHeardLast(from, sender);
     }
 
     public void BeforeFrame(NodeId from, in DirectoryStamp sender)
     {
-        ref readonly DirectoryStamp said = ref raft.SaidBy(from);
-        Member member = raft.Membership.Named(from);
+        ref readonly DirectoryStamp said = ref raft.StampOf(from);
+        Member member = raft.Membership.FindOrDefault(from);
         bool isRelated = raft.History.IsRelatedTo(sender.History);
         bool isSame = isRelated && said.Directory == sender.Directory;
         bool isOlder = (isSame && !sender.Continues(said.Incarnation))
@@ -124,7 +124,7 @@ internal sealed class StandingChecker(RaftNode raft, RaftOptions options)
 
     private bool WasHeardLast(NodeId from, in DirectoryStamp sender)
     {
-        ref readonly DirectoryStamp said = ref raft.SaidBy(from);
+        ref readonly DirectoryStamp said = ref raft.StampOf(from);
         return said.Directory == sender.Directory && said.Incarnation == sender.Incarnation;
     }
 

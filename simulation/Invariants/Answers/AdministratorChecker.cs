@@ -39,7 +39,7 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
         foreach (SimulatedNode node in world.Nodes)
         {
             if (!node.ShowsLife(world.Queue.Now) || node.IsInPass || node.IsStopping || node.IsEstranged) continue;
-            if (node.Node!.Logins.Deciding(hasCaughtUp: false, isJudgedAgain: true) is not { IsEnabled: true } rights) continue;
+            if (node.Node!.Logins.GetAuthoritativeUsers(hasCaughtUp: false, isJudgedAgain: true) is not { IsEnabled: true } rights) continue;
             foreach (string user in branch.Access.EverAdministrators)
             {
                 if (Admission.Of(rights, new NamedCaller(user), StoreRequest.OfRoot("transfer")) is not { IsAllowed: true, Mark: var mark }) continue;

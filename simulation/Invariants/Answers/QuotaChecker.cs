@@ -31,7 +31,7 @@ internal static class QuotaChecker
     /// <summary>Checks that the usage which a node reports and enforces matches the model's.</summary>
     public static void JudgeUse(QuotaTable quotas, ModelState state)
     {
-        foreach ((Quota quota, PrefixUse use) in quotas.Prefixes)
+        foreach ((Quota quota, PrefixUsage use) in quotas.Prefixes)
         {
             var bytes = new ModelLimit(quota.Kind, quota.Name, ModelLimit.Bytes, 0, 0);
             if ((bytes.UseIn(state), (bytes with { Resource = ModelLimit.Keys }).UseIn(state)) is var expected && expected != (use.Bytes, use.Keys))

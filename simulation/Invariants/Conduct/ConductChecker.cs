@@ -99,7 +99,7 @@ internal sealed class ConductChecker
         _replies.BeforeFrame();
         _follower.BeforeFrame();
         _reads.BeforeFrame(heard);
-        Member known = _raft.Membership.Named(from);
+        Member known = _raft.Membership.FindOrDefault(from);
         _isExpected = _raft.History.IsRelatedTo(sender.History)
             && (known.Identity.IsNone || (known.Identity == sender.Directory && sender.Continues(known.Incarnation)));
         bool isRefusal = heard.Kind switch
@@ -114,7 +114,7 @@ internal sealed class ConductChecker
     public void AfterFrame(NodeId from, in DirectoryStamp sender, byte[] frame, bool isForged)
     {
         // The directory checks verify when a node may accept a peer's new incarnation, so that is not checked here.
-        var heard = new Heard(from, frame, sender, !isForged && _isExpected && _raft.SaidBy(from) == sender);
+        var heard = new Heard(from, frame, sender, !isForged && _isExpected && _raft.StampOf(from) == sender);
         WasFrameValid = heard.IsValid;
         Stance before = _stance;
         _campaigns.OnFrame(heard, before, _now);

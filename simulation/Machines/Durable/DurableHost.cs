@@ -23,7 +23,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     public MachineDisk Disk { get; set; } = new();
 
     /// <summary>Whether a replica has halted because of its files.</summary>
-    public static bool IsOfFiles(MachineFault? fault) => fault?.Cause.StartsWith(MachineFault.OfFiles, StringComparison.Ordinal) == true;
+    public static bool IsOfFiles(MachineFault? fault) => fault?.Cause.StartsWith(MachineFault.FilesCausePrefix, StringComparison.Ordinal) == true;
 
     /// <summary>Called when the process starts, before its state machines are created.</summary>
     public void OnStarting()

@@ -44,7 +44,7 @@ internal sealed class AttemptChecker(long term)
     /// <summary>Records that a call needs a retry from the time <paramref name="at"/>.</summary>
     public void OnDue(PendingCall call, TimeSpan at) => _waiting.Add((call, at));
 
-    public void OnFailed(PendingCall call, RetryPauses pauses, TimeSpan now)
+    public void OnFailed(PendingCall call, RetryBackoff pauses, TimeSpan now)
     {
         if (!IsInherited(call)) _ownFailures[call.Message] = _ownFailures.GetValueOrDefault(call.Message) + 1;
         TimeSpan pause = _lastPauses.TryGetValue(call.Id, out TimeSpan last) ? 2 * last : pauses.Min;

@@ -37,7 +37,7 @@ internal readonly record struct CallTimeChecker(ServiceCore Service, long TermSt
     /// <summary>Returns the call's timeout plus its grace period, or <see cref="TimeSpan.MaxValue"/> if it has no timeout.</summary>
     public TimeSpan AllowedTimeOf(PendingCall call)
     {
-        if (TypeOf(call)?.Patience is not { } timeout) return TimeSpan.MaxValue;
+        if (TypeOf(call)?.GiveUpTimeout is not { } timeout) return TimeSpan.MaxValue;
         return call.Id.Index >= TermStartIndex ? timeout : ServiceTime.After(timeout, timeout < GraceMax ? timeout : GraceMax);
     }
 

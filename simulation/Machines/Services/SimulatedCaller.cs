@@ -30,7 +30,7 @@ internal sealed class SimulatedCaller
     private readonly OutsideOutage _outage;
     private readonly TimeSpan _timeout;
     private readonly int _concurrency;
-    private readonly RetryPauses _pauses;
+    private readonly RetryBackoff _pauses;
     private readonly StepLimits _limits;
     private readonly List<Attempt> _attempts = [];
     private readonly HashSet<CallId> _answered = [];
@@ -46,7 +46,7 @@ internal sealed class SimulatedCaller
     public SimulatedCaller(SimulatedWorld world, RunPlan plan, SimulatedNode node, ServiceCore service, HostTenure? tenure, DeterministicRandom random)
     {
         (_world, _node, _service, _outage, _timeout) = (world, node, service, OutageOf(plan), plan.Node.Raft.ElectionTimeoutMax);
-        (_concurrency, _pauses) = (1 << (int)random.Next(4), new RetryPauses(_timeout / 8, _timeout * 2));
+        (_concurrency, _pauses) = (1 << (int)random.Next(4), new RetryBackoff(_timeout / 8, _timeout * 2));
         (_random, _limits, _tenure) = (random, plan.Node.Limits, tenure);
         Ages = new CallAgeChecker(world, plan, node);
     }

@@ -54,7 +54,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     /// <summary>The health of the running node, as a host would see it.</summary>
     public NodeHealth Health => new()
     {
-        IsInDoubt = Running.DoubtIndex > 0,
+        HasDigestMismatch = Running.DoubtIndex > 0,
         Standing = Running.Raft.Standing,
         IsRecovering = Running.Raft.IsRecovering,
         IsMajorityLost = _isMajorityLost,

@@ -60,7 +60,7 @@ internal sealed class LostKeys
     }
 
     private static IEnumerable<byte[]> KeysIn(KeyRange keys, StoreEngine store) =>
-        keys.IsSingleKey ? [keys.Start.ToArray()] : TreeReader.Range(store.Keys.Live.Present, keys).Select(static record => record.Key.ToArray());
+        keys.IsSingleKey ? [keys.Start.ToArray()] : TreeReader.Range(store.Keys.Live.Current, keys).Select(static record => record.Key.ToArray());
 
     private IEnumerable<KeyLoss> LossesIn(KeyRange keys) => keys.IsSingleKey
         ? _keys.TryGetValue(keys.Start.ToArray(), out KeyLoss loss) ? [loss] : []

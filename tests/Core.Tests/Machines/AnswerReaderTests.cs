@@ -11,7 +11,7 @@ namespace DEngine.Core.Tests.Machines;
 /// <summary>A caller can read every reply and event that a state machine can write.</summary>
 public sealed class AnswerReaderTests
 {
-    private static readonly JsonSerializerOptions Caller = ServiceJson.OfCaller(null);
+    private static readonly JsonSerializerOptions Caller = ServiceJson.CreateCallerOptions(null);
 
     [Fact]
     public void The_deepest_reply_is_read()

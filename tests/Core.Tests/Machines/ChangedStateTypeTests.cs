@@ -263,7 +263,7 @@ public sealed partial class ChangedStateTypeTests
         public Replica Replica => _set.Find("bank")!;
 
         public Announcement Announcement =>
-            new(Starts: 1, new(StringComparer.Ordinal) { ["bank"] = _set.Program["bank"] with { Defaults = Replica.Code!.Defaults!.Declared } });
+            new(Starts: 1, new(StringComparer.Ordinal) { ["bank"] = _set.LocalMachines["bank"] with { Defaults = Replica.Code!.Defaults!.Declared } });
 
         public void Apply(byte[] entry) =>
             _set.Apply(new ApplyContext(++_index) { Level = FeatureLevel.Newest, History = 7, DateMs = 1 }, entry, new ArrayBufferWriter<byte>());

@@ -37,7 +37,7 @@ public sealed class FirstCommandTests
         Assert.Equal(cause, RefusalOfCommand()?.Cause.ToString());
 
         void Announce(uint member, uint starts, StateMachineSet program) => node.Node.SubmitCommand(
-            (10 * member) + starts, EntryKind.Command, CommandBuffer.Copy(new MachineControl.Announce(new NodeId(member), new(starts, program.Program)).ToBytes()).Fill(0, 0, 0), node.Now);
+            (10 * member) + starts, EntryKind.Command, CommandBuffer.Copy(new MachineControl.Announce(new NodeId(member), new(starts, program.LocalMachines)).ToBytes()).Fill(0, 0, 0), node.Now);
 
         Refusal? RefusalOfCommand() => node.Node.Machines!.RefusalOf(ClassifiedCommand.Of([.. set.Find("sum")!.Prefix, .. "1"u8]), node.Now);
     }

@@ -218,7 +218,7 @@ public sealed class HaltWatchTests : IDisposable
 
     private bool IsReady() => _watch.Judge(Members, hasLeader: true, member => !_down.Contains(member.Value), _now) is null;
 
-    private void Start(uint node, uint starts) => Apply(new MachineControl.Announce(new NodeId(node), new Announcement(starts, _set.Program)).ToBytes());
+    private void Start(uint node, uint starts) => Apply(new MachineControl.Announce(new NodeId(node), new Announcement(starts, _set.LocalMachines)).ToBytes());
 
     private void Report(uint node, bool isHalted) => Apply(new MachineControl.Report("till", new NodeId(node), isHalted ? Replica.Fault : null).ToBytes());
 

@@ -84,7 +84,7 @@ public sealed class ServiceTests : IDisposable
     {
         Send("Draw", """{"Sides":8}""", key: "k");
         ServiceCommand.Call[] calls = [Call("Draw", """{"Sides":6}""", "k"), Call("Note", """{"Text":"a"}""", "k"), Call("Note", """{"Text":"a"}""", "k")];
-        Assert.All(calls, call => Assert.Equal(ServiceStatus.Ok, Apply(call with { IsOfHandler = true }).Status));
+        Assert.All(calls, call => Assert.Equal(ServiceStatus.Ok, Apply(call with { IsFromHandler = true }).Status));
         Assert.Equal(["drawn", "drawn", "a"], _desk.State);
     }
 
@@ -108,14 +108,14 @@ public sealed class ServiceTests : IDisposable
     [Fact]
     public void A_caller_leaves_out_an_optional_member_that_an_older_service_may_lack()
     {
-        string Write(Draw draw) => System.Text.Json.JsonSerializer.Serialize(draw, ServiceJson.OfCaller(null));
+        string Write(Draw draw) => System.Text.Json.JsonSerializer.Serialize(draw, ServiceJson.CreateCallerOptions(null));
         Assert.Equal(["""{"Sides":6}""", """{"Sides":6,"Tries":2}"""], [Write(new Draw(6)), Write(new Draw(6, 2))]);
     }
 
     [Fact]
     public void A_caller_does_not_send_a_derived_object_as_its_base()
     {
-        var refused = Assert.Throws<NotSupportedException>(() => System.Text.Json.JsonSerializer.Serialize<Payment[]>([new Card(1, "42")], ServiceJson.OfCaller(null)));
+        var refused = Assert.Throws<NotSupportedException>(() => System.Text.Json.JsonSerializer.Serialize<Payment[]>([new Card(1, "42")], ServiceJson.CreateCallerOptions(null)));
         Assert.Contains("[JsonDerivedType(typeof(Card)", refused.Message, StringComparison.Ordinal);
     }
 
@@ -131,7 +131,7 @@ public sealed class ServiceTests : IDisposable
     public void Idempotency_keys_give_way_to_newer_ones_but_never_within_a_minute()
     {
         RememberedKeys calls = RememberedKeys.Empty;
-        IdempotencyBounds bounds = IdempotencyBounds.Usual;
+        IdempotencyBounds bounds = IdempotencyBounds.Default;
         byte[] reply = new byte[1 << 20];
         for (int i = 0; i < 40; i++) calls = calls.With(new RememberedKey(KeyOf($"{i}"), 0, TimeSpan.FromSeconds(i), reply), bounds);
         Assert.Equal((40, true), (calls.All.Count, calls.IsFullAt(TimeSpan.FromSeconds(40), bounds)));

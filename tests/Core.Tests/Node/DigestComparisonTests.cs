@@ -207,7 +207,7 @@ public sealed class DigestComparisonTests
     [Fact]
     public void What_agrees_later_has_agreed_before()
     {
-        var standing = new DigestStanding(new NodeId(2));
+        var standing = new PeerDigestStatus(new NodeId(2));
         standing.OnReport(10, 1, isSame: false);
         Assert.Equal(10, standing.DiffersFrom);
         standing.OnReport(14, 2, isSame: true);

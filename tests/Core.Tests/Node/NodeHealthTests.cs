@@ -16,7 +16,7 @@ public sealed class NodeHealthTests
             IsDiskFull = true,
             IsCatchingUp = true,
             KnowsLeader = true,
-            IsInDoubt = false,
+            HasDigestMismatch = false,
             IsRecovering = false,
             IsMajorityLost = false,
             LacksRoomForState = false,

@@ -32,7 +32,7 @@ public sealed class RefusalTests
     public void A_reply_of_the_application_is_never_taken_for_a_refusal()
     {
         Assert.Null(RefusalCodec.Read(OperationOutcome.Applied, Bound.Encode()));
-        Assert.Equal(Bound.Encode(), RefusalCodec.ForRelease(CommandStatus.Applied, Bound.Encode()).ToArray());
+        Assert.Equal(Bound.Encode(), RefusalCodec.ForLegacyRelease(CommandStatus.Applied, Bound.Encode()).ToArray());
     }
 
     [Theory]
@@ -41,7 +41,7 @@ public sealed class RefusalTests
     [InlineData(CommandStatus.StorageFull, (byte)RefusalCause.LargeDeletion, "deletion")]
     public void Releases_before_causes_keep_their_words(CommandStatus status, byte cause, string word)
     {
-        ReadOnlySpan<byte> reply = RefusalCodec.ForRelease(status, new Refusal(status, (RefusalCause)cause).Encode());
+        ReadOnlySpan<byte> reply = RefusalCodec.ForLegacyRelease(status, new Refusal(status, (RefusalCause)cause).Encode());
         Assert.Equal(word, System.Text.Encoding.ASCII.GetString(reply));
         Assert.Equal((RefusalCause)cause, RefusalCodec.CauseIn(status, reply));
     }

@@ -120,7 +120,7 @@ public sealed class ViewBudgetTests
         for (int round = 0; round < 5; round++)
         {
             Enforce(DataBytes);
-            Assert.Equal(round >= 2, idle.IsGivenUp);
+            Assert.Equal(round >= 2, idle.IsReleased);
             Assert.True(CanRead(slow));
             _now += ViewBudget.IdleTimeMax * 0.6;
         }

@@ -63,7 +63,7 @@ internal static class WireTargets
         ];
         ServiceAnswer[] answers =
         [
-            new ServiceAnswer.Result(json), new ServiceAnswer.Failure(ErrorCodes.Halted, "It has halted.", IsOfThisNode: true),
+            new ServiceAnswer.Result(json), new ServiceAnswer.Failure(ErrorCodes.Halted, "It has halted.", IsNodeLocal: true),
             new ServiceAnswer.Events(new EventPage(EventPageStatus.Ok, [new StoredEvent(position, 40, 1_700_000_000_000, "Sold", json)], position, position)),
         ];
         return [.. reads.Select(read => read.Encode().ToArray()), .. answers.Select(answer => answer.Encode().ToArray())];

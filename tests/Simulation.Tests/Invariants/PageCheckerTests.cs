@@ -30,7 +30,7 @@ public sealed class PageCheckerTests
     {
         var copies = new PageCopies(new SimulatedDisk());
         var rows = new RowStore(rowsMax: 4, ValuePlace.Elsewhere);
-        long address = rows.Add(new NewRow("x"u8, new byte[99], new RecordFacts(1, 1, 1, 0), step: 0));
+        long address = rows.Add(new NewRow("x"u8, new byte[99], new RecordMetadata(1, 1, 1, 0), step: 0));
         Red("PAGE", "is in no page", () => copies.Load(rows.Table[address]));
     }
 

@@ -211,7 +211,7 @@ public sealed class ServiceCheckerTests
 
         Attempt(2);
         Red("OWN", "pass over the call c0", () => Attempt(1));
-        checker.OnFailed(calls[2], new RetryPauses(Ms(2), Ms(8)), TimeSpan.Zero);
+        checker.OnFailed(calls[2], new RetryBackoff(Ms(2), Ms(8)), TimeSpan.Zero);
         Red("OWN", "before its pause ends", () => Attempt(2));
         checker.OnOutcome(calls[2]);
         Red("OWN", "is made again", () => Attempt(2));

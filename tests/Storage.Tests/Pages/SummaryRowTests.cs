@@ -28,7 +28,7 @@ public sealed class SummaryRowTests
     [InlineData(5, 5, 1, -1)]
     [InlineData(5, 5, 1, StoreLimits.PartsCeiling + 1)]
     public void A_row_with_a_number_that_no_version_has_is_refused(long createRevision, long revision, long version, int step) =>
-        Assert.Throws<InvalidDataException>(() => Read(Encode(new NewRow("key"u8, [], new RecordFacts(createRevision, revision, version, 0), step)), slots: 1));
+        Assert.Throws<InvalidDataException>(() => Read(Encode(new NewRow("key"u8, [], new RecordMetadata(createRevision, revision, version, 0), step)), slots: 1));
 
     [Theory]
     [InlineData(-1)]
@@ -36,7 +36,7 @@ public sealed class SummaryRowTests
     public void A_row_with_a_length_that_no_value_has_is_refused(int length)
     {
         // The short value stands in for the digest that a long one has.
-        byte[] row = Encode(new NewRow("key"u8, new byte[sizeof(ulong)], new RecordFacts(5, 5, 1, 0), step: 0) { ValueLength = length });
+        byte[] row = Encode(new NewRow("key"u8, new byte[sizeof(ulong)], new RecordMetadata(5, 5, 1, 0), step: 0) { ValueLength = length });
         Assert.Throws<InvalidDataException>(() => Read(row, slots: 1));
     }
 
@@ -62,7 +62,7 @@ public sealed class SummaryRowTests
         Assert.NotEqual(0, refusals);
     });
 
-    private static byte[] RowOf(int valueLength) => Encode(new NewRow("some key"u8, new byte[valueLength], new RecordFacts(300, 70_000, 2, Lease: -5), step: 3));
+    private static byte[] RowOf(int valueLength) => Encode(new NewRow("some key"u8, new byte[valueLength], new RecordMetadata(300, 70_000, 2, Lease: -5), step: 3));
 
     private static byte[] Encode(in NewRow row)
     {

@@ -68,7 +68,7 @@ internal static partial class EtcdErrors
                 return known;
             case DEngineException refusal:
                 // The status code does not distinguish an exceeded quota from a request that is too large.
-                if (refusal.IsOfQuota) RequestNotes.Of(context)?.Outcome = RequestOutcomes.Of(refusal);
+                if (refusal.IsQuotaOrShare) RequestNotes.Of(context)?.Outcome = RequestOutcomes.Of(refusal);
                 return new RpcException(Translate(refusal, node, context).Status, new Metadata { { DetailTrailer, Encoding.UTF8.GetBytes(refusal.Message) } });
             case OperationCanceledException or ObjectDisposedException or IOException when node.Stopping.IsCancellationRequested:
                 return Stopped();
@@ -91,7 +91,7 @@ internal static partial class EtcdErrors
     private static RpcException Translate(DEngineException refusal, EtcdNode node, HttpContext context) => refusal.Code switch
     {
         // etcd has no such quotas, and its message for a full store would lead an operator to compact and defragment.
-        _ when refusal.IsOfQuota => Own(StatusCode.ResourceExhausted, refusal.Message),
+        _ when refusal.IsQuotaOrShare => Own(StatusCode.ResourceExhausted, refusal.Message),
         ErrorCodes.TooLarge => TooLarge(),
         ErrorCodes.Overloaded => TooManyRequests(),
         ErrorCodes.NoLeader => NoLeader(),

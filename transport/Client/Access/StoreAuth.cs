@@ -35,7 +35,7 @@ public sealed class StoreAuth
 
     /// <summary>Gets whether authentication is enabled. This requires no permissions.</summary>
     public Task<StoreAuthStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
-        AskAsync(AccessQuestion.AuthStatus, "", static view => view.Status, cancellationToken).AsTask();
+        AskAsync(AccessQueryKind.AuthStatus, "", static view => view.Status, cancellationToken).AsTask();
 
     /// <summary>Adds a user that has no roles.</summary>
     /// <param name="name">The user name, which must be 1 to 255 bytes long.</param>
@@ -95,19 +95,19 @@ public sealed class StoreAuth
 
     /// <summary>Lists all users, in ascending order of name.</summary>
     public Task<IReadOnlyList<StoreUser>> ListUsersAsync(CancellationToken cancellationToken = default) =>
-        AskAsync(AccessQuestion.ListUsers, "", static view => view.Users, cancellationToken).AsTask();
+        AskAsync(AccessQueryKind.ListUsers, "", static view => view.Users, cancellationToken).AsTask();
 
     /// <summary>Lists all roles, in ascending order of name.</summary>
     public Task<IReadOnlyList<StoreRole>> ListRolesAsync(CancellationToken cancellationToken = default) =>
-        AskAsync(AccessQuestion.ListRolesWithServices, "", static view => view.Roles, cancellationToken).AsTask();
+        AskAsync(AccessQueryKind.ListRolesWithServices, "", static view => view.Roles, cancellationToken).AsTask();
 
     /// <summary>Gets a user by name, or returns null if the user does not exist. Every user may get its own record.</summary>
     public Task<StoreUser?> GetUserAsync(string name, CancellationToken cancellationToken = default) =>
-        AskAsync(AccessQuestion.GetUser, name, view => view.Users.FirstOrDefault(user => user.Name == name), cancellationToken).AsTask();
+        AskAsync(AccessQueryKind.GetUser, name, view => view.Users.FirstOrDefault(user => user.Name == name), cancellationToken).AsTask();
 
     /// <summary>Gets a role by name, or returns null if the role does not exist. Every user may get its own roles.</summary>
     public Task<StoreRole?> GetRoleAsync(string name, CancellationToken cancellationToken = default) =>
-        AskAsync(AccessQuestion.GetRoleWithServices, name, view => view.Roles.FirstOrDefault(role => role.Name == name), cancellationToken).AsTask();
+        AskAsync(AccessQueryKind.GetRoleWithServices, name, view => view.Roles.FirstOrDefault(role => role.Name == name), cancellationToken).AsTask();
 
     /// <summary>
     /// Creates a service permission. It rejects an empty message name, such as one from an unset variable, which would widen the permission to the whole
@@ -142,7 +142,7 @@ public sealed class StoreAuth
         _ => throw new InvariantViolationException($"{status} is no refusal"),
     };
 
-    private async Call<T> AskAsync<T>(AccessQuestion question, string name, Func<AccessView, T> resultOf, CancellationToken cancellationToken) =>
+    private async Call<T> AskAsync<T>(AccessQueryKind question, string name, Func<AccessView, T> resultOf, CancellationToken cancellationToken) =>
         resultOf(await _calls.GetAccessAsync(question, name, cancellationToken));
 
     private async Call<bool> SetPasswordAsync(AccessCommand command, string? password, CancellationToken cancellationToken)

@@ -174,7 +174,7 @@ public sealed class KeyLease : IAsyncDisposable
         // Notify the holder before a revocation frees its locks.
         if (steps.HasFlag(LeaseSteps.Revoke)) Loss.AnnounceAndWait();
         else if (steps.HasFlag(LeaseSteps.Lose)) Loss.Announce();
-        if (steps.HasFlag(LeaseSteps.LeaveNode)) _channel?.LeaveSilentNode(_keeper.Patience);
+        if (steps.HasFlag(LeaseSteps.LeaveNode)) _channel?.LeaveSilentNode(_keeper.RenewalTimeout);
         if (steps.HasFlag(LeaseSteps.Renew)) _ = RenewAsync(now);
         if (steps.HasFlag(LeaseSteps.Revoke)) _ = RevokeAsync();
     }

@@ -23,7 +23,7 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
     public SharedEventReads? SharedReads { get; init; }
 
     private JsonSerializerOptions Json =>
-        field ??= SharedOptions.GetValue(given ?? (object)typeof(ServiceClient), static key => ServiceJson.OfCaller(key as JsonSerializerOptions));
+        field ??= SharedOptions.GetValue(given ?? (object)typeof(ServiceClient), static key => ServiceJson.CreateCallerOptions(key as JsonSerializerOptions));
 
     public ValueTask<TReply> SendAsync<TReply>(ICommand<TReply> command, CancellationToken cancellationToken = default)
     {

@@ -15,7 +15,7 @@ public sealed class ServiceEvent
     private readonly JsonSerializerOptions _json;
 
     /// <param name="stored">The stored event, from a page of events.</param>
-    /// <param name="json">See <see cref="ServiceJson.OfCaller"/>.</param>
+    /// <param name="json">See <see cref="ServiceJson.CreateCallerOptions"/>.</param>
     internal ServiceEvent(StoredEvent stored, JsonSerializerOptions json) => (_stored, _json) = (stored, json);
 
     /// <summary>Gets the event's position in the service's event stream. Save it to resume reading after this event.</summary>

@@ -129,7 +129,7 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     /// <exception cref="ObjectDisposedException">The view or its client has been disposed.</exception>
     public async ValueTask<KeyViewState<T>> WaitForAsync(long revision, CancellationToken cancellationToken = default)
     {
-        WatchHandle? watchAtCall = _published?.Watch is { IsOfPresentHistory: true } present ? present : null;
+        WatchHandle? watchAtCall = _published?.Watch is { IsInCurrentLineage: true } present ? present : null;
         (Task? patience, Task<Published?>? asking) = (null, null);
         while (true)
         {
@@ -141,7 +141,7 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
                 (patience, asking) = (null, null);
             }
 
-            bool isReached = newest?.State.Revision >= revision && newest.Watch.IsOfPresentHistory;
+            bool isReached = newest?.State.Revision >= revision && newest.Watch.IsInCurrentLineage;
             if (watchAtCall is { HasHistoryChanged: true }) throw RestoredDuringWait(revision);
             if (isReached) return newest!.State;
 
@@ -194,7 +194,7 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     {
         Task changed = Volatile.Read(ref _changed).Task;
         Published? last = _published;
-        if (last?.Watch.RequestProgress?.Invoke() != true && _error is null && last is { Watch.IsOfPresentHistory: true })
+        if (last?.Watch.RequestProgress?.Invoke() != true && _error is null && last is { Watch.IsInCurrentLineage: true })
             return await ConfirmByScanAsync(last).ConfigureAwait(false);
         await changed.WaitAsync(ProgressPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return null;

@@ -10,7 +10,7 @@ internal sealed partial class StoreCalls
 {
     public StoreAuth Auth => field ??= new StoreAuth(this);
 
-    public async Call<AccessView> GetAccessAsync(AccessQuestion question, string name, CancellationToken cancellationToken)
+    public async Call<AccessView> GetAccessAsync(AccessQueryKind question, string name, CancellationToken cancellationToken)
     {
         // A name that no user or role can have would not fit on the wire.
         var query = new StoreQuery.Users(question, AccessFields.MistakeOfName("user", name) is null ? name : "");

@@ -29,7 +29,7 @@ internal sealed class ConstructorRule(ConstructorInfo constructor, JsonPropertyI
 
             return default;
         }
-        catch (Exception failure) when (CommandFailures.IsSameEverywhere(failure))
+        catch (Exception failure) when (CommandFailures.IsDeterministic(failure))
         {
             return Faults.Of($" is refused by the constructor of {TypeFacts.NameOf(value.GetType())}, which a restore calls: {failure.Message.TrimEnd('.')}");
         }

@@ -13,14 +13,14 @@ internal sealed class ReadBackRule(JsonTypeInfo json, JsonRules rules) : ValueRu
 
     protected override Faults CheckChanged(object value, object? before, int depth)
     {
-        if (_copier.Vouches(value, "", rules, depth)) return default;
+        if (_copier.TryVerify(value, "", rules, depth)) return default;
         try
         {
             byte[] document = JsonSerializer.SerializeToUtf8Bytes(value, json);
             if (IsDeeperThan(document, RoundTrip.DepthMax - depth)) return Faults.TooDeep;
             return Faults.Of(new Comparison("", rules).OfValues(value, JsonSerializer.Deserialize(document, json)));
         }
-        catch (Exception failure) when (CommandFailures.IsSameEverywhere(failure))
+        catch (Exception failure) when (CommandFailures.IsDeterministic(failure))
         {
             return Faults.Of($" does not survive JSON as a {TypeFacts.NameOf(value.GetType())}: {failure.Message.TrimEnd('.')}");
         }

@@ -32,7 +32,7 @@ internal sealed class ValueCopier(JsonTypeInfo exact)
     /// <param name="what">The name to use for the value in warnings.</param>
     /// <param name="rules">The rules of the current <see cref="JsonScope"/>.</param>
     /// <param name="depth">The number of objects and arrays that enclose the value in the document.</param>
-    public bool Vouches(object? value, string what, JsonRules rules, int depth = 0)
+    public bool TryVerify(object? value, string what, JsonRules rules, int depth = 0)
     {
         try
         {

@@ -18,7 +18,7 @@ internal sealed class CallQueue
     private readonly CallType _type;
     private readonly int _concurrency;
     private readonly int _retrySlots;
-    private readonly RetryPauses _pauses;
+    private readonly RetryBackoff _pauses;
     private readonly RefusedOutcomes _refused;
     private readonly RepeatLine _own;
     private readonly RepeatLine _inherited;
@@ -37,7 +37,7 @@ internal sealed class CallQueue
     /// <param name="concurrency">The maximum number of attempts in progress.</param>
     /// <param name="pauses">The backoff between the attempts at each call.</param>
     /// <param name="limits">Lets the simulator lower the number of failures that counts as an outage.</param>
-    public CallQueue(ServiceCore service, CallType type, int concurrency, RetryPauses pauses, StepLimits limits = default)
+    public CallQueue(ServiceCore service, CallType type, int concurrency, RetryBackoff pauses, StepLimits limits = default)
     {
         (_service, _type, _concurrency, _pauses, _restores) = (service, type, concurrency, pauses, service.Restores);
         _retrySlots = Math.Max(1, concurrency - Math.Max(1, concurrency / 4));
@@ -96,7 +96,7 @@ internal sealed class CallQueue
 
     /// <summary>Returns a pending call that keeps failing, or null if there is none.</summary>
     public TriedCall? FindFailing() => _tried.Values.FirstOrDefault(tried =>
-        tried.Stage <= CallStage.Asking && tried.Failures >= (LineOf(tried).IsDown ? 1 : RetryPauses.StuckFailures) && IsPending(tried));
+        tried.Stage <= CallStage.Asking && tried.Failures >= (LineOf(tried).IsDown ? 1 : RetryBackoff.StuckFailures) && IsPending(tried));
 
     /// <summary>
     /// Begins an attempt, which ends with <see cref="OnOutcome"/>, <see cref="OnFailed"/> or <see cref="OnInterrupted"/>. Returns null if no attempt can begin
@@ -151,7 +151,7 @@ internal sealed class CallQueue
         tried.Outcome = outcome;
         _own.OnSuccess();
         _inherited.OnSuccess();
-        if (_type.Patience is not null) Expiring.OnOutcome(tried.Call.Id);
+        if (_type.GiveUpTimeout is not null) Expiring.OnOutcome(tried.Call.Id);
     }
 
     /// <summary>Forgets a call whose outcome is in the log, or that has ended without that outcome.</summary>

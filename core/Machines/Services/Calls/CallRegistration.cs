@@ -22,7 +22,7 @@ public sealed class CallRegistration
     public CallRegistration GiveUpAfter(TimeSpan time)
     {
         if (time != CommandScope.Infinite) ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(time, TimeSpan.Zero);
-        _type.Patience = time == CommandScope.Infinite ? null : time;
+        _type.GiveUpTimeout = time == CommandScope.Infinite ? null : time;
         return this;
     }
 }

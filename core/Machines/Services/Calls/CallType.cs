@@ -23,7 +23,7 @@ internal sealed class CallType(string name, MessageFormat request, MessageFormat
     /// The timeout after which a call is given up, or null if it never is. Only the leader's code decides when to give up, so a new release may change this
     /// value.
     /// </summary>
-    public TimeSpan? Patience { get; set; }
+    public TimeSpan? GiveUpTimeout { get; set; }
 
     /// <summary>The queue of this node's newest tenure, or null if the node has had none. The host sets it, and the event loop reads it.</summary>
     public CallQueue? Queue { get; set; }
@@ -40,7 +40,7 @@ internal sealed class CallType(string name, MessageFormat request, MessageFormat
     public ServiceCommand.EndCall Answered(PendingCall call, object? given) => call.EndAs(CallOutcome.Answered, Answer!.WriteKept(given, "answer", isStrict: true));
 
     /// <inheritdoc cref="ExpiringCalls.In"/>
-    public IEnumerable<PendingCall>[] ExpiringIn(ServiceCore service) => Patience is null ? [] : (Queue?.Expiring ?? _expiringWithoutQueue).In(service, Name);
+    public IEnumerable<PendingCall>[] ExpiringIn(ServiceCore service) => GiveUpTimeout is null ? [] : (Queue?.Expiring ?? _expiringWithoutQueue).In(service, Name);
 
     /// <summary>
     /// Returns how long it is until a call is given up: zero or less if it is due, and null if it has no deadline. A call from an earlier term gets a grace
@@ -56,7 +56,7 @@ internal sealed class CallType(string name, MessageFormat request, MessageFormat
     /// <param name="service">The leader's replica.</param>
     public TimeSpan? LeftAt(PendingCall call, ServiceTime now, ServiceCore service)
     {
-        if (Patience is not { } patience) return null;
+        if (GiveUpTimeout is not { } patience) return null;
         TimeSpan deadline = ServiceTime.After(call.MadeAt.Elapsed, patience);
         if (call.Id.Index >= service.TermStartIndex) return now.UntilPast(deadline);
         long lostMs = call.MadeAt.DateMs == 0 ? 0 : Math.Max(service.TermDateOffsetMs, call.MadeAt.DateOffsetMs) - call.MadeAt.DateOffsetMs;

@@ -38,7 +38,7 @@ internal sealed class HandlerCursor(ServiceCore service, HandlerId id)
 
     public void OnHandled() => (_handled, Failures) = (Math.Max(_handled, _current), 0);
 
-    public void OnFailed(TimeSpan now) => RetryAt = now + RetryPauses.Default.After(++Failures);
+    public void OnFailed(TimeSpan now) => RetryAt = now + RetryBackoff.Default.After(++Failures);
 
     /// <summary>Returns the handler's position as recorded in the log, or null if the log does not have the handler yet.</summary>
     private HandlerPosition? Recorded(out EventLog events)

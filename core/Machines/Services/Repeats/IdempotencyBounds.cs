@@ -13,13 +13,13 @@ namespace DEngine.Core.StateMachine.Services;
 /// </param>
 internal sealed record IdempotencyBounds(int BytesMax, TimeSpan AgeMax, TimeSpan AgeMin)
 {
-    public static IdempotencyBounds Usual { get; } = new(32 << 20, TimeSpan.FromHours(24), TimeSpan.FromMinutes(1));
+    public static IdempotencyBounds Default { get; } = new(32 << 20, TimeSpan.FromHours(24), TimeSpan.FromMinutes(1));
 
     /// <summary>The bounds of a simulated run.</summary>
     public static IdempotencyBounds Within(StepLimits limits)
     {
-        int ageMsMin = limits.Of(StepLimit.IdempotencyMsMin, (int)Usual.AgeMin.TotalMilliseconds);
-        int ageMsMax = Math.Max(ageMsMin, limits.Of(StepLimit.IdempotencyMsMax, (int)Usual.AgeMax.TotalMilliseconds));
-        return new(limits.Of(StepLimit.IdempotencyBytes, Usual.BytesMax), TimeSpan.FromMilliseconds(ageMsMax), TimeSpan.FromMilliseconds(ageMsMin));
+        int ageMsMin = limits.Of(StepLimit.IdempotencyMsMin, (int)Default.AgeMin.TotalMilliseconds);
+        int ageMsMax = Math.Max(ageMsMin, limits.Of(StepLimit.IdempotencyMsMax, (int)Default.AgeMax.TotalMilliseconds));
+        return new(limits.Of(StepLimit.IdempotencyBytes, Default.BytesMax), TimeSpan.FromMilliseconds(ageMsMax), TimeSpan.FromMilliseconds(ageMsMin));
     }
 }

@@ -10,10 +10,10 @@ namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
 /// Computes a hash of a message's meaning, independent of how its JSON is written. The order of members, dictionary keys and set items is ignored, as are the
-/// scale of a number, the offset of a date, and <see cref="SilentMembers"/>. Snapshots contain these hashes, so only a new feature level may change them.
+/// scale of a number, the offset of a date, and <see cref="IgnoredMembers"/>. Snapshots contain these hashes, so only a new feature level may change them.
 /// </summary>
 /// <param name="silent">The members of the message that are ignored.</param>
-internal sealed class MeaningHash(SilentMembers silent)
+internal sealed class MeaningHash(IgnoredMembers silent)
 {
     private static readonly JsonDocumentOptions Deep = new() { MaxDepth = RoundTrip.DepthMax };
 
@@ -48,7 +48,7 @@ internal sealed class MeaningHash(SilentMembers silent)
         List<ulong> members = [];
         foreach (JsonProperty member in owner.EnumerateObject())
         {
-            JsonPropertyInfo? property = type is { Kind: JsonTypeInfoKind.Object } ? SilentMembers.PropertyOf(member, type) : null;
+            JsonPropertyInfo? property = type is { Kind: JsonTypeInfoKind.Object } ? IgnoredMembers.PropertyOf(member, type) : null;
             if (property is not null && silent.Has(property, member.Value, type!)) continue;
             var hash = default(StateHash);
             hash.Add(OfText(JsonMarshal.GetRawUtf8PropertyName(member), keyType));

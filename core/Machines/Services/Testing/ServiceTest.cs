@@ -129,7 +129,7 @@ public sealed class ServiceTest<TState>
 
     /// <summary>Advances the test clock to a date and time. Timers fire and external calls time out along the way, each at its own due time.</summary>
     /// <param name="date">The date and time to advance to. The clock cannot move backward.</param>
-    public void AdvanceTo(DateTimeOffset date) => Advance(TimeSpan.FromMilliseconds(date.ToUnixTimeMilliseconds() - _log.Aim.DateMs));
+    public void AdvanceTo(DateTimeOffset date) => Advance(TimeSpan.FromMilliseconds(date.ToUnixTimeMilliseconds() - _log.TargetTime.DateMs));
 
     /// <summary>
     /// Advances the test clock without firing timers, to simulate timers that are late, as they can be in a cluster. Use it to test a command that arrives at

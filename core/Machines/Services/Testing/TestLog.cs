@@ -28,7 +28,7 @@ internal sealed class TestLog : IStateMachineObserver
     {
         _buffer = new EventBuffer(this);
         (Machine, Core, _defaults) = (machine, Adopt(machine), ((IDescribedStateMachine)machine).FindDefaults());
-        (_version, Now, Aim) = (machine.Version, start, start);
+        (_version, Now, TargetTime) = (machine.Version, start, start);
     }
 
     public IVersionedStateMachine Machine { get; private set; }
@@ -38,7 +38,7 @@ internal sealed class TestLog : IStateMachineObserver
     public ServiceTime Now { get; private set; }
 
     /// <summary>The time to which the test has advanced the clock. <see cref="Now"/> is one millisecond later if a timer has fired at that time.</summary>
-    public ServiceTime Aim { get; private set; }
+    public ServiceTime TargetTime { get; private set; }
 
     public bool ReloadsState { get; set; } = true;
 
@@ -53,25 +53,25 @@ internal sealed class TestLog : IStateMachineObserver
 
     public void Advance(TimeSpan time, bool withTimers)
     {
-        ServiceTime aim = Aim.Add(Checked(time));
+        ServiceTime aim = TargetTime.Add(Checked(time));
         for (int atOnce = 0; withTimers && NextUpTo(aim) is { } next;)
         {
             atOnce = next == Now ? atOnce + 1 : 0;
             if (atOnce > EntriesAtOnceMax)
                 throw new InvalidOperationException(
                     $"{EntriesAtOnceMax} timers fired without the clock advancing. Check for a timer that keeps rescheduling itself for a time in the past.");
-            (Now, Aim) = (next, next.Elapsed < aim.Elapsed ? next : aim);
+            (Now, TargetTime) = (next, next.Elapsed < aim.Elapsed ? next : aim);
             _ = ApplyOnly(new DueEntries(Core, Now).Take(1).Single(), caller: null);
         }
 
-        (Now, Aim) = (Now.Elapsed > aim.Elapsed ? Now : aim, aim);
+        (Now, TargetTime) = (Now.Elapsed > aim.Elapsed ? Now : aim, aim);
         Reload();
     }
 
     public void MoveDate(TimeSpan time)
     {
         long ms = (long)Checked(time).TotalMilliseconds;
-        (Now, Aim) = (Now with { DateMs = Now.DateMs + ms }, Aim with { DateMs = Aim.DateMs + ms });
+        (Now, TargetTime) = (Now with { DateMs = Now.DateMs + ms }, TargetTime with { DateMs = TargetTime.DateMs + ms });
 
         // A new term begins after an outage.
         if (ms > 0) (Core.TermStartIndex, Core.TermDateOffsetMs) = (_index + 1, Now.DateOffsetMs);

@@ -48,7 +48,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     /// <summary>The free bytes as last measured, or null if the disk has not reported them.</summary>
     public long? Bytes => _freeBytes == long.MaxValue ? null : _freeBytes;
 
-    /// <inheritdoc cref="DiskUse.HasDeferredWrites"/>
+    /// <inheritdoc cref="DiskUsage.HasDeferredWrites"/>
     public bool HasDeferredWrites { get; init; }
 
     /// <summary>Whether the log's thread has reached <see cref="DiskFloors.NewData"/>, or the device has rejected a write.</summary>
@@ -76,7 +76,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     {
         get
         {
-            if (IsOwnDiskFull(0) || peers.BlockGrowthForGood) return Floors.HistoryBytesMin;
+            if (IsOwnDiskFull(0) || peers.BlockGrowthPermanently) return Floors.HistoryBytesMin;
             if (!options.Store.YieldsToBudget) return long.MaxValue;
             if (WasLow) return Math.Max(Floors.HistoryBytesMin, _freeBytes / HistoryShareOfLowDisk);
             return Math.Max(options.Store.HistoryBytesMax, (_freeBytes / HistoryShareOfDisk) + (store?.Engine.Keys.HistoryBytes / HistoryShareOfDisk ?? 0));
@@ -85,7 +85,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
 
     private bool IsIncomingRefused => applier.AppliedIndex <= _refusedPart?.Snapshot.Last.Index;
 
-    public DiskFloors Floors => options.Snapshots.FloorsFor(new DiskUse
+    public DiskFloors Floors => options.Snapshots.FloorsFor(new DiskUsage
     {
         SnapshotBytes = raft.Snapshot.Bytes,
         LogBytes = raft.Log.Bytes,
@@ -123,7 +123,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     /// with 100 bytes free, a leader accepts about 25 bytes of uncommitted entries: a follower needs 25 for those entries, 25 for their save, and 50 for the
     /// truncated entries of two earlier leaders.
     /// </summary>
-    public long BytesKeptForCuts()
+    public long BytesReservedForTruncations()
     {
         if (raft.Membership.Voters.Length == 1 || !IsOwnDiskFull(CutTermsMax * raft.Log.Bytes)) return 0;
         if ((_uncommitted.Term, _uncommitted.After) != (raft.Term, raft.CommitIndex)) _uncommitted = (raft.Term, raft.CommitIndex, raft.CommitIndex, 0);

@@ -34,7 +34,7 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
     /// <summary>
     /// Whether full disks would block new data on this leader even if every unreachable voter returned with free space. Only that justifies discarding history.
     /// </summary>
-    public bool BlockGrowthForGood => _full.Count > 0 && raft.IsLeader && !raft.Membership.IsQuorum(node => !IsFull(node));
+    public bool BlockGrowthPermanently => _full.Count > 0 && raft.IsLeader && !raft.Membership.IsQuorum(node => !IsFull(node));
 
     /// <inheritdoc cref="NodeResources.HaveOthersRoom"/>
     public bool HaveOthersRoom { get; private set; }
@@ -78,7 +78,7 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
         // it.
         if (!(isFull || (raft.IsLeader && BlockGrowth)) || now < _nextNoticeAt || raft.Membership.Level < FeatureLevel.Third) return;
         _nextNoticeAt = now + (electionTimeout / 2);
-        MemoryNotice notice = (budget ?? Unlimited).ToNotice(raft.Term, isOutgrown: false).OfFullDisk(raft.Membership.Level);
+        MemoryNotice notice = (budget ?? Unlimited).ToNotice(raft.Term, isOutgrown: false).WithFullDisk(raft.Membership.Level);
         foreach (ref readonly Member member in raft.Membership.Members)
         {
             if (member.Id != raft.Id && (raft.IsLeader || member.Id == raft.Leader)) sender.Send(member.Id, notice);

@@ -11,7 +11,7 @@ internal sealed class ClientCompactions
     private long _commands;
     private TimeSpan? _seenAt;
 
-    public bool AreGoingOn { get; private set; }
+    public bool AreActive { get; private set; }
 
     /// <param name="commands">The number of compactions that the store has applied. A store that is restored from a snapshot starts at 0.</param>
     /// <param name="isLeftLong">
@@ -21,6 +21,6 @@ internal sealed class ClientCompactions
     public void Tick(long commands, bool isLeftLong, TimeSpan now)
     {
         if (commands > _commands || isLeftLong) _seenAt = now;
-        (_commands, AreGoingOn) = (commands, now - _seenAt < Patience);
+        (_commands, AreActive) = (commands, now - _seenAt < Patience);
     }
 }

@@ -42,7 +42,7 @@ internal sealed class DeletionCost
     private long Add(long bytes, TxnOperation operation) => operation switch
     {
         DeleteOperation { Keys.IsSingleKey: true } delete => bytes + StoreSize.DeletionBytesOf(delete.Keys.Start.Length),
-        DeleteOperation delete => AddRange(bytes, TreeReader.Range(_present.Keys.Live.Present, delete.Keys).Select(static record => record.KeyLength)),
+        DeleteOperation delete => AddRange(bytes, TreeReader.Range(_present.Keys.Live.Current, delete.Keys).Select(static record => record.KeyLength)),
         Txn transaction => Math.Max(transaction.Success.Aggregate(bytes, Add), transaction.Failure.Aggregate(bytes, Add)),
         _ => bytes,
     };

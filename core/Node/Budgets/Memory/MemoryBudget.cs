@@ -77,7 +77,7 @@ internal sealed record MemoryBudget(long Bytes)
 
     /// <summary>
     /// Creates the notice that reports this budget. The size is rounded down to an even number, because releases before 0.5 give an odd size a special meaning
-    /// (<see cref="MemoryNotice.OfFullDisk"/>).
+    /// (<see cref="MemoryNotice.WithFullDisk"/>).
     /// </summary>
     public MemoryNotice ToNotice(long term, bool isOutgrown) => new(term, Bytes & ~1L, DataBytes, CountsValues, isOutgrown, HasPages);
 

@@ -18,7 +18,7 @@ namespace DEngine.Core.Memory;
 /// rejected before it enters the log (S5). Followers report their budgets instead of their free memory, because the leader already has the state that they will
 /// have.
 /// </summary>
-internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, WriteLedger ledger, NodeOptions options, MessageSender sender)
+internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, PendingWriteTracker ledger, NodeOptions options, MessageSender sender)
 {
     /// <summary>The number of missed notices after which a voter is no longer considered. Otherwise a dead voter would limit the cluster forever.</summary>
     private const int MissedNoticesMax = 5;
@@ -69,7 +69,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
         Budget is { } budget && store() is { } engine ? Math.Max(0, budget.BytesOf(engine.Keys.HistorySize) - budget.HistoryBytes) : 0;
 
     /// <summary>The limit of <see cref="DataBytes"/>, or 0 if there is none.</summary>
-    public long DataBytesMax => Budget is not { } budget ? 0 : budget.DataBytes * (raft.Membership.HasDataBeside(raft.Id) ? 1 : budget.DataFactorAlone);
+    public long DataBytesMax => Budget is not { } budget ? 0 : budget.DataBytes * (raft.Membership.HasOtherDataMember(raft.Id) ? 1 : budget.DataFactorAlone);
 
     /// <summary>The value of <see cref="DataBytes"/> from which this node rejects new data. On a leader, it is lower if a voter has less free memory.</summary>
     public long RefusedFromBytes
@@ -130,7 +130,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
     /// Whether a higher size limit replaces the default one for history, because a client does its own compaction. That applies only with pages, because
     /// otherwise history is in every snapshot, possibly on a node without a budget.
     /// </summary>
-    private bool IsLeftToClient => _compactions.AreGoingOn && (HaveAllPages() ?? HasLongHistory);
+    private bool IsLeftToClient => _compactions.AreActive && (HaveAllPages() ?? HasLongHistory);
 
     /// <summary>Whether history clearly exceeds this node's default limits.</summary>
     private bool HasLongHistory => Budget is { HasPages: true } budget && store() is { } engine
@@ -186,7 +186,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Writ
         if ((Budget is null && _voters.Count == 0) || store() is not { } engine) return default;
         CountInherited(engine, applied);
         Verdict deletions = JudgeDeletions(command, engine);
-        if (!deletions.Takes) return deletions;
+        if (!deletions.IsAccepted) return deletions;
         Verdict growth = JudgeGrowth(command, engine, isOutgrown);
         return growth with { Cost = growth.Cost + deletions.Cost };
     }

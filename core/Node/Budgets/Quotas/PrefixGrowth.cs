@@ -52,7 +52,7 @@ internal sealed class PrefixGrowth(QuotaTable quotas, StoreEngine present)
     {
         if (quotas.Covering(key) is not { } longest) return;
         (long keys, long bytes) = present.Keys.Live.Find(key) is { } current ? (0, Math.Max(0, valueBytes - current.ValueLength)) : (1, (long)key.Length + valueBytes);
-        for (PrefixQuota? prefix = longest; prefix is not null; prefix = quotas.Around(prefix)) Add(prefix, keys, bytes);
+        for (PrefixQuota? prefix = longest; prefix is not null; prefix = quotas.Enclosing(prefix)) Add(prefix, keys, bytes);
     }
 
     private void Add(PrefixQuota prefix, long keys, long bytes)

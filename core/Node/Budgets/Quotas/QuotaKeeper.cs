@@ -78,7 +78,7 @@ internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper m
         foreach ((PrefixQuota prefix, (long keys, long bytes)) in new PrefixGrowth(engine.Quotas.Table, engine).Add(command).ByPrefix)
         {
             if (keys == 0 && bytes == 0) continue;
-            (Quota quota, PrefixUse use) = prefix;
+            (Quota quota, PrefixUsage use) = prefix;
             (long Keys, long Bytes) coming = InFlight(engine).GrowthOf(prefix);
             Refusal? refusal = Judge(RefusalCause.KeysQuota, quota.Name, quota.Keys, use.Keys, coming.Keys, keys)
                 ?? Judge(RefusalCause.BytesQuota, quota.Name, quota.Bytes, use.Bytes, coming.Bytes, bytes);

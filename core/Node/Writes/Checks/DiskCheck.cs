@@ -10,13 +10,13 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Writes;
 
 /// <summary>Rejects new data when a disk is nearly full, and reserves the remaining space for writes that free space. See <see cref="DiskFloors"/>.</summary>
-internal sealed class DiskCheck(RaftNode raft, FreeSpace space, FullDisks peers, WriteLedger ledger, bool hasStore, MachineKeeper? machines) : IWriteCheck
+internal sealed class DiskCheck(RaftNode raft, FreeSpace space, FullDisks peers, PendingWriteTracker ledger, bool hasStore, MachineKeeper? machines) : IWriteCheck
 {
     /// <summary>Checks a write against the free space. The command is parsed only when the disk is nearly full, which keeps a normal put cheap.</summary>
     public Verdict Judge(in Write write, TimeSpan now)
     {
         // A database's command is written three times: to the Raft log, to the database's own log, and to its main file.
-        long growthBytes = Math.Max(ledger.Bytes * (space.HasDeferredWrites ? 3 : 1), space.BytesKeptForCuts() + write.Bytes);
+        long growthBytes = Math.Max(ledger.Bytes * (space.HasDeferredWrites ? 3 : 1), space.BytesReservedForTruncations() + write.Bytes);
         if (!space.BlocksGrowth(growthBytes)) return default;
         NodeId full = space.IsOwnDiskFull(growthBytes) ? raft.Id : peers.FullVoter;
         if (space.BlocksDeletions(ledger.Bytes, now) || !hasStore) return new Refusal(CommandStatus.StorageFull, RefusalCause.DiskExhausted) { Node = full };

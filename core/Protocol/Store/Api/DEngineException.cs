@@ -17,11 +17,11 @@ public abstract class DEngineException : Exception
     /// <summary>The outcome of a command that was rejected without a cause, as releases before 0.5 do. Null in all other cases.</summary>
     internal OperationOutcome? UnexplainedOutcome { get; set; }
 
-    /// <inheritdoc cref="Protocol.Messages.Refusal.IsOfQuota"/>
-    internal bool IsOfQuota { get; init; }
+    /// <inheritdoc cref="Protocol.Messages.Refusal.IsQuotaOrShare"/>
+    internal bool IsQuotaOrShare { get; init; }
 
     /// <inheritdoc cref="Protocol.Messages.Refusal.IsOwnQuota"/>
-    internal bool IsOfOwnQuota { get; init; }
+    internal bool IsConfiguredQuota { get; init; }
 }
 
 /// <summary>The exception that is thrown when a request is invalid, and must be corrected before it is retried. The request had no effect.</summary>

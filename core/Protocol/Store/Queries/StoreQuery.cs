@@ -48,7 +48,7 @@ internal abstract record StoreQuery
     internal sealed record Leases(long FromId) : StoreQuery;
 
     /// <summary>Lists the users and roles that the caller may see. The node rejects the query if these are not enough to respond to it.</summary>
-    internal sealed record Users(AccessQuestion Question, string Name = "") : StoreQuery;
+    internal sealed record Users(AccessQueryKind Question, string Name = "") : StoreQuery;
 
     /// <summary>Finds the revision that the store had at a date, given in milliseconds since 1970. If it cannot be determined, the response says why.</summary>
     internal sealed record RevisionAt(long DateMs) : StoreQuery;

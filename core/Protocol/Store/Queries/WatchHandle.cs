@@ -20,7 +20,7 @@ internal sealed class WatchHandle
     /// <summary>
     /// Whether the client is using the lineage in which the watch began. Also false while the client is not connected to a node, and so cannot tell.
     /// </summary>
-    public bool IsOfPresentHistory => _presentHistory is null || IsFirst(_presentHistory());
+    public bool IsInCurrentLineage => _presentHistory is null || IsFirst(_presentHistory());
 
     /// <summary>Whether the client now sees a different lineage from the one in which the watch began.</summary>
     public bool HasHistoryChanged => _presentHistory?.Invoke() is { IsNone: false } present && !IsFirst(present);

@@ -21,7 +21,7 @@ internal enum MistakeKind
 }
 
 /// <summary>Validates transactions and ranges. The caller does so before it sends one, and the check is repeated when it is applied.</summary>
-/// <param name="keyBytesMax">The configured maximum size of a key. See <see cref="OfLog"/>.</param>
+/// <param name="keyBytesMax">The configured maximum size of a key. See <see cref="ForLog"/>.</param>
 /// <param name="valueBytesMax">The configured maximum size of a value.</param>
 /// <param name="operationsMax">The configured maximum number of operations. See <see cref="StoreLimits.OperationsMax"/>.</param>
 internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operationsMax = StoreLimits.OperationsMax)
@@ -29,7 +29,7 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
     /// <summary>
     /// The rules for committed entries. They ignore the configured limits, which may differ between nodes and so must not affect what an entry does.
     /// </summary>
-    public static TxnRules OfLog { get; } = new(int.MaxValue, int.MaxValue, StoreLimits.OperationsCeiling);
+    public static TxnRules ForLog { get; } = new(int.MaxValue, int.MaxValue, StoreLimits.OperationsCeiling);
 
     private static TxnRules BelowFifthLevel { get; } = new(int.MaxValue, int.MaxValue);
 
@@ -57,7 +57,7 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
         _ => null,
     };
 
-    /// <summary>Returns whether a command that <see cref="OfLog"/> accepts is a transaction that is too long for releases before 0.5.</summary>
+    /// <summary>Returns whether a command that <see cref="ForLog"/> accepts is a transaction that is too long for releases before 0.5.</summary>
     public static bool NeedsFifthLevel(StoreCommand? command) => command is StoreCommand.Transact transact && BelowFifthLevel.MistakeOfShape(transact.Transaction) is not null;
 
     public RequestMistake? MistakeOf(Txn transaction) => MistakeOfShape(transaction) ?? (!WriteConflicts.AreIn(transaction) ? null

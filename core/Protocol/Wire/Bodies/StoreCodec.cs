@@ -62,7 +62,7 @@ internal static class StoreCodec
             LeasesKind => new StoreQuery.Leases(fields.Number()),
             RevisionAtKind => new StoreQuery.RevisionAt(fields.Number(0, EntryDate.MsMax)),
             TimeOfKind => new StoreQuery.TimeOf(fields.Number(min: 1)),
-            _ => new StoreQuery.Users((AccessQuestion)fields.Byte((byte)AccessQuestion.GetRoleWithServices), fields.Name()),
+            _ => new StoreQuery.Users((AccessQueryKind)fields.Byte((byte)AccessQueryKind.GetRoleWithServices), fields.Name()),
         };
         return fields.IsComplete && query is not StoreQuery.Evaluate { Transaction.IsReadOnly: false } ? query : null;
     }

@@ -15,9 +15,9 @@ public sealed class LeadershipTransferTests
     {
         Assert.Null(_transfer.Deadline);
         _transfer.Begin(Second, Deadline);
-        Assert.Equal((true, Second, Deadline), (_transfer.IsUnderWay, _transfer.Target, _transfer.Deadline));
+        Assert.Equal((true, Second, Deadline), (_transfer.IsInProgress, _transfer.Target, _transfer.Deadline));
         _transfer.End();
-        Assert.Equal((false, null), (_transfer.IsUnderWay, _transfer.Deadline));
+        Assert.Equal((false, null), (_transfer.IsInProgress, _transfer.Deadline));
     }
 
     [Fact]

@@ -119,13 +119,13 @@ public sealed class PeerGateTests
     [Fact]
     public void A_peer_is_an_older_image_if_its_refusals_have_lasted_and_went_on_after_the_instant()
     {
-        Assert.False(_gate.IsOlderImage(N2, Ms(0)));
+        Assert.False(_gate.IsStaleCopy(N2, Ms(0)));
         IsRefusedForLong(Fork, at: 5000);
-        Assert.False(_gate.IsOlderImage(N2, Ms(0)));
+        Assert.False(_gate.IsStaleCopy(N2, Ms(0)));
         IsRefusedForLong(Fork, at: 7000);
         IsRefusedForLong(Fork, at: 8000);
-        Assert.True(_gate.IsOlderImage(N2, Ms(7999)));
-        Assert.False(_gate.IsOlderImage(N2, Ms(8000)));
+        Assert.True(_gate.IsStaleCopy(N2, Ms(7999)));
+        Assert.False(_gate.IsStaleCopy(N2, Ms(8000)));
     }
 
     [Fact]

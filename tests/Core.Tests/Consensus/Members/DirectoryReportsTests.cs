@@ -35,7 +35,7 @@ public sealed class DirectoryReportsTests
     public void An_older_image_is_confirmed_by_a_second_node()
     {
         Assert.False(_reports.TryConfirm(new NodeId(2)));
-        _reports.OnOlderImage(new NodeId(2));
+        _reports.OnStaleCopy(new NodeId(2));
         Assert.False(_reports.TryConfirm(new NodeId(2)));
         Assert.True(_reports.TryConfirm(new NodeId(3)));
         Assert.False(_reports.TryConfirm(new NodeId(3)));

@@ -15,13 +15,13 @@ public sealed class GapClosingTests
     {
         RaftLog log = LogOf(1, 1, 1);
         LogFill fill = FillBefore(Entries(6, 3, 3));
-        Assert.Equal(new FillRequest(At(3, 6), 4), fill.Ask(log));
+        Assert.Equal(new FillRequest(At(3, 6), 4), fill.CreateRequest(log));
         Assert.Equal(FillProgress.None, fill.Take(new FillAnswer(At(3, 6), At(2, 5), 0), [], log));
         Assert.Equal(FillProgress.Some, fill.Take(new FillAnswer(At(3, 6), At(2, 3), 2), Entries(4, 2, 2), log));
-        Assert.Equal(new FillRequest(At(2, 4), 1), fill.Ask(log));
+        Assert.Equal(new FillRequest(At(2, 4), 1), fill.CreateRequest(log));
         Assert.Equal(FillProgress.None, fill.Take(new FillAnswer(At(3, 6), At(2, 3), 2), Entries(4, 2, 2), log));
         Assert.Equal(FillProgress.Complete, fill.Take(new FillAnswer(At(2, 4), At(1, 1), 2), Entries(2, 1, 2), log));
-        Assert.Equal([At(2, 3), At(2, 4), At(2, 5)], fill.Fills(log).Select(entry => entry.Position));
+        Assert.Equal([At(2, 3), At(2, 4), At(2, 5)], fill.GetEntriesToRestore(log).Select(entry => entry.Position));
         Assert.Equal([At(3, 6), At(3, 7)], fill.Behind.Select(entry => entry.Position));
     }
 
@@ -43,7 +43,7 @@ public sealed class GapClosingTests
     {
         RaftLog log = LogOf(1, 1, 1);
         if (compacted > 0) log.DropThrough(compacted);
-        Assert.Equal(Enumerable.Repeat(At(1, 3), count), FillBefore(Entries(4, 1)).Fills(log).Select(entry => entry.Position));
+        Assert.Equal(Enumerable.Repeat(At(1, 3), count), FillBefore(Entries(4, 1)).GetEntriesToRestore(log).Select(entry => entry.Position));
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class GapClosingTests
         RaftLog log = LogOf(1, 1, 1);
         LogFill fill = FillBefore(Entries(6, 3), new LogPiece(Entries(2, 1, 1, 2, 2, 3)));
         Assert.Equal(FillProgress.Complete, fill.Take(new FillAnswer(At(3, 6), At(0, 5), 0), [], log));
-        Assert.Equal([At(2, 4), At(2, 5)], fill.Fills(log).Select(entry => entry.Position));
+        Assert.Equal([At(2, 4), At(2, 5)], fill.GetEntriesToRestore(log).Select(entry => entry.Position));
     }
 
     [Fact]

@@ -12,7 +12,7 @@ public sealed class RecoveryReportsTests
 
     private readonly RecoveryReports _reports = new();
 
-    public RecoveryReportsTests() => _reports.Ask();
+    public RecoveryReportsTests() => _reports.BeginRequest();
 
     [Fact]
     public void A_majority_is_lost_when_those_that_lack_nothing_are_no_quorum()
@@ -51,9 +51,9 @@ public sealed class RecoveryReportsTests
     {
         Add(1, RecoveryReason.UnsyncedLost);
         Add(2, RecoveryReason.UnsyncedLost);
-        _reports.Ask();
+        _reports.BeginRequest();
         Assert.True(_reports.IsMajorityLost(Three));
-        _reports.Ask();
+        _reports.BeginRequest();
         Assert.False(_reports.IsMajorityLost(Three));
     }
 
@@ -86,7 +86,7 @@ public sealed class RecoveryReportsTests
             Assert.Empty(_reports.FindMissing(Three));
             Add(1, RecoveryReason.UnsyncedLost);
             Add(2, RecoveryReason.None);
-            _reports.Ask();
+            _reports.BeginRequest();
         }
 
         Assert.Equal([new NodeId(3)], _reports.FindMissing(Three));
@@ -98,10 +98,10 @@ public sealed class RecoveryReportsTests
     {
         var members = new Membership(new NodeId(1), new NodeId(2));
         var reports = new RecoveryReports();
-        reports.Ask();
+        reports.BeginRequest();
         reports.Add(new NodeId(1), 1, Said(new LogPosition(4, 201), RecoveryReason.UnsyncedLost));
         reports.Add(new NodeId(2), 1, Said(new LogPosition(5, 214), RecoveryReason.UnsyncedLost));
-        reports.Ask();
+        reports.BeginRequest();
         reports.Add(new NodeId(2), 2, Said(LogPosition.Origin, RecoveryReason.Damaged));
         Assert.Equal(new LogPosition(5, 214), reports.LongestOfVoters(members));
         reports.GiveUp();
@@ -113,7 +113,7 @@ public sealed class RecoveryReportsTests
     public void A_log_that_has_lost_its_end_again_is_what_it_is_now()
     {
         var reports = new RecoveryReports();
-        reports.Ask();
+        reports.BeginRequest();
         reports.Add(new NodeId(2), 1, Said(new LogPosition(5, 214), RecoveryReason.UnsyncedLost));
         reports.Add(new NodeId(2), 1, Said(new LogPosition(5, 210), RecoveryReason.UnsyncedLost));
         Assert.Equal(new LogPosition(5, 210), reports.LongestOfVoters(new Membership(new NodeId(1), new NodeId(2))));
@@ -125,7 +125,7 @@ public sealed class RecoveryReportsTests
     {
         Add(1, RecoveryReason.UnsyncedLost);
         Add(2, RecoveryReason.UnsyncedLost);
-        _reports.Add(new NodeId(3), _reports.Question + 1, Said(new LogPosition(1, 2), RecoveryReason.UnsyncedLost));
+        _reports.Add(new NodeId(3), _reports.RequestNumber + 1, Said(new LogPosition(1, 2), RecoveryReason.UnsyncedLost));
         Assert.False(_reports.IsComplete(Three));
         Add(3, RecoveryReason.None, lastIndex: 9);
         Assert.True(_reports.IsComplete(Three));
@@ -135,7 +135,7 @@ public sealed class RecoveryReportsTests
     [Fact]
     public void An_answer_that_was_overtaken_does_not_replace_the_newer_one()
     {
-        _reports.Ask();
+        _reports.BeginRequest();
         Add(2, RecoveryReason.None, lastIndex: 9);
         _reports.Add(new NodeId(2), 1, Said(new LogPosition(1, 2), RecoveryReason.None));
         Assert.Equal(9, _reports.LongestOfVoters(Three).Index);
@@ -148,9 +148,9 @@ public sealed class RecoveryReportsTests
         HoldsNothing(2);
         Assert.False(_reports.IsNothingCommitted(Three));
         HoldsNothing(3);
-        _reports.Ask();
+        _reports.BeginRequest();
         Assert.True(_reports.IsNothingCommitted(Three));
-        _reports.Ask();
+        _reports.BeginRequest();
         Assert.False(_reports.IsNothingCommitted(Three));
         HoldsNothing(2);
         Assert.False(_reports.IsNothingCommitted(Three));
@@ -166,7 +166,7 @@ public sealed class RecoveryReportsTests
     public void A_voter_with_a_loss_a_leader_or_an_entry_does_not_prove_that_nothing_was_committed(long last, RecoveryReason reason, bool knowsLeader)
     {
         HoldsNothing(2);
-        _reports.Add(new NodeId(3), _reports.Question, Said(new LogPosition(last, last), reason, knowsLeader));
+        _reports.Add(new NodeId(3), _reports.RequestNumber, Said(new LogPosition(last, last), reason, knowsLeader));
         Assert.False(_reports.IsNothingCommitted(Three));
     }
 
@@ -174,8 +174,8 @@ public sealed class RecoveryReportsTests
     public void The_reports_are_not_complete_with_a_stale_one_among_them()
     {
         Add(3, RecoveryReason.None);
-        _reports.Ask();
-        _reports.Ask();
+        _reports.BeginRequest();
+        _reports.BeginRequest();
         Add(1, RecoveryReason.UnsyncedLost);
         Add(2, RecoveryReason.UnsyncedLost);
         Assert.False(_reports.IsComplete(Three));
@@ -190,15 +190,15 @@ public sealed class RecoveryReportsTests
     public void After_an_accepted_loss_only_a_member_that_is_long_silent_and_holds_more_is_missed(uint node, long last, int unanswered, bool isMissed)
     {
         Add(node, RecoveryReason.None, lastIndex: last);
-        for (int question = 0; question < unanswered; question++) _reports.Ask();
+        for (int question = 0; question < unanswered; question++) _reports.BeginRequest();
         NodeId[] missed = isMissed ? [new NodeId(node)] : [];
         Assert.Equal(missed, _reports.FindMissingBeyond(new LogPosition(1, 5), Three));
     }
 
-    private void HoldsNothing(uint node) => _reports.Add(new NodeId(node), _reports.Question, Said(LogPosition.Origin, RecoveryReason.None));
+    private void HoldsNothing(uint node) => _reports.Add(new NodeId(node), _reports.RequestNumber, Said(LogPosition.Origin, RecoveryReason.None));
 
     private void Add(uint node, RecoveryReason reason, bool knowsLeader = false, long lastIndex = 5, bool mayLead = true) =>
-        _reports.Add(new NodeId(node), _reports.Question, Said(new LogPosition(1, lastIndex), reason, knowsLeader, mayLead));
+        _reports.Add(new NodeId(node), _reports.RequestNumber, Said(new LogPosition(1, lastIndex), reason, knowsLeader, mayLead));
 
     private static RecoveryNotice Said(LogPosition last, RecoveryReason reason, bool knowsLeader = false, bool mayLead = true) =>
         new(last.Term, RecoveryStep.Answer, 0, last, reason, knowsLeader, mayLead);

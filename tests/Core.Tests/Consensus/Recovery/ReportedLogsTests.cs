@@ -104,9 +104,9 @@ public sealed class ReportedLogsTests
 
     private void Ask(int questions)
     {
-        for (int i = 0; i < questions; i++) _reports.Ask();
+        for (int i = 0; i < questions; i++) _reports.BeginRequest();
     }
 
     private void Add(uint node, long last, RecoveryReason reason = RecoveryReason.None, bool knowsLeader = false) =>
-        _reports.Add(new NodeId(node), _reports.Question, new RecoveryNotice(1, RecoveryStep.Answer, 0, At(1, last), reason, knowsLeader, MayLead: true));
+        _reports.Add(new NodeId(node), _reports.RequestNumber, new RecoveryNotice(1, RecoveryStep.Answer, 0, At(1, last), reason, knowsLeader, MayLead: true));
 }

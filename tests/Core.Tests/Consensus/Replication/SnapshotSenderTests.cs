@@ -51,7 +51,7 @@ public sealed class SnapshotSenderTests
         Assert.Equal(At(3), sender.ReadingSince);
         _transfer.OnProgress(0, At(4));
         Read(sender, At(4));
-        Assert.Equal((4, At(3)), (sender.ReadsUnderWay, sender.ReadingSince));
+        Assert.Equal((4, At(3)), (sender.PendingReads, sender.ReadingSince));
         sender.EndRead(At(6));
         Assert.Equal(At(6), sender.ReadingSince);
         for (int i = 0; i < 3; i++) sender.EndRead(At(7));

@@ -89,10 +89,10 @@ public sealed class LogRoomTests : IDisposable
     public void A_look_is_due_once_after_so_many_bytes(long written, bool isBesideSnapshot, int looks)
     {
         Add(isBesideSnapshot);
-        _room.LookIfDue();
+        _room.MeasureIfNeeded();
         Write(written);
-        _room.LookIfDue();
-        _room.LookIfDue();
+        _room.MeasureIfNeeded();
+        _room.MeasureIfNeeded();
         Assert.Equal(1 + looks, _log.Looks);
     }
 
@@ -106,7 +106,7 @@ public sealed class LogRoomTests : IDisposable
         Look(5000, isBesideSnapshot);
         Write(100);
         _log.Room = found;
-        _room.LookAgain();
+        _room.MeasurePeriodically();
         Assert.Equal(counted, _room.FreeBytes);
     }
 
@@ -119,7 +119,7 @@ public sealed class LogRoomTests : IDisposable
     {
         _log.Room = free;
         Add(isBesideSnapshot);
-        _room.Look();
+        _room.Measure();
     }
 
     private void Write(long bytes) => _room.OnWritten(bytes - Entry.HeaderSize);

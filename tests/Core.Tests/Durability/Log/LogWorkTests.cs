@@ -64,11 +64,11 @@ public sealed class LogWorkTests : IDisposable
     {
         var room = new LogRoom(_log, new LogWorkOptions { RoomLookBytes = 100 });
         _log.Room = 5000;
-        room.Look();
+        room.Measure();
         room.OnAdded(new PersistBatch { IsBesideSnapshot = isBesideSnapshot });
         room.OnWritten(100);
         _log.Room = 1000;
-        room.LookIfDue();
+        room.MeasureIfNeeded();
         Assert.Equal(expected, room.FreeBytes);
     }
 

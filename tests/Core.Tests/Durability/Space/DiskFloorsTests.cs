@@ -20,7 +20,7 @@ public sealed class DiskFloorsTests
         from flags in Gen.Elements(false, true).ArrayOf(3)
         select new DiskFloors(
             ReserveBytes: 16 + sizes[0],
-            new DiskUse
+            new DiskUsage
             {
                 SnapshotBytes = sizes[1],
                 LogBytes = sizes[2],

@@ -105,7 +105,7 @@ public sealed class CallQueueTests
         for (int failures = 1; failures <= 12; failures++)
         {
             queue.OnFailed(Assert.Single(Drain(queue, now), tried => tried.Call.Id.Key == "invoice/3000"), "down", now);
-            now += RetryPauses.Default.After(failures);
+            now += RetryBackoff.Default.After(failures);
         }
     }
 
@@ -268,7 +268,7 @@ public sealed class CallQueueTests
     private CallQueue QueueOf(int concurrency)
     {
         var type = (CallType)Service.Messages.Find(nameof(Charge))!;
-        return type.Queue = new CallQueue(Service, type, concurrency, RetryPauses.Default);
+        return type.Queue = new CallQueue(Service, type, concurrency, RetryBackoff.Default);
     }
 
     /// <summary>Makes all pending calls belong to an earlier term.</summary>

@@ -121,7 +121,7 @@ public sealed class NativeRulesTests
         Assert.False(HasReleasedShape(new Priced()));
 
         static bool HasReleasedShape<T>(T state) =>
-            new ServiceState<T>(state, null, Rules(version: 1)).Shape == new ServiceState<T>(state, null, Rules(version: 1) with { ActsNative = false }).Shape;
+            new ServiceState<T>(state, null, Rules(version: 1)).Shape == new ServiceState<T>(state, null, Rules(version: 1) with { SimulatesNativeAot = false }).Shape;
     }
 
     [Theory]
@@ -131,7 +131,7 @@ public sealed class NativeRulesTests
     [InlineData(true, true)]
     public void Every_kind_of_process_refuses_the_same_commands(bool isNative, bool isInvariant)
     {
-        var service = new ServiceState<Stock>(new(Ordinal, []), null, Rules(version: 1) with { ActsNative = isNative, IsInvariant = isInvariant });
+        var service = new ServiceState<Stock>(new(Ordinal, []), null, Rules(version: 1) with { SimulatesNativeAot = isNative, IsInvariant = isInvariant });
         Assert.True(Accepts(stock => stock with { Counts = Counts.Empty.Add("a", 1) }));
         Assert.False(Accepts(stock => stock with { Counts = stock.Counts.WithComparers(StringComparer.OrdinalIgnoreCase) }));
         Assert.False(Accepts(stock => stock with { Times = [Local] }));
@@ -160,7 +160,7 @@ public sealed class NativeRulesTests
         Assert.Throws<NotSupportedException>(() => Native(Ordinal).WriteReply(Ordinal, FeatureLevel.Fourth, isStrict: true));
     }
 
-    private static JsonRules Rules(int version) => new(new JsonWarnings(), IsStrict: version > 0) { IsInvariant = false, ActsNative = true };
+    private static JsonRules Rules(int version) => new(new JsonWarnings(), IsStrict: version > 0) { IsInvariant = false, SimulatesNativeAot = true };
 
     private static JsonFormat<T> Native<T>(T initial, int version = 1) => JsonFormat.OfState(initial, null, Rules(version));
 

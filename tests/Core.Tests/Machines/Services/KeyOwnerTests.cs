@@ -6,7 +6,7 @@ namespace DEngine.Core.Tests.StateMachine.Services;
 /// <summary>One caller's idempotency keys neither keep another's out nor push them out.</summary>
 public sealed class KeyOwnerTests
 {
-    private static readonly IdempotencyBounds Bounds = IdempotencyBounds.Usual with { BytesMax = 100_000 };
+    private static readonly IdempotencyBounds Bounds = IdempotencyBounds.Default with { BytesMax = 100_000 };
 
     private RememberedKeys _keys = RememberedKeys.Empty;
     private int _sent;

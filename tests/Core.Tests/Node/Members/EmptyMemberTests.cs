@@ -161,7 +161,7 @@ public sealed class EmptyMemberTests
         cluster.Run(seconds: 3);
         AddressedCluster.Host empty = cluster.StartLearner(4, MemberAttributes.ReadOnly);
         cluster.Run(seconds: 8);
-        Member member = empty.Raft.Membership.Named(empty.Raft.Id);
+        Member member = empty.Raft.Membership.FindOrDefault(empty.Raft.Id);
         Assert.Equal((MembershipRole.Learner, MemberAttributes.ReadOnly, empty.Raft.Identity), (member.Role, member.Attributes, member.Identity));
     }
 
@@ -179,7 +179,7 @@ public sealed class EmptyMemberTests
     private static void AssertVotes(AddressedCluster cluster, uint id)
     {
         RaftNode node = cluster[id].Raft;
-        Member member = node.MembershipAt(node.CommitIndex).Named(node.Id);
+        Member member = node.MembershipAt(node.CommitIndex).FindOrDefault(node.Id);
         Assert.Equal((MembershipRole.Voter, MemberAttributes.None, node.Identity, true), (member.Role, member.Attributes, member.Identity, node.IsMember));
     }
 }

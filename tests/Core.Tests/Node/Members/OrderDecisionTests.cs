@@ -145,7 +145,7 @@ public sealed class OrderDecisionTests
         desk.AnswerProbe(isWiped ? Wiped : StampOf(id), new JoinProbe(0, said));
         Assert.Equal(status, desk.Ask().Status);
         Assert.Equal("n1 n2 n3", desk.Leader.Raft.Membership.ToString());
-        Assert.Equal(status == OrderStatus.Begun ? "new:1" : "n3:1", desk.Leader.Raft.Membership.Named(N3).Address);
+        Assert.Equal(status == OrderStatus.Begun ? "new:1" : "n3:1", desk.Leader.Raft.Membership.FindOrDefault(N3).Address);
     }
 
     [Theory]
@@ -155,7 +155,7 @@ public sealed class OrderDecisionTests
     {
         var desk = new Desk(new ScriptedRaft(members, listed: "1 2").Lead(), MemberOrder.Join(N1, "n1:1"));
         Assert.Equal(OrderStatus.Begun, desk.Confirm(2).Status);
-        Assert.Equal((address, successor), (desk.Leader.Raft.Membership.Named(N1).Address, desk.Leader.Raft.TransferTarget.Value));
+        Assert.Equal((address, successor), (desk.Leader.Raft.Membership.FindOrDefault(N1).Address, desk.Leader.Raft.TransferTarget.Value));
     }
 
     [Fact]

@@ -51,7 +51,7 @@ internal static class ValueCopierProperty
     {
         (JsonFormat<T> format, ValueCopier copier) = Formats<T>.Of(options, strictness, isNative);
         using JsonScope.Entered entered = new JsonScope(format.Rules).Enter();
-        if (!copier.Vouches(value, "value", format.Rules)) return false;
+        if (!copier.TryVerify(value, "value", format.Rules)) return false;
         return Thrown.By<NotSupportedException>(() => RoundTrip.Write(value, format.Exact, "value", format.Rules)) is not { } refusal ? true
             : throw new XunitException($"{value} is spared under options {options} ({strictness}, native: {isNative}), but: {refusal.Message}");
     }
@@ -120,7 +120,7 @@ internal static class ValueCopierProperty
 
         public static (JsonFormat<T>, ValueCopier) Of(int options, JsonStrictness strictness, bool isNative) => Known.GetOrAdd((options, strictness, isNative), _ =>
         {
-            var format = new JsonFormat<T>(Options[options], new JsonRules(new JsonWarnings(), IsStrict: true) { ActsNative = isNative }, strictness);
+            var format = new JsonFormat<T>(Options[options], new JsonRules(new JsonWarnings(), IsStrict: true) { SimulatesNativeAot = isNative }, strictness);
             return (format, new ValueCopier(format.Exact));
         });
     }

@@ -23,7 +23,7 @@ public sealed class AccessStateTests
     {
         AccessState state = Users(5000).Access.State;
         AccessView? view = null;
-        Assert.InRange(Allocated(() => view = state.ViewOf(CallerMark.Trusted, new StoreQuery.Users(AccessQuestion.GetUser, "n7"))), 1, 10_000);
+        Assert.InRange(Allocated(() => view = state.ViewOf(CallerMark.Trusted, new StoreQuery.Users(AccessQueryKind.GetUser, "n7"))), 1, 10_000);
         Assert.Equal(["n7"], Assert.Single(view!.Users).Roles);
     }
 
@@ -46,7 +46,7 @@ public sealed class AccessStateTests
             Assert.Equal(XxHash3.HashToUInt64(state.Bytes.Span), state.DigestAt(FeatureLevel.Second));
             if (state.FindUser("a") is not { } user) continue;
             var caller = new CallerMark(CallerKind.User, user.Login);
-            foreach (byte key in (byte[])[1, 2, 3]) Assert.Equal(loaded.RightsOf(caller)!.MayRead([key]), state.RightsOf(caller)!.MayRead([key]));
+            foreach (byte key in (byte[])[1, 2, 3]) Assert.Equal(loaded.PermissionsOf(caller)!.MayRead([key]), state.PermissionsOf(caller)!.MayRead([key]));
         }
     }
 

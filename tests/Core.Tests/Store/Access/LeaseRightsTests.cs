@@ -48,7 +48,7 @@ public sealed class LeaseRightsTests
 
     private static byte[] Draw(ref DeterministicRandom random) => random.Chance(0.5) ? [(byte)random.Next(5)] : [(byte)random.Next(5), (byte)random.Next(2)];
 
-    private static Rights Writer(IEnumerable<KeyRange> ranges) =>
+    private static UserPermissions Writer(IEnumerable<KeyRange> ranges) =>
         new(isRoot: false, [new StoreRole("writer", [.. ranges.Select(static keys => new KeyPermission(keys, KeyAccess.Write))])]);
 
     private static LeaseTable LeaseOf(IEnumerable<byte[]> keys)
@@ -63,7 +63,7 @@ public sealed class LeaseRightsTests
     private static int Comparisons(StoreCommand command, int keys)
     {
         using CountedBytes start = new("services/"u8.ToArray());
-        Rights rights = Writer([KeyRange.Prefix("locks/"), KeyRange.Between((ReadOnlyMemory<byte>)start.Memory, "services0"u8.ToArray())]);
+        UserPermissions rights = Writer([KeyRange.Prefix("locks/"), KeyRange.Between((ReadOnlyMemory<byte>)start.Memory, "services0"u8.ToArray())]);
         LeaseTable leases = LeaseOf(Enumerable.Range(0, keys).Select(static i => $"services/{i}").Append("locks/mine").Select(Encoding.UTF8.GetBytes));
         int before = start.Looks;
         Assert.True(rights.MayRun(command.Encode().Span, leases));

@@ -35,7 +35,7 @@ public sealed class ServiceRightsTests
 
     private AccessState State => _replicas[0].Applier.Access.State;
 
-    private Rights AdasRights => State.RightsOf(_ada)!;
+    private UserPermissions AdasRights => State.PermissionsOf(_ada)!;
 
     [Fact]
     public void A_command_knows_the_name_of_its_caller()
@@ -174,10 +174,10 @@ public sealed class ServiceRightsTests
     public void The_questions_of_released_clients_are_answered_without_permissions_on_services()
     {
         Grant(ServiceAccess.All);
-        foreach (AccessQuestion question in Enum.GetValues<AccessQuestion>())
+        foreach (AccessQueryKind question in Enum.GetValues<AccessQueryKind>())
         {
             StoreRole role = Assert.Single(State.ViewOf(_ada, new StoreQuery.Users(question, Guest)).Roles);
-            Assert.Equal(question > AccessQuestion.GetRole ? 1 : 0, role.ServicePermissions.Count);
+            Assert.Equal(question > AccessQueryKind.GetRole ? 1 : 0, role.ServicePermissions.Count);
         }
     }
 

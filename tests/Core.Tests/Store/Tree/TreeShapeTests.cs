@@ -100,7 +100,7 @@ public sealed class TreeShapeTests
         var leaf = new LeafNode(1);
         foreach (byte key in keys)
         {
-            long address = _keys.Rows.Add(new NewRow([key], [], new RecordFacts(1, 1, 1, 0), step: 0));
+            long address = _keys.Rows.Add(new NewRow([key], [], new RecordMetadata(1, 1, 1, 0), step: 0));
             leaf.Insert(leaf.Count, address, _keys.Rows.Table);
         }
 

@@ -168,7 +168,7 @@ public sealed class ArchiveUpkeepTests : IDisposable
         while (_place.FilesOf("*.logs").Length == 0 && revisions.Count < 100)
         {
             revisions.Add(await cluster.Any.Client.PutAsync("k", $"{revisions.Count}"));
-            await cluster.Any.Parts.Store.Service.Loop.CallAsync(static (node, now) => node.Archive!.Writer.Hurry(0, now));
+            await cluster.Any.Parts.Store.Service.Loop.CallAsync(static (node, now) => node.Archive!.Writer.FlushBeforeStop(0, now));
             await EngineCluster.UntilAsync(() => cluster.Any.Metrics.BackupRevision >= revisions[^1]);
         }
 

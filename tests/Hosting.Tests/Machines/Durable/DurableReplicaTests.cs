@@ -27,7 +27,7 @@ public sealed class DurableReplicaTests : IDisposable
         _set.OnLevel(FeatureLevel.Second);
         _replica = _set.Find(TallyCluster.Name)!;
         _replica.Record.IsUsed = true;
-        _replica.Record.Code = _set.Program[TallyCluster.Name];
+        _replica.Record.Code = _set.LocalMachines[TallyCluster.Name];
         RestoreIntoNewDirectory(sizeof(long));
     }
 

@@ -16,7 +16,7 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
     /// <inheritdoc cref="EventsLostException.KeptAfter"/>
     public EventPosition? KeptAfter { get; init; }
 
-    /// <inheritdoc cref="DEngineException.IsOfOwnQuota"/>
+    /// <inheritdoc cref="DEngineException.IsConfiguredQuota"/>
     public bool IsOfOwnQuota { get; init; }
 
     /// <summary>Whether the same request is likely to succeed a moment later.</summary>
@@ -47,7 +47,7 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
     public static ApiError From(Exception exception) => exception switch
     {
         ApiException e => e.Error,
-        DEngineException e => From(e) with { IsOfOwnQuota = e.IsOfOwnQuota },
+        DEngineException e => From(e) with { IsOfOwnQuota = e.IsConfiguredQuota },
         BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } => TooLarge("the request body exceeds the maximum request size"),
         BadHttpRequestException e => new ApiError(e.StatusCode, ErrorCodes.InvalidRequest, e.Message),
         StorageDamagedException e => NotReady($"this node cannot read a stored value; retry on another node: {e.Message}"),

@@ -14,7 +14,7 @@ internal static class SqliteErrors
         SqliteException sql => MayBeOutdatedIndex(sql) || PrimaryCode(sql)
             is raw.SQLITE_ERROR or raw.SQLITE_CONSTRAINT or raw.SQLITE_MISMATCH or raw.SQLITE_TOOBIG or raw.SQLITE_RANGE or raw.SQLITE_AUTH
             or raw.SQLITE_LOCKED,
-        _ => CommandFailures.IsSameEverywhere(failure),
+        _ => CommandFailures.IsDeterministic(failure),
     };
 
     /// <summary>Returns whether the file is corrupted. A connection that runs the application's SQL must have extended result codes enabled.</summary>

@@ -14,7 +14,7 @@ internal static class SalvageWarnings
         if (keys.HistoryFrom > 0) lines.Add($"The history before revision {keys.HistoryFrom} was not saved.");
         if (keys.UnnamedVersions > 0) lines.Add($"Up to {keys.UnnamedVersions} keys are lost, and cannot be listed: their names were in the corrupted files.");
         foreach ((byte[] key, KeyLoss loss) in keys.All)
-            lines.Add($"{loss switch { KeyLoss.Lost => "lost", KeyLoss.MayBeLost => "may be lost", _ => "may be old" }}: {ShownKey.Of(key)}");
+            lines.Add($"{loss switch { KeyLoss.Lost => "lost", KeyLoss.MayBeLost => "may be lost", _ => "may be old" }}: {KeyFormatter.Of(key)}");
         return lines;
     }
 }

@@ -77,7 +77,7 @@ internal static class StoppedDirectory
             catch (LostValueException)
             {
                 throw new IOException(
-                    $"No backup was saved, because a stored value cannot be read: {lost.Message}; its key is {ShownKey.Of(lost.Key.Span)}. "
+                    $"No backup was saved, because a stored value cannot be read: {lost.Message}; its key is {KeyFormatter.Of(lost.Key.Span)}. "
                     + $"{DirectoryBackup.WaysOut} If the node can still run, you may instead put or delete the key, compact the store's history, "
                     + "and save again.");
             }

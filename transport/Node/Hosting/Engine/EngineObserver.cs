@@ -82,7 +82,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
                 break;
             case PagesDamaged { Damage: { } damage } pages:
                 EngineLog.PagesDamaged(
-                    _engine, node, damage, ShownKey.Of(pages.Key.Span), pages.MayPass ? $"{PageAdvice.IfItMayPass} {AdviceFor(pages)}" : AdviceFor(pages));
+                    _engine, node, damage, KeyFormatter.Of(pages.Key.Span), pages.MayBeTransient ? $"{PageAdvice.IfTransient} {AdviceFor(pages)}" : AdviceFor(pages));
                 break;
             case PageUnreadable { IsForPeer: true } unsent:
                 ReadFailureLog.InTransfer(_engine, node, unsent.Failure);

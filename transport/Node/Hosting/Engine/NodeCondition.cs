@@ -116,7 +116,7 @@ internal sealed class NodeCondition(
 
     private NodeHealth Health => new()
     {
-        IsInDoubt = counters[NodeNumber.DoubtIndex] > 0,
+        HasDigestMismatch = counters[NodeNumber.DoubtIndex] > 0,
         Standing = counters.Standing,
         IsRecovering = counters.Recovery != RecoveryReason.None,
         IsMajorityLost = metrics.IsMajorityLost,

@@ -23,7 +23,7 @@ internal sealed record NodeHoldings(int Connections, int ConnectionsMax, int Wat
     public const int OwnersMax = 50;
 
     /// <summary>The size limit for the idempotency keys of one service.</summary>
-    public static int IdempotencyBytesMax => IdempotencyBounds.Usual.BytesMax;
+    public static int IdempotencyBytesMax => IdempotencyBounds.Default.BytesMax;
 
     public static NodeHoldings Of(
         IEnumerable<(Owner Owner, string Origin)> connections, int connectionsMax, IEnumerable<(Owner Owner, string Origin)> watches, int watchesMax,

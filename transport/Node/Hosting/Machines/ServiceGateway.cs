@@ -56,7 +56,7 @@ internal sealed class ServiceGateway(
         }
         catch (Exception unfit) when (unfit is not OutOfMemoryException)
         {
-            throw new InvalidRequestException(ServiceCore.DescribeUnfit(type, unfit));
+            throw new InvalidRequestException(ServiceCore.DescribeInvalidJson(type, unfit));
         }
     }
 
@@ -70,7 +70,7 @@ internal sealed class ServiceGateway(
         }
         catch (Exception unfit) when (unfit is not OutOfMemoryException)
         {
-            throw new InvalidRequestException(ServiceCore.DescribeUnfit(type, unfit));
+            throw new InvalidRequestException(ServiceCore.DescribeInvalidJson(type, unfit));
         }
     }
 

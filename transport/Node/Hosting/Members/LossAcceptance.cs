@@ -45,7 +45,7 @@ public sealed record LossAcceptance
 
     private static string BetterWays =>
         "The node's log output lists the corrupted or missing files: put intact copies back, and restart the node. "
-        + $"Or stop the node, {Core.Recovery.NodeRecovery.WaysOut} A salvage saves the keys in intact pages, but no entries after a gap in the log.";
+        + $"Or stop the node, {Core.Recovery.NodeRecovery.RestoreAdvice} A salvage saves the keys in intact pages, but no entries after a gap in the log.";
 
     private string Preview => $"Nothing was changed. If you accept the loss, the cluster would continue with the log of node {LongestNodeId}, "
         + $"which ends at entry {LongestIndex}. {Cost}"

@@ -20,6 +20,6 @@ internal sealed record UpgradeOutcome(FeatureLevel Level, FeatureLevel Newest, I
         FeatureLevel newest = members.Max(KnownBy);
         return new UpgradeOutcome(raft.Membership.Level, newest, [.. members.Where(member => KnownBy(member) < newest).Select(member => member.Value)]);
 
-        FeatureLevel KnownBy(NodeId member) => (member == raft.Id ? raft.Incarnation : raft.SaidBy(member).Incarnation).Level;
+        FeatureLevel KnownBy(NodeId member) => (member == raft.Id ? raft.Incarnation : raft.StampOf(member).Incarnation).Level;
     }
 }

@@ -27,7 +27,7 @@ internal static class QuotaReport
             if (user.Leases is { } leases) yield return new(user.Kind, user.Name, Leases, leases, root.LeasesByOwner.GetValueOrDefault(user.Name));
         }
 
-        foreach ((Quota prefix, PrefixUse use) in root.Quotas.Prefixes)
+        foreach ((Quota prefix, PrefixUsage use) in root.Quotas.Prefixes)
         {
             if (prefix.Bytes is { } bytes) yield return new(prefix.Kind, prefix.Name, Bytes, bytes, use.Bytes);
             if (prefix.Keys is { } keys) yield return new(prefix.Kind, prefix.Name, Keys, keys, use.Keys);

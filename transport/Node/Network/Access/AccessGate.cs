@@ -119,12 +119,12 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     /// Repeats the check of <see cref="DemandRootAsync"/> on the event loop, in the same step as the action that it guards. Returns the rejection, or null if
     /// the action is allowed.
     /// </summary>
-    public DEngineException? RefusalOf(Administrator by, Node node) => RefusalOf(by, node.Logins.Deciding(by.HasCaughtUp, by.IsJudgedAgain));
+    public DEngineException? RefusalOf(Administrator by, Node node) => RefusalOf(by, node.Logins.GetAuthoritativeUsers(by.HasCaughtUp, by.IsJudgedAgain));
 
     /// <summary>
     /// Returns the mark that identifies an administrator to the leader. Call it on the event loop, right after the administrator has been authorized there.
     /// </summary>
-    public static CallerMark MarkOf(Administrator by, Node node) => Admission.Of(node.Logins.Deciding(by.HasCaughtUp, by.IsJudgedAgain)!, by.Caller, default).Mark;
+    public static CallerMark MarkOf(Administrator by, Node node) => Admission.Of(node.Logins.GetAuthoritativeUsers(by.HasCaughtUp, by.IsJudgedAgain)!, by.Caller, default).Mark;
 
     /// <summary>Authenticates a user for as long as the returned caller is kept.</summary>
     /// <exception cref="UnauthenticatedException">The name or the password is wrong.</exception>
@@ -238,7 +238,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         if (hasCaughtUp && State is { IsEnabled: true } current) return current;
         try
         {
-            return await loop.CallAsync((node, _) => node.Logins.Deciding(hasCaughtUp, isJudgedAgain), cancellationToken).ConfigureAwait(false);
+            return await loop.CallAsync((node, _) => node.Logins.GetAuthoritativeUsers(hasCaughtUp, isJudgedAgain), cancellationToken).ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {

@@ -78,7 +78,7 @@ internal sealed class Caller : ICaller
     }
 
     /// <summary>Returns whether authentication is enabled, and the caller is a user with the root role.</summary>
-    public bool IsAdministratorIn(AccessState rights) => rights.IsEnabled && this != Trusted && rights.RightsOf(MarkIn(rights)) is { IsRoot: true };
+    public bool IsAdministratorIn(AccessState rights) => rights.IsEnabled && this != Trusted && rights.PermissionsOf(MarkIn(rights)) is { IsRoot: true };
 
     public CallerMark MarkIn(AccessState rights) => this == Trusted ? CallerMark.Trusted : UserIn(rights) is { } user ? new(CallerKind.User, user.Login) : default;
 }

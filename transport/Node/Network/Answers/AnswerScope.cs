@@ -56,7 +56,7 @@ internal sealed class AnswerScope(StoreService service, AnswerRoom room, bool is
         lock (_gate)
         {
             if (_hasEnded) throw new OperationCanceledException("The request has ended.");
-            if (_view is { IsGivenUp: false }) return _view;
+            if (_view is { IsReleased: false }) return _view;
             try
             {
                 return _view = (service.Store ?? throw RequestErrors.NoStore()).Open(options | ViewOptions.Revocable);

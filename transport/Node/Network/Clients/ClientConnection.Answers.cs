@@ -155,7 +155,7 @@ internal sealed partial class ClientConnection
             answers++;
             long bytes = read.Bytes.Length + (frames.Length - before) + (_longFrame?.PayloadBytes ?? 0);
             RequestOutcome outcome = status == ReadStatus.Ready ? read.Outcome
-                : read.Refusal is { IsOfOwnQuota: true } ? RequestOutcome.Quota : RequestOutcomes.Of(status);
+                : read.Refusal is { IsConfiguredQuota: true } ? RequestOutcome.Quota : RequestOutcomes.Of(status);
             _service.Requests.Record(read.Method, outcome, _service.Now - read.ArrivedAt, bytes, read);
             if (read.Span is { } span) ClientSpans.EndRead(span, status);
             TryHoldReads(-ReadBytes - read.Clear());

@@ -320,7 +320,7 @@ internal sealed partial class ClientConnection : IFlushable
     /// is omitted too.
     /// </summary>
     private ReadOnlySpan<byte> ForClient(CommandStatus status, ReadOnlySpan<byte> reply) =>
-        KnowsCauses && reply.Length <= _frameBytesMax - ResultOverheadBytes ? reply : RefusalCodec.ForRelease(status, reply);
+        KnowsCauses && reply.Length <= _frameBytesMax - ResultOverheadBytes ? reply : RefusalCodec.ForLegacyRelease(status, reply);
 
     private readonly struct RequestHandler(ClientConnection connection) : IClientRequestHandler
     {

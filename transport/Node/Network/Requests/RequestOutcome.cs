@@ -42,7 +42,7 @@ internal static class RequestOutcomes
 {
     public static RequestOutcome Of(Exception error) => error switch
     {
-        DEngineException { IsOfOwnQuota: true } => RequestOutcome.Quota,
+        DEngineException { IsConfiguredQuota: true } => RequestOutcome.Quota,
         DEngineException refusal => OfCode(refusal.Code),
         OperationCanceledException => RequestOutcome.Cancelled,
         IOException or ObjectDisposedException => RequestOutcome.NotReady,

@@ -140,7 +140,7 @@ internal sealed class StoreService
         found = null;
 
         // A read from memory cannot fail, so the callers need no try block.
-        if (Store is not { } store || !Loop.Admits(consistency) || !store.TryGetAtOnce(key.Span, out found)) return false;
+        if (Store is not { } store || !Loop.Admits(consistency) || !store.TryGetWithoutView(key.Span, out found)) return false;
         if (Access.State is { IsEnabled: true } rights && (!Admission.Of(rights, context.Caller, StoreRequest.Get(key)).IsAllowed || Rates.Count(context) is not null)) return false;
         if (context.CountedAs is null) Counted(consistency);
         else Requests.RecordGetAtOnce(consistency, key, found?.Value.Length ?? 0);
@@ -255,7 +255,7 @@ internal sealed class StoreService
     /// Gets a key within a scope. A value that is in memory needs no read view, unless the scope cannot hold it, so that it must be sent from a view.
     /// </summary>
     private ReadResult Get(ReadOnlyMemory<byte> key, AnswerScope scope) =>
-        Store!.TryGetAtOnce(key.Span, out KeyValueRecord? found) && (found is null || scope.TryHold(RangeReader.EntryBytes + key.Length + found.Value.Length))
+        Store!.TryGetWithoutView(key.Span, out KeyValueRecord? found) && (found is null || scope.TryHold(RangeReader.EntryBytes + key.Length + found.Value.Length))
             ? new(found, null)
             : new(null, scope.Answer(new StoreQuery.Ranges([new RangeQuery(key, RangeOptions.Default)]) { Memory = scope }));
 

@@ -88,7 +88,7 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? polle
         using (_gate.Hold())
         {
             // An event truncates its timeout to whole milliseconds, and the loop would spin for the remainder.
-            if (poller is null && _queue.LetsSleep(wait)) _gate.Wait(Waits.Round(wait, TimeSpan.MaxValue));
+            if (poller is null && _queue.ShouldSleep(wait)) _gate.Wait(Waits.Round(wait, TimeSpan.MaxValue));
             count = _queue.Take(output);
             room = _room;
             _room = null;
@@ -117,7 +117,7 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? polle
     {
         using (_gate.Hold())
         {
-            if (_queue.LetsSleep(wait)) _gate.Wait(wait);
+            if (_queue.ShouldSleep(wait)) _gate.Wait(wait);
         }
 
         sockets.Turn();

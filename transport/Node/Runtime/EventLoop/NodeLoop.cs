@@ -243,7 +243,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
             using ITimer lookingAtCalls = TimerThread.Shared.CreateTimer(_ => _stalls.Look(_clock.Now), null, LookInterval, LookInterval);
             using PoolProbe pool = PoolProbe.ForStalls(PoolPatience, waited => OnStall?.Invoke(new LoopStall(StallCause.BlockedPool, waited)));
             using SharedHeap? heap = _options.SharesHeap && _node.Memory.Configured is { } budget ? new SharedHeap(_node.Memory, budget) : null;
-            HeapWatch? watch = _node.Machines is { Set.Program.Count: > 0 } machines ? new HeapWatch(machines) : null;
+            HeapWatch? watch = _node.Machines is { Set.LocalMachines.Count: > 0 } machines ? new HeapWatch(machines) : null;
             _stalls.Reset();
             while (!_endRequested)
             {

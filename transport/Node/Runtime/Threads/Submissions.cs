@@ -48,7 +48,7 @@ internal sealed class Submissions<TWork, TThreads>
         _queue.Release();
         using (_gate.Hold())
         {
-            while (_queue.LetsSleep && timeToWait() is var wait && wait > TimeSpan.Zero) _gate.Wait(Waits.Round(wait, WaitMax));
+            while (_queue.IsIdle && timeToWait() is var wait && wait > TimeSpan.Zero) _gate.Wait(Waits.Round(wait, WaitMax));
             isStopping = _queue.IsStopping;
             return _queue.Take();
         }

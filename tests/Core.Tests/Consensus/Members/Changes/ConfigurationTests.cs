@@ -66,7 +66,7 @@ public sealed class ConfigurationTests
     {
         Member member = Parse(text).Members[0];
         var said = new DirectoryStamp(new NodeIdentity(directory), Life(life), Formed);
-        Assert.Equal(isNews ? member with { Identity = said.Directory, Incarnation = said.Incarnation } : member, member.Learning(said));
+        Assert.Equal(isNews ? member with { Identity = said.Directory, Incarnation = said.Incarnation } : member, member.WithStamp(said));
     }
 
     [Theory]

@@ -146,7 +146,7 @@ public sealed class LeaderChangeTests
         n1.Stamps[id] = StampOf(id, life: 3);
         Assert.Equal(1, n1.Elect().Raft.Log.LastIndex);
         n1.Acknowledge(2, 3);
-        Assert.Equal((2, 2, Life(3)), (n1.Raft.Log.LastIndex, n1.Raft.CommitIndex, n1.Raft.Membership.Named(new NodeId(id)).Incarnation));
+        Assert.Equal((2, 2, Life(3)), (n1.Raft.Log.LastIndex, n1.Raft.CommitIndex, n1.Raft.Membership.FindOrDefault(new NodeId(id)).Incarnation));
     }
 
     [Fact]

@@ -44,7 +44,7 @@ public sealed class ReplacementStepTests
         // The request knows what it has done, though the log does not any more.
         n1.Raft.OnSnapshotSaved(new SnapshotId(n1.Raft.Log.Last, 1, 1), n1.Now);
         Assert.Equal(Done, Advance(n1, replacement));
-        Member member = n1.Raft.Membership.Named(N3);
+        Member member = n1.Raft.Membership.FindOrDefault(N3);
         Assert.Equal((after, OtherDirectory, attributes, "n3:1"), (n1.Raft.Membership.ToString(), member.Identity, member.Attributes, member.Address));
     }
 
@@ -75,7 +75,7 @@ public sealed class ReplacementStepTests
         n1.Admits(3, Wiped with { Address = said }, MessageKind.PreVoteRequest);
         Replacement replacement = ordered is null ? Replacement.Of(N3, n1.Raft) : new Replacement(N3, isListed: true) { Address = ordered };
         Assert.Equal(address is null ? Refused(ReplacementReason.Unknown) : Made(MembershipTarget.Learner), Advance(n1, replacement));
-        Assert.Equal((address, listed.EndsWith('w')), (n1.Raft.Membership.Named(N3).Address, n1.Raft.Membership.IsWitness(N3)));
+        Assert.Equal((address, listed.EndsWith('w')), (n1.Raft.Membership.FindOrDefault(N3).Address, n1.Raft.Membership.IsWitness(N3)));
     }
 
     [Theory]

@@ -15,7 +15,7 @@ public sealed class LogFillTests
         RaftLog log = Log(1, 1, 1);
         var fill = Fill(Piece(6, 3, 3));
         Assert.Equal(FillProgress.Complete, Answer(fill, log, Log(1, 1, 1, 1, 2, 3, 3)));
-        Assert.Equal([new LogPosition(1, 4), new LogPosition(2, 5)], fill.Fills(log).Select(entry => entry.Position));
+        Assert.Equal([new LogPosition(1, 4), new LogPosition(2, 5)], fill.GetEntriesToRestore(log).Select(entry => entry.Position));
     }
 
     [Fact]
@@ -28,7 +28,7 @@ public sealed class LogFillTests
         Assert.Equal(FillProgress.None, Answer(fill, log, Log(1, 1, 1, 1, 2)));
         Assert.Equal(FillProgress.Some, Answer(fill, log, Log(1), Piece(5, 2, 3, 3)));
         Assert.Equal(FillProgress.Complete, Answer(fill, log, Log(1, 1, 1, 1, 2)));
-        Assert.Equal([new LogPosition(1, 4), new LogPosition(2, 5)], fill.Fills(log).Select(entry => entry.Position));
+        Assert.Equal([new LogPosition(1, 4), new LogPosition(2, 5)], fill.GetEntriesToRestore(log).Select(entry => entry.Position));
     }
 
     [Fact]
@@ -37,7 +37,7 @@ public sealed class LogFillTests
         RaftLog log = Log(1, 1, 1);
         var fill = Fill(Piece(5, 1, 1));
         Assert.Equal(FillProgress.Complete, Answer(fill, log, Log(1), Piece(4, 1)));
-        Assert.Equal([new LogPosition(1, 4)], fill.Fills(log).Select(entry => entry.Position));
+        Assert.Equal([new LogPosition(1, 4)], fill.GetEntriesToRestore(log).Select(entry => entry.Position));
         Assert.Equal(FillProgress.Complete, Answer(Fill(Piece(5, 1, 1)), log, Log(1, 1, 1, 1)));
     }
 
@@ -46,7 +46,7 @@ public sealed class LogFillTests
     {
         var fill = Fill(Piece(6, 3, 3));
         RaftLog other = Log(1, 1, 1, 1, 1, 2, 2);
-        Assert.False(LogFill.TryAnswer(fill.Ask(Log(1, 1, 1)), other, [], long.MaxValue, [], out _));
+        Assert.False(LogFill.TryAnswer(fill.CreateRequest(Log(1, 1, 1)), other, [], long.MaxValue, [], out _));
     }
 
     /// <summary>What was lost may have taken the place of entries before the gap, too.</summary>
@@ -58,7 +58,7 @@ public sealed class LogFillTests
         RaftLog peer = Log(1, 1, 2, 2, 2, 3);
         Assert.Equal(FillProgress.Some, Answer(fill, log, peer));
         Assert.Equal(FillProgress.Complete, Answer(fill, log, peer));
-        Assert.Equal([new LogPosition(2, 3), new LogPosition(2, 4), new LogPosition(2, 5)], fill.Fills(log).Select(entry => entry.Position));
+        Assert.Equal([new LogPosition(2, 3), new LogPosition(2, 4), new LogPosition(2, 5)], fill.GetEntriesToRestore(log).Select(entry => entry.Position));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class LogFillTests
         RaftLog log = Log(1, 1, 1);
         var fill = Fill(Piece(4, 2));
         Assert.Equal(FillProgress.Complete, Answer(fill, log, Log(1, 1, 1, 2)));
-        Assert.Equal(new LogPosition(1, 3), Assert.Single(fill.Fills(log)).Position);
+        Assert.Equal(new LogPosition(1, 3), Assert.Single(fill.GetEntriesToRestore(log)).Position);
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class LogFillTests
     {
         RaftLog log = Log(1, 1, 1);
         var fill = Fill(Piece(6, 3, 3));
-        FillRequest first = fill.Ask(log);
+        FillRequest first = fill.CreateRequest(log);
         Assert.Equal(FillProgress.Some, Answer(fill, log, Log(1), Piece(5, 2, 3, 3)));
         var late = new List<Entry>();
         Assert.True(LogFill.TryAnswer(first, Log(1, 1, 1, 1, 2, 3), [], long.MaxValue, late, out LogPosition previous));
@@ -91,7 +91,7 @@ public sealed class LogFillTests
         int rounds = 0;
         while (Answer(fill, log, Log([.. terms, 2]), null, bytesMax: 7 * Entry.HeaderSize) != FillProgress.Complete) rounds++;
         Assert.Equal(6, rounds);
-        Assert.Equal(49, fill.Fills(log).Count);
+        Assert.Equal(49, fill.GetEntriesToRestore(log).Count);
     }
 
     [Fact]
@@ -111,9 +111,9 @@ public sealed class LogFillTests
         RaftLog peer = Log(1, 1, 1, 1);
         LogPiece peersPiece = Piece(6, 2, 2, 3);
         Assert.Equal(FillProgress.Some, Answer(fill, log, peer, peersPiece));
-        Assert.Equal(new LogPosition(1, 4), fill.Ask(log).Anchor);
+        Assert.Equal(new LogPosition(1, 4), fill.CreateRequest(log).Anchor);
         Assert.Equal(FillProgress.Complete, Answer(fill, log, peer, peersPiece));
-        Assert.Equal([(1, 3), (1, 4), (2, 5), (2, 6), (2, 7)], fill.Fills(log).Select(entry => (entry.Term, entry.Index)));
+        Assert.Equal([(1, 3), (1, 4), (2, 5), (2, 6), (2, 7)], fill.GetEntriesToRestore(log).Select(entry => (entry.Term, entry.Index)));
         Assert.Equal([8], fill.Behind.Select(entry => entry.Index));
     }
 
@@ -121,7 +121,7 @@ public sealed class LogFillTests
 
     private static FillProgress Answer(LogFill fill, RaftLog log, RaftLog peer, LogPiece? peersPiece = null, long bytesMax = long.MaxValue)
     {
-        FillRequest request = fill.Ask(log);
+        FillRequest request = fill.CreateRequest(log);
         var entries = new List<Entry>();
         if (!LogFill.TryAnswer(request, peer, peersPiece is null ? [] : [peersPiece], bytesMax, entries, out LogPosition previous)) return FillProgress.None;
         return fill.Take(new FillAnswer(request.Anchor, previous, entries.Count), entries.ToArray(), log);

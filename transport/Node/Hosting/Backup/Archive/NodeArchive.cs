@@ -123,7 +123,7 @@ internal sealed partial class NodeArchive : IDisposable
         bool Hurry(Node node, TimeSpan now)
         {
             ArchiveWriter writer = (_keeper = node.Archive!).Writer;
-            return writer.Failures == failures && writer.Hurry(applied, now);
+            return writer.Failures == failures && writer.FlushBeforeStop(applied, now);
         }
     }
 

@@ -14,7 +14,7 @@ internal static class RequestedBackup
     {
         if (archive.Obstacle is { } obstacle) throw new InvalidRequestException(obstacle);
         ArchiveJob.Full job = await BeginAsync(archive, loop, by, cancellationToken).ConfigureAwait(false);
-        while (await loop.AskAsync((node, _) => node.Archive!.Writer.IsUnderWay(job), cancellationToken).ConfigureAwait(false))
+        while (await loop.AskAsync((node, _) => node.Archive!.Writer.IsInProgress(job), cancellationToken).ConfigureAwait(false))
             await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false);
         return job.Failure is { } failure ? throw Failed(archive, failure) : (job.Point.Index, job.History.Id);
     }

@@ -26,14 +26,14 @@ public sealed record CallHandlerOptions
     /// default is 100 ms.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is zero, negative or greater than one day.</exception>
-    public TimeSpan PauseMin { get; init => field = Checked(value, nameof(PauseMin)); } = RetryPauses.Default.Min;
+    public TimeSpan PauseMin { get; init => field = Checked(value, nameof(PauseMin)); } = RetryBackoff.Default.Min;
 
     /// <summary>
     /// Gets the maximum delay between retries; if <see cref="PauseMin"/> is longer, that is used instead. It must be greater than zero and at most one day. The
     /// default is 30 seconds.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is zero, negative or greater than one day.</exception>
-    public TimeSpan PauseMax { get; init => field = Checked(value, nameof(PauseMax)); } = RetryPauses.Default.Max;
+    public TimeSpan PauseMax { get; init => field = Checked(value, nameof(PauseMax)); } = RetryBackoff.Default.Max;
 
     /// <summary>
     /// Gets the time after which an attempt is canceled, to be retried later. It must be greater than zero and at most one day, or
@@ -42,7 +42,7 @@ public sealed record CallHandlerOptions
     /// <exception cref="ArgumentOutOfRangeException">The value is not infinite, and is zero, negative or greater than one day.</exception>
     public TimeSpan AttemptTimeout { get; init => field = value == Timeout.InfiniteTimeSpan ? value : Checked(value, nameof(AttemptTimeout)); } = TimeSpan.FromMinutes(1);
 
-    internal RetryPauses Pauses => new(PauseMin, PauseMax > PauseMin ? PauseMax : PauseMin);
+    internal RetryBackoff Pauses => new(PauseMin, PauseMax > PauseMin ? PauseMax : PauseMin);
 
     private static TimeSpan Checked(TimeSpan time, string name) =>
         time > TimeSpan.Zero && time <= TimeSpan.FromDays(1) ? time

@@ -55,7 +55,7 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
     public void OnFailed(PendingCall call, int attempt, Exception failure)
     {
         Interlocked.Increment(ref _failures);
-        bool isStuck = attempt >= RetryPauses.StuckFailures;
+        bool isStuck = attempt >= RetryBackoff.StuckFailures;
         if (!MayLog(ref isStuck ? ref _alarmAt : ref _warnAt)) return;
         (string key, string problem) = (Show(call.Id.Key), ProblemOfFailing(call, failure.GetType().Name));
         if (isStuck) Stuck(log, failure, node, problem);

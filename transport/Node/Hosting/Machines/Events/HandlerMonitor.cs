@@ -41,7 +41,7 @@ internal sealed partial class HandlerMonitor(string machine, HandlerId id, uint 
     {
         _lastFailure = new HandlerFailure(_current!.Value, attempts, HandlerFailure.TextOf(failure), TimeProvider.System.GetUtcNow());
         Interlocked.Increment(ref _failures);
-        if (attempts >= RetryPauses.StuckFailures && _problem is null) OnStuck($"keeps failing with {failure.GetType().Name}", failure);
+        if (attempts >= RetryBackoff.StuckFailures && _problem is null) OnStuck($"keeps failing with {failure.GetType().Name}", failure);
         else if (_clock.Now >= _quietUntil) Failed(log, failure, node, id, machine, _current.Value, attempts);
         else return;
         _quietUntil = _clock.Now + WarningPause;

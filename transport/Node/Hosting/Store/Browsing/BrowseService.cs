@@ -37,7 +37,7 @@ internal readonly struct BrowseService(StoreService service)
             // Permissions are read after the state, so that they are never older than the state.
             return store.Read(this, (root, browsing) =>
             {
-                (Rights rights, KeyInterval[] readable) = browsing.RightsOf(caller);
+                (UserPermissions rights, KeyInterval[] readable) = browsing.RightsOf(caller);
                 return list(new StoreBrowser(root, rights, readable));
             });
         }
@@ -53,11 +53,11 @@ internal readonly struct BrowseService(StoreService service)
 
     public KeyInterval[] ReadableBy(Caller caller) => RightsOf(caller).Readable;
 
-    private (Rights Rights, KeyInterval[] Readable) RightsOf(Caller caller)
+    private (UserPermissions Rights, KeyInterval[] Readable) RightsOf(Caller caller)
     {
         AccessState state = service.Access.State;
         CallerMark mark = caller.MarkIn(state);
-        Rights rights = state.RightsOf(mark) ?? throw service.Access.Refuse(caller, AccessVerdict.Unauthenticated, StoreRequest.OfUser(Operation));
+        UserPermissions rights = state.PermissionsOf(mark) ?? throw service.Access.Refuse(caller, AccessVerdict.Unauthenticated, StoreRequest.OfUser(Operation));
         IEnumerable<KeyRange> readable = rights.MayRead(KeyRange.All)
             ? [KeyRange.All]
             : state.ViewOf(mark).Roles.SelectMany(static role => role.Permissions).Select(static given => given.Keys).Where(rights.MayRead).Order(KeySet.Order);

@@ -11,7 +11,7 @@ namespace DEngine.Store.Browsing;
 /// <param name="root">The state.</param>
 /// <param name="rights">The caller's permissions.</param>
 /// <param name="intervals">The key ranges that the permissions allow the caller to read, ordered by their starts. They may overlap.</param>
-internal sealed class StoreBrowser(PublishedRoot root, Rights rights, KeyInterval[] intervals)
+internal sealed class StoreBrowser(PublishedRoot root, UserPermissions rights, KeyInterval[] intervals)
 {
     private const int RowsMax = 50;
     private const int VersionsMax = 10;

@@ -3,14 +3,14 @@ using System.Runtime.CompilerServices;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>The metadata of a version: everything except its key and value. A tombstone has only its <paramref name="ModifyRevision"/>.</summary>
-internal readonly record struct RecordFacts(long CreateRevision, long ModifyRevision, long Version, long Lease)
+internal readonly record struct RecordMetadata(long CreateRevision, long ModifyRevision, long Version, long Lease)
 {
-    public static RecordFacts OfTombstone(long revision) => new(0, revision, 0, 0);
+    public static RecordMetadata OfTombstone(long revision) => new(0, revision, 0, 0);
 
     /// <summary>Returns the metadata for a put that follows this version. The default instance represents a key that does not exist.</summary>
     /// <param name="revision">The revision of the put.</param>
     /// <param name="lease">The lease ID, or 0 for no lease.</param>
-    public RecordFacts Next(long revision, long lease) => new(Version == 0 ? revision : CreateRevision, revision, Version + 1, lease);
+    public RecordMetadata Next(long revision, long lease) => new(Version == 0 ? revision : CreateRevision, revision, Version + 1, lease);
 
     public ulong Digest(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {

@@ -11,7 +11,7 @@ namespace DEngine.Core.Leaders;
 /// Decides whether a leader may count a follower's acknowledgments. The paper assumes that a disk never forgets. A follower here may have restarted, lost the
 /// end of its log (Y1), come back on another data directory or on an older copy of its own (Z4), or hold entries that the cluster has given up (Y6).
 /// </summary>
-internal sealed class FollowerStanding(RaftState state, ILeaderHost host, ProgressTracker followers)
+internal sealed class FollowerStatus(RaftState state, ILeaderHost host, ProgressTracker followers)
 {
     /// <summary>The index from which the leader probes a follower about whose log it knows nothing.</summary>
     private long ProbeIndex => state.Log.LastIndex + 1;

@@ -10,7 +10,7 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.Nodes;
 
 /// <summary>Responds to the requests of a peer's <see cref="ValueRepair"/>, for any kind of store. The values are read off the event loop (K6).</summary>
-internal sealed class ValueDonor(IStore store, ISnapshotPort jobs, MessageSender sender)
+internal sealed class ValueRepairSource(IStore store, ISnapshotPort jobs, MessageSender sender)
 {
     /// <summary>Requests beyond two windows are dropped, and their sender retries them.</summary>
     private const int PendingMax = 2 * ValueRepair.WindowValuesMax, PendingBytesMax = 2 * ValueRepair.WindowBytes;

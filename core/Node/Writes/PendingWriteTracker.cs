@@ -10,7 +10,7 @@ namespace DEngine.Core.Writes;
 /// Counts the writes that this node has accepted and not yet responded to, and their costs. A write is counted when it arrives, whether it is then queued,
 /// forwarded to the leader or proposed. The checks evaluate the next write against these totals.
 /// </summary>
-internal sealed class WriteLedger(NodeOptions options)
+internal sealed class PendingWriteTracker(NodeOptions options)
 {
     private readonly Dictionary<MachineCost, int> _countsByMachine = [];
 

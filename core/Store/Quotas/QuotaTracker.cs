@@ -4,7 +4,7 @@ using DEngine.Protocol.Quotas;
 namespace DEngine.Core.StateMachine.Quotas;
 
 /// <summary>Holds the quotas for the writer. It applies changes to them and maintains the counts of their prefixes, but never rejects a write (V6).</summary>
-internal sealed class QuotaBook(KeyValueTree live)
+internal sealed class QuotaTracker(KeyValueTree live)
 {
     /// <summary>The number of keys that are counted in one step for a new prefix, so that a large prefix does not block the event loop.</summary>
     public const int StepKeysMax = 50_000;
@@ -24,7 +24,7 @@ internal sealed class QuotaBook(KeyValueTree live)
         return true;
     }
 
-    /// <inheritdoc cref="PrefixUse.CountMore"/>
+    /// <inheritdoc cref="PrefixUsage.CountMore"/>
     public long CountMore(long keysMax = StepKeysMax)
     {
         if (!_isCounting) return 0;
@@ -32,7 +32,7 @@ internal sealed class QuotaBook(KeyValueTree live)
         _isCounting = false;
         foreach (PrefixQuota prefix in Table.Prefixes)
         {
-            count += prefix.Use.CountMore(live.Present, keysMax - count);
+            count += prefix.Use.CountMore(live.Current, keysMax - count);
             _isCounting |= !prefix.Use.IsCounted;
         }
 
@@ -43,6 +43,6 @@ internal sealed class QuotaBook(KeyValueTree live)
     public void OnKey(ReadOnlySpan<byte> key, int sign, long bytes)
     {
         if (Table.Prefixes.IsEmpty) return;
-        for (PrefixQuota? prefix = Table.Covering(key); prefix is not null; prefix = Table.Around(prefix)) prefix.Use.OnKey(key, sign, bytes);
+        for (PrefixQuota? prefix = Table.Covering(key); prefix is not null; prefix = Table.Enclosing(prefix)) prefix.Use.OnKey(key, sign, bytes);
     }
 }

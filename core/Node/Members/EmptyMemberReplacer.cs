@@ -12,7 +12,7 @@ namespace DEngine.Core.Orders;
 /// the new directory and, if it was a voter, marks it as <see cref="MemberAttributes.Replacing"/>. Any leader that finds this mark restores the vote once the
 /// learner has caught up, regardless of its own setting. Each new leader restarts the timer.
 /// </summary>
-internal sealed class EmptyMembers(RaftNode raft, RaftOptions options, INetwork network)
+internal sealed class EmptyMemberReplacer(RaftNode raft, RaftOptions options, INetwork network)
 {
     private readonly List<Sighting> _sightings = [];
 
@@ -58,7 +58,7 @@ internal sealed class EmptyMembers(RaftNode raft, RaftOptions options, INetwork 
         }
     }
 
-    private bool IsAtItsAddress(NodeId node) => network.ConnectedAt(node) == (raft.Membership.Named(node).Address ?? raft.Listed.Named(node).Address);
+    private bool IsAtItsAddress(NodeId node) => network.ConnectedAt(node) == (raft.Membership.FindOrDefault(node).Address ?? raft.Listed.FindOrDefault(node).Address);
 
     /// <summary>
     /// Returns true if a sighting is still valid. It ends when the node falls silent, the leadership changes, or a response comes from the member's own
@@ -74,7 +74,7 @@ internal sealed class EmptyMembers(RaftNode raft, RaftOptions options, INetwork 
         bool isEmptyForLong = seen.Latest - seen.Since >= options.ReplaceEmptyAfter && now - seen.Latest <= options.HeartbeatInterval;
         bool isItsTurn = members.Replacing.IsNone || members.Replacing == seen.Peer.Id;
         bool knowsMark = members.Level >= FeatureLevel.Fifth && seen.Said.Incarnation.Level >= members.Level;
-        return isEmptyForLong && isItsTurn && knowsMark && raft.SaidBy(seen.Peer.Id) == seen.Said && HasHealthyMajority(now);
+        return isEmptyForLong && isItsTurn && knowsMark && raft.StampOf(seen.Peer.Id) == seen.Said && HasHealthyMajority(now);
     }
 
     private bool HasHealthyMajority(TimeSpan now) => raft.Membership.IsQuorum(voter =>

@@ -1,7 +1,7 @@
 namespace DEngine.Protocol.Client;
 
 /// <summary>Tracks the attempts that were sent over a connection and have no response yet, in the order in which they were sent.</summary>
-internal sealed class UnansweredAttempts
+internal sealed class PendingAttempts
 {
     private readonly Queue<Sent> _order = new();
     private readonly HashSet<ulong> _waiting = [];

@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Divergence;
 
-public sealed class DigestStandingTests
+public sealed class PeerDigestStatusTests
 {
     /// <summary>Each report is an index, negative where the digests differ.</summary>
     [Theory]
@@ -15,7 +15,7 @@ public sealed class DigestStandingTests
     [InlineData(new[] { -5, 5 }, 5, 0)]
     public void A_peer_differs_from_the_lowest_index_at_which_it_has_not_agreed(int[] reports, long agreed, long differsFrom)
     {
-        var standing = new DigestStanding(new NodeId(2));
+        var standing = new PeerDigestStatus(new NodeId(2));
         foreach (int report in reports) standing.OnReport(Math.Abs(report), 1, isSame: report > 0);
         Assert.Equal((agreed, differsFrom), (standing.AgreedIndex, standing.DiffersFrom));
     }
@@ -23,7 +23,7 @@ public sealed class DigestStandingTests
     [Fact]
     public void The_latest_report_about_the_highest_index_is_kept()
     {
-        var standing = new DigestStanding(new NodeId(2));
+        var standing = new PeerDigestStatus(new NodeId(2));
         standing.OnReport(5, 1, isSame: false);
         standing.OnReport(5, 2, isSame: true);
         standing.OnReport(4, 3, isSame: true);

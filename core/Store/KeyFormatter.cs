@@ -1,7 +1,7 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>Formats a key for human-readable text.</summary>
-internal static class ShownKey
+internal static class KeyFormatter
 {
     private const int BytesMax = 200;
 

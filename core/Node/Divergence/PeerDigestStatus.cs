@@ -6,7 +6,7 @@ namespace DEngine.Core.Divergence;
 /// The results so far of comparing a leader's state with one other voter's. Digests are chains, so if two are equal at an index, they are equal at every
 /// earlier index.
 /// </summary>
-internal sealed class DigestStanding(NodeId peer)
+internal sealed class PeerDigestStatus(NodeId peer)
 {
     public NodeId Peer { get; } = peer;
 

@@ -7,12 +7,12 @@ namespace DEngine.Core.StateMachine.Quotas;
 /// Counts the keys under one prefix. The counts are derived from the keys, so they are neither saved nor compared, and no entry's effect depends on them. The
 /// event loop writes them, and any thread may read them.
 /// </summary>
-internal sealed class PrefixUse
+internal sealed class PrefixUsage
 {
     /// <summary>The first key that has not been counted yet, or null if all keys have been counted.</summary>
     private byte[]? _uncounted;
 
-    public PrefixUse(string prefix) => _uncounted = Prefix = Encoding.UTF8.GetBytes(prefix);
+    public PrefixUsage(string prefix) => _uncounted = Prefix = Encoding.UTF8.GetBytes(prefix);
 
     public byte[] Prefix { get; }
 

@@ -7,13 +7,13 @@ namespace DEngine.Core.StateMachine.Access;
 /// The permissions of one user. This is the only place that defines which permission each request needs. Any request that is not listed here needs the root
 /// role. Immutable.
 /// </summary>
-internal sealed class Rights
+internal sealed class UserPermissions
 {
     private readonly KeySet _read;
     private readonly KeySet _write;
     private readonly ILookup<string, ServicePermission> _services;
 
-    public Rights(bool isRoot, IReadOnlyList<StoreRole> roles)
+    public UserPermissions(bool isRoot, IReadOnlyList<StoreRole> roles)
     {
         IsRoot = isRoot;
         IEnumerable<KeyPermission> permissions = roles.SelectMany(static role => role.Permissions);
@@ -23,7 +23,7 @@ internal sealed class Rights
         KeySet With(KeyAccess access) => new(isRoot ? [KeyRange.All] : permissions.Where(given => given.Access.HasFlag(access)).Select(static given => given.Keys));
     }
 
-    public static Rights Root { get; } = new(isRoot: true, []);
+    public static UserPermissions Root { get; } = new(isRoot: true, []);
 
     public bool IsRoot { get; }
 

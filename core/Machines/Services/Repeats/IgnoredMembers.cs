@@ -10,12 +10,12 @@ namespace DEngine.Core.StateMachine.Services;
 /// may add either kind without changing the meaning of its callers' commands. Property initializers are not taken into account, because their values may differ
 /// between nodes and over time.
 /// </summary>
-internal sealed class SilentMembers
+internal sealed class IgnoredMembers
 {
     private readonly HashSet<string> _named = new(StringComparer.OrdinalIgnoreCase);
 
     /// <param name="entry">The command's JSON, as the log has it.</param>
-    public SilentMembers(ReadOnlySpan<byte> entry)
+    public IgnoredMembers(ReadOnlySpan<byte> entry)
     {
         var lenient = new JsonReaderOptions { MaxDepth = RoundTrip.DepthMax, AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
         for (var reader = new Utf8JsonReader(entry, lenient); reader.Read();)

@@ -6,7 +6,7 @@ using DEngine.Protocol.Quotas;
 
 namespace DEngine.Core.Tests.StateMachine.Store;
 
-public sealed class PrefixUseTests
+public sealed class PrefixUsageTests
 {
     [Fact]
     public void Nested_prefixes_that_are_counted_in_steps_under_writes_have_exactly_their_keys()
@@ -16,7 +16,7 @@ public sealed class PrefixUseTests
         Dictionary<string, int> model = [];
         for (int step = 0; step < 3000; step++)
         {
-            QuotaBook quotas = ((IStore)store.Store).Engine.Quotas;
+            QuotaTracker quotas = ((IStore)store.Store).Engine.Quotas;
             (string key, int length) = (Text(1, 4), (int)random.Next(9));
             if (random.Chance(0.05)) quotas.Change(new Quota(QuotaKind.Prefix, Text(0, 3)) { Keys = random.Chance(0.6) ? 1 : null });
             else if (random.Chance(0.3) && model.Remove(key)) store.Do(Txn.Delete(key));
@@ -24,7 +24,7 @@ public sealed class PrefixUseTests
             if (step % 500 == 499) Reload(store);
             else quotas.CountMore(keysMax: 3);
 
-            foreach ((Quota quota, PrefixUse use) in ((IStore)store.Store).Engine.Quotas.Table.Prefixes.Where(prefix => prefix.Use.IsCounted))
+            foreach ((Quota quota, PrefixUsage use) in ((IStore)store.Store).Engine.Quotas.Table.Prefixes.Where(prefix => prefix.Use.IsCounted))
             {
                 string[] keys = [.. model.Keys.Where(known => known.StartsWith(quota.Name, StringComparison.Ordinal))];
                 Assert.Equal((keys.Length, keys.Sum(known => Encoding.UTF8.GetByteCount(known) + model[known])), (use.Keys, use.Bytes));

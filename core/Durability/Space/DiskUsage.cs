@@ -1,7 +1,7 @@
 namespace DEngine.Core.DiskSpace;
 
 /// <summary>Describes what a node has stored, as far as it affects the size of the next save. The default value is an empty node.</summary>
-internal readonly record struct DiskUse
+internal readonly record struct DiskUsage
 {
     /// <summary>The file size of the newest snapshot or checkpoint, excluding its pages, or 0 if there is none.</summary>
     public long SnapshotBytes { get; init; }

@@ -5,7 +5,7 @@ namespace DEngine.Core.Persistence;
 /// hung and all disks were slow, every successor would do the same.
 /// </summary>
 /// <param name="timeout">The longest election timeout. A disk that has been fast counts as hung after this time.</param>
-internal sealed class DiskPace(TimeSpan timeout)
+internal sealed class DiskLatencyTracker(TimeSpan timeout)
 {
     /// <summary>
     /// A write may take this many times as long as the longest recent one: once for itself, once for a write that it waits for, and once for variance.
