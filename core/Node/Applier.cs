@@ -135,11 +135,11 @@ public sealed class Applier
         && (envelope.Sequence < replies.AcknowledgedBelow || (replies.Fits(envelope.Sequence) && replies.TryGet(envelope.Sequence, out _, out _)));
 
     /// <summary>Returns the reason why this node could not apply a command if it were committed, or null if it could.</summary>
-    internal Refusal? RefusalOf(in UnwrappedCommand command)
+    internal Rejection? RejectionOf(in UnwrappedCommand command)
     {
         if (command.Envelope.Closes) return null;
-        if (_machines is not null) return _machines.RefusalOf(command.Classified);
-        return _stateMachine.CanApply(command.Marked) ? null : Refusal.Unreadable;
+        if (_machines is not null) return _machines.RejectionOf(command.Classified);
+        return _stateMachine.CanApply(command.Marked) ? null : Rejection.Unreadable;
     }
 
     /// <summary>

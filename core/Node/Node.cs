@@ -87,7 +87,7 @@ public sealed partial class Node
     private readonly ProposedWrites _proposed;
     private readonly PendingWriteTracker _ledger;
     private readonly WriteAnswers _answers;
-    private readonly RefusalCount _refusals;
+    private readonly RejectionCounter _rejections;
     private readonly CommandChecks _jsonChecks;
     private readonly DiskCheck _diskCheck;
     private readonly MemoryCheck _memoryCheck;
@@ -216,9 +216,9 @@ public sealed partial class Node
         var copies = new ForwardedCopies();
         var backlog = new LeaderBacklog(_raft, _applier, _ledger, _options);
         var values = new ValueCheck(_raft, _applier, _condition, _ledger, _storeKeeper, _pages);
-        _refusals = new RefusalCount(_ledger, ports.Observer, _options.Raft.ElectionTimeoutMin);
-        _ownSession = new OwnSession(_raft, _condition, Access, _timer, ports.Replies, _refusals, Submit, _options, sessionSeed);
-        _answers = new WriteAnswers(_raft, ports.Replies, _sender, _ownSession, _refusals);
+        _rejections = new RejectionCounter(_ledger, ports.Observer, _options.Raft.ElectionTimeoutMin);
+        _ownSession = new OwnSession(_raft, _condition, Access, _timer, ports.Replies, _rejections, Submit, _options, sessionSeed);
+        _answers = new WriteAnswers(_raft, ports.Replies, _sender, _ownSession, _rejections);
         _forwarder = new Forwarder(_raft, _condition, _ledger, _answers, _sender, ports.Network, _options.ForwardTimeout, firstWriteId);
         _proposed = new ProposedWrites(_raft, _condition, Access, _ledger, _answers, copies);
         _proposer = new Proposer(_raft, _condition, _ledger, _answers, _proposed, copies, _options)
@@ -319,7 +319,7 @@ public sealed partial class Node
     public long PendingWriteBytes => _ledger.Bytes;
 
     /// <summary>The number of command attempts that this node has rejected since startup.</summary>
-    public long RefusedWrites => _refusals.Total;
+    public long RefusedWrites => _rejections.Total;
 
     /// <summary>Whether this node and the voters that it has a connection to are a majority.</summary>
     public bool IsConnectedToQuorum => _quorum.IsConnected;
@@ -380,11 +380,11 @@ public sealed partial class Node
     /// Whether new keys are rejected because of a disk, the memory budget or the quota. The budget counts as exhausted from 99%, because data never uses all of
     /// it: the write that would cross the limit is rejected.
     /// </summary>
-    internal bool RefusesKeys => DiskPressure != DiskPressure.None || Store is { IsAtQuota: true }
-        || (Memory.RefusedFromBytes is > 0 and var limit && Memory.DataBytes >= limit - (limit / 100));
+    internal bool RejectsKeys => DiskPressure != DiskPressure.None || Store is { IsAtQuota: true }
+        || (Memory.RejectionThresholdBytes is > 0 and var limit && Memory.DataBytes >= limit - (limit / 100));
 
     /// <summary>Whether the store or one of the application's state machines rejects new data.</summary>
-    internal bool RefusesGrowth => RefusesKeys || Machines is { RefusesGrowth: true };
+    internal bool RejectsGrowth => RejectsKeys || Machines is { RejectsGrowth: true };
 
     /// <summary>Whether the node has a key, an application's state, or an unapplied command that may create either.</summary>
     private bool HoldsData
@@ -413,7 +413,7 @@ public sealed partial class Node
     public void SubmitCommand(ulong token, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
         Write write = Unwrap(ReplyTarget.Sink(token), kind, payload, _raft.Term, _now = now);
-        if (_options.Requests?.RefusalOfTransaction(write.Command, Store?.Parser) is { } mistake) _answers.Explain(write.Target, mistake, now);
+        if (_options.Requests?.RejectionOfTransaction(write.Command, Store?.Parser) is { } mistake) _answers.Explain(write.Target, mistake, now);
         else Route(write, now);
     }
 
@@ -518,7 +518,7 @@ public sealed partial class Node
         if (!_raft.Admits(from, sender, answering, FrameFormat.KindOf(frame), now))
         {
             if (FrameFormat.KindOf(frame) is MessageKind.HeartbeatResponse or MessageKind.StaleTerm)
-                _emptyMembers.OnRefusedAnswer(from, sender, answering, now);
+                _emptyMembers.OnRejectedResponse(from, sender, answering, now);
             return;
         }
 

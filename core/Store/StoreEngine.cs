@@ -21,7 +21,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     private readonly List<long> _emptiedLeases = [];
     private StoreHeader _header;
     private long _lastApplied;
-    private long _refusedBytes;
+    private long _rejectedBytes;
     private PreparedEntries _prepared;
 
     /// <summary>The payload of the entry that is being applied, if the entry was prepared.</summary>
@@ -54,13 +54,13 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     /// <summary>
     /// The index of the last entry that was rejected for exceeding the quota, or 0 if there was none. It is reported to operators, and is not replicated.
     /// </summary>
-    public long QuotaRefusalIndex { get; private set; }
+    public long QuotaRejectionIndex { get; private set; }
 
     /// <summary>
     /// Whether the data uses more than 99% of the quota, or the last write was rejected and would be rejected again. It is reported to operators, and is not
     /// replicated.
     /// </summary>
-    public bool IsAtQuota => _header.QuotaBytes is > 0 and var quota && Keys.LiveBytes + Math.Max(quota / 100, QuotaRefusalIndex > _header.Revision ? _refusedBytes : 0) > quota;
+    public bool IsAtQuota => _header.QuotaBytes is > 0 and var quota && Keys.LiveBytes + Math.Max(quota / 100, QuotaRejectionIndex > _header.Revision ? _rejectedBytes : 0) > quota;
 
     /// <summary>
     /// Counts the keys that commands have processed, plus one for each KiB of stored values that they have read. A short command can cause a lot of work, so
@@ -198,7 +198,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         StoreCommand.Transact transact => Transact(transact.Transaction, context),
         StoreCommand.Grant grant => Grant(grant, context),
         StoreCommand.Renew renew => Done(Array.ConvertAll(renew.Ids, Renew)),
-        StoreCommand.Revoke revoke => Leases.Find(revoke.Id) is { } lease ? Done(End(lease)) : Refused(StoreStatus.LeaseNotFound, revoke.Id),
+        StoreCommand.Revoke revoke => Leases.Find(revoke.Id) is { } lease ? Done(End(lease)) : Rejected(StoreStatus.LeaseNotFound, revoke.Id),
         StoreCommand.Compact compact => Compact(compact.Revision),
         StoreCommand.Maintain maintain => Maintain(maintain),
         _ => throw new InvariantViolationException($"unknown command {command}"),
@@ -213,7 +213,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
 
     private StoreReply Compact(long revision)
     {
-        if (RefusalOfRevision(revision) is { } refusal) return refusal;
+        if (RejectionOfRevision(revision) is { } refusal) return refusal;
         CompactCommands++;
         bool hasRisen = RaiseCompactRevision(revision);
         return Done(_header.CompactRevision) with { Succeeded = hasRisen };
@@ -239,17 +239,17 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         return _header.CompactRevision > before;
     }
 
-    private StoreReply? RefusalOfRevision(long revision) => _header.Judge(revision, _lastApplied - 1) switch
+    private StoreReply? RejectionOfRevision(long revision) => _header.Judge(revision, _lastApplied - 1) switch
     {
         StoreStatus.Ok => null,
-        StoreStatus.Compacted => Refused(StoreStatus.Compacted, _header.CompactRevision),
-        var other => Refused(other, _lastApplied - 1),
+        StoreStatus.Compacted => Rejected(StoreStatus.Compacted, _header.CompactRevision),
+        var other => Rejected(other, _lastApplied - 1),
     };
 
     private bool ExceedsQuota(long moreBytes)
     {
         bool exceeds = _header.QuotaBytes > 0 && Keys.LiveBytes + moreBytes > _header.QuotaBytes;
-        if (exceeds) (QuotaRefusalIndex, _refusedBytes) = (_lastApplied, moreBytes);
+        if (exceeds) (QuotaRejectionIndex, _rejectedBytes) = (_lastApplied, moreBytes);
         return exceeds;
     }
 
@@ -282,5 +282,5 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
 
     private StoreReply Done(params long[] numbers) => new(StoreStatus.Ok, Succeeded: true, _lastApplied, _header.Revision, numbers);
 
-    private StoreReply Refused(StoreStatus status, long detail = 0) => new(status, Succeeded: false, _lastApplied, _header.Revision, [detail]);
+    private StoreReply Rejected(StoreStatus status, long detail = 0) => new(status, Succeeded: false, _lastApplied, _header.Revision, [detail]);
 }

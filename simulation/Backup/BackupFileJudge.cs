@@ -60,7 +60,7 @@ internal static class BackupFileJudge
 
     public static void JudgeUnrestored(Backup damaged, string how, SnapshotId id, IStateMachine machine)
     {
-        if (!IsRefused(damaged.Bytes, id, machine)) throw new ViolationException($"BAK {damaged} is restored {how}, or leaves files behind");
+        if (!IsRejected(damaged.Bytes, id, machine)) throw new ViolationException($"BAK {damaged} is restored {how}, or leaves files behind");
     }
 
     /// <summary>
@@ -91,7 +91,7 @@ internal static class BackupFileJudge
     /// Returns true if the restore rejects the file and leaves no files behind. This simulates a file that is corrupted after it was verified but before it is
     /// restored.
     /// </summary>
-    private static bool IsRefused(byte[] damaged, SnapshotId id, IStateMachine machine)
+    private static bool IsRejected(byte[] damaged, SnapshotId id, IStateMachine machine)
     {
         using var disk = new SimulatedDisk();
         using var source = new MemoryStream(damaged);

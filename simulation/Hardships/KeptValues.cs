@@ -29,7 +29,7 @@ internal sealed class KeptValues(SimulatedWorld world, RunPlan plan)
     public long Bytes => _acknowledged.Sum(kept => (long)kept.Key.Length + kept.Value.Length);
 
     /// <summary>Whether the last put was rejected for lack of space.</summary>
-    public bool IsRefusedRoom { get; private set; }
+    public bool WasRejectedForSpace { get; private set; }
 
     private TimeSpan Patience => plan.Node.Raft.ElectionTimeoutMax * 2;
 
@@ -40,7 +40,7 @@ internal sealed class KeptValues(SimulatedWorld world, RunPlan plan)
         int length = (int)new Draws(plan.Seed).Of(Concern.Hardship, 1, number).Between(plan.Workload.ValueLengthMax / 2, plan.Workload.ValueLengthMax);
         var put = new OperationStep(0, number, ClientFunction.Write, $"kept/{number}") { Value = $"{number}".PadRight(length, '.') };
         ClientOperation done = Carry(put);
-        IsRefusedRoom = done.Answer == OperationOutcome.StorageFull;
+        WasRejectedForSpace = done.Answer == OperationOutcome.StorageFull;
         if (IsOk(done)) _acknowledged.Add((put.Key, put.Value, world.States.LastIndex));
         return IsOk(done);
     }

@@ -48,7 +48,7 @@ internal sealed class LevelChecker(SafetyChecker checker)
         _reported.Remove(node);
     }
 
-    public void OnStartRefused(SimulatedNode node, string message)
+    public void OnStartRejected(SimulatedNode node, string message)
     {
         FeatureLevel needed = node.IsEstranged ? FeatureLevel.Newest : Highest;
         if (node.Program.Level >= needed || !message.Contains($"Install DEngine {needed}", StringComparison.Ordinal))

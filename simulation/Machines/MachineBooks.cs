@@ -225,17 +225,17 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     }
 
     /// <summary>Returns whether a leader has a reason to reject a command or batch as invalid.</summary>
-    public bool MayReject(ReadOnlySpan<byte> command, Refusal refusal)
+    public bool MayReject(ReadOnlySpan<byte> command, Rejection refusal)
     {
         bool isBatch = ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named);
         return refusal.Cause switch
         {
-            RefusalCause.Halted => MayHalt,
-            RefusalCause.VersionNotRaised or RefusalCause.LeaderOutdated => own.CreateOld is not null,
-            RefusalCause.Unreadable => own.CreateOld is not null || !ReplicaOf(branches.Current).Machine.CanApply(NamePrefix.After(named)),
-            RefusalCause.LevelTooLow => isBatch,
-            RefusalCause.MemberOutdated => isBatch || own.CreateOld is not null,
-            RefusalCause.VersionNotDeclared => own.CreateOld is not null,
+            RejectionCause.Halted => MayHalt,
+            RejectionCause.VersionNotRaised or RejectionCause.LeaderOutdated => own.CreateOld is not null,
+            RejectionCause.Unreadable => own.CreateOld is not null || !ReplicaOf(branches.Current).Machine.CanApply(NamePrefix.After(named)),
+            RejectionCause.LevelTooLow => isBatch,
+            RejectionCause.MemberOutdated => isBatch || own.CreateOld is not null,
+            RejectionCause.VersionNotDeclared => own.CreateOld is not null,
             _ => !refusal.IsStated,
         };
     }

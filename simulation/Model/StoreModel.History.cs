@@ -66,11 +66,11 @@ internal sealed partial class StoreModel
             case StoreCommand.Transact transact:
                 var run = new TxnModel(State, _past[^1], revision => _past[(int)revision], NewLease);
                 bool succeeded = run.Run(transact.Transaction);
-                if (run.Refusal is { } refusal) return Refused(refusal.Status, refusal.Detail);
+                if (run.Rejection is { } refusal) return Rejected(refusal.Status, refusal.Detail);
                 State = run.State with { Responses = run.Responses };
                 return Done([.. run.Numbers]) with { Succeeded = succeeded };
             case StoreCommand.Grant grant:
-                if (State.Leases.ContainsKey(grant.Id)) return Refused(StoreStatus.LeaseExists, grant.Id);
+                if (State.Leases.ContainsKey(grant.Id)) return Rejected(StoreStatus.LeaseExists, grant.Id);
                 long id = grant.Id == 0 ? NewLease(0) : grant.Id;
                 State = State.Grant(id, grant.TimeToLiveMs, isImplicit: false, _level >= FeatureLevel.Fifth ? Access.Caller ?? "" : "");
                 return Done(id);
@@ -78,13 +78,13 @@ internal sealed partial class StoreModel
                 State = renew.Ids.Aggregate(State, (state, lease) => state.Renew(lease));
                 return Done([.. renew.Ids.Select(lease => State.Leases.GetValueOrDefault(lease)?.TimeToLiveMs ?? 0)]);
             case StoreCommand.Revoke revoke:
-                if (!State.Leases.ContainsKey(revoke.Id)) return Refused(StoreStatus.LeaseNotFound, revoke.Id);
+                if (!State.Leases.ContainsKey(revoke.Id)) return Rejected(StoreStatus.LeaseNotFound, revoke.Id);
                 State = State.End(revoke.Id);
                 return Done(State.Events.Count);
             case StoreCommand.Compact compact:
                 long oldest = State.CompactRevision;
-                if (compact.Revision < oldest) return Refused(StoreStatus.Compacted, oldest);
-                if (compact.Revision >= State.Index) return Refused(StoreStatus.FutureRevision, State.Index - 1);
+                if (compact.Revision < oldest) return Rejected(StoreStatus.Compacted, oldest);
+                if (compact.Revision >= State.Index) return Rejected(StoreStatus.FutureRevision, State.Index - 1);
                 CompactTo(compact.Revision);
                 return Done(State.CompactRevision) with { Succeeded = State.CompactRevision > oldest };
             default:
@@ -126,5 +126,5 @@ internal sealed partial class StoreModel
 
     private StoreReply Done(params long[] numbers) => new(StoreStatus.Ok, Succeeded: true, State.Index, State.Revision, numbers);
 
-    private StoreReply Refused(StoreStatus status, long detail) => new(status, Succeeded: false, State.Index, State.Revision, [detail]);
+    private StoreReply Rejected(StoreStatus status, long detail) => new(status, Succeeded: false, State.Index, State.Revision, [detail]);
 }

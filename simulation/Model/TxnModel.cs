@@ -15,7 +15,7 @@ internal sealed class TxnModel(ModelState before, ModelState newest, Func<long, 
     public ModelState State { get; private set; } = before;
 
     /// <summary>The first reason for rejecting the transaction, or null if there is none.</summary>
-    public (StoreStatus Status, long Detail)? Refusal { get; private set; }
+    public (StoreStatus Status, long Detail)? Rejection { get; private set; }
 
     /// <summary>One number for each operation that ran: a put's new lease, a delete's count, or 1 if a nested transaction succeeded.</summary>
     public List<long> Numbers { get; } = [];
@@ -29,7 +29,7 @@ internal sealed class TxnModel(ModelState before, ModelState newest, Func<long, 
     public bool Run(Txn transaction)
     {
         bool succeeded = Choose(transaction);
-        if (_hasPut && State.ExceedsQuota) Refusal ??= (StoreStatus.QuotaExceeded, State.QuotaBytes);
+        if (_hasPut && State.ExceedsQuota) Rejection ??= (StoreStatus.QuotaExceeded, State.QuotaBytes);
         return succeeded;
     }
 
@@ -73,8 +73,8 @@ internal sealed class TxnModel(ModelState before, ModelState newest, Func<long, 
     {
         (string key, PutOptions options, long made) = (ModelState.Text(put.Key), put.Options, 0);
         ModelRecord? old = State.Records.GetValueOrDefault(key);
-        if (old is null && (options.KeepValue || options.KeepLease)) Refusal ??= (StoreStatus.KeyNotFound, 0);
-        if (options.Lease != 0 && !State.Leases.ContainsKey(options.Lease)) Refusal ??= (StoreStatus.LeaseNotFound, options.Lease);
+        if (old is null && (options.KeepValue || options.KeepLease)) Rejection ??= (StoreStatus.KeyNotFound, 0);
+        if (options.Lease != 0 && !State.Leases.ContainsKey(options.Lease)) Rejection ??= (StoreStatus.LeaseNotFound, options.Lease);
         if (options.TimeToLive is { } timeToLive) State = State.Grant(made = newLease(step), (long)timeToLive.TotalMilliseconds, isImplicit: true);
         State = State.Put(key, options.KeepValue ? old?.Value ?? "" : ModelState.Text(put.Value), options.KeepLease ? old?.Lease ?? 0 : made + options.Lease);
         _hasPut = true;
@@ -93,7 +93,7 @@ internal sealed class TxnModel(ModelState before, ModelState newest, Func<long, 
         long revision = get.Options.Revision;
         StoreStatus status = newest.StatusOf(revision);
         if (status == StoreStatus.Ok) return (revision == 0 ? State : past(revision)).Read(get.Keys, get.Options);
-        Refusal ??= (status, status == StoreStatus.Compacted ? _before.CompactRevision : newest.Index);
+        Rejection ??= (status, status == StoreStatus.Compacted ? _before.CompactRevision : newest.Index);
         return "";
     }
 }

@@ -141,7 +141,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), DrawDown(ref random)));
                 return;
             case Moment.Outrun:
-                RefuseWrites(node, duration, ref random);
+                RejectWrites(node, duration, ref random);
                 return;
             case Moment.Saved:
                 bool damages = plan.Faults.WeightOf(FaultKind.Damage) > 0 && random.Chance(0.5);
@@ -372,7 +372,7 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
     }
 
     /// <summary>Rejects several consecutive writes, so that a request to drop entries arrives while older entries are still waiting for space.</summary>
-    private void RefuseWrites(int node, TimeSpan duration, ref DeterministicRandom random)
+    private void RejectWrites(int node, TimeSpan duration, ref DeterministicRandom random)
     {
         for (long left = random.Between(1, 5); left > 0; left--)
             world.Perform(new DiskFaultStep(node, DiskFaultKind.Full, DiskOperationKind.Write, 1, (int)random.Next(1 << 20), duration));

@@ -55,7 +55,7 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
     /// Checks that a failed startup is justified. The term and vote are stored both in the log and in a separate copy, so a node may give up only if neither
     /// can be trusted, if required files are lost, or if nothing identifies their owner (Z8).
     /// </summary>
-    public void OnRefused(string reason)
+    public void OnRejected(string reason)
     {
         if (before.IsIdentityLost && before.Log.Count > 0) return;
         if (!Harm.HasFlag(PastHarm.Files) && !Harm.HasFlag(PastHarm.Log | PastHarm.Copy)) throw Wrong($"does not start: {reason}");

@@ -79,7 +79,7 @@ public sealed record WorkloadPlan
     internal double BrokenLocks { get; init; }
 
     /// <summary>The fraction of node incarnations that reject the lock holders' watches.</summary>
-    internal double RefusedWatches { get; init; }
+    internal double RejectedWatches { get; init; }
 
     internal int TotalWeight => Weights.Sum();
 

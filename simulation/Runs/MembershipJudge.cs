@@ -15,7 +15,7 @@ internal static class MembershipJudge
     private const int Attempts = 8;
 
     /// <returns>A description of the change that was not made, or an empty string if all were made or there is no suitable node to try them on.</returns>
-    public static string FindRefusal(SimulatedWorld world, RunPlan plan)
+    public static string FindRejectedChange(SimulatedWorld world, RunPlan plan)
     {
         if (FindMember(world) is not { } member) return "";
         bool isVoter = world.Members.IsVoter(member.Id);

@@ -139,7 +139,7 @@ internal static class Phases
         if (new PriceJudge(world, plan, quiet).FindExcess() is { } excess) return $"PRICE {excess}: {Describe(world)}";
         string handOver = HandOver(world, plan, bound);
         if (handOver.Length > 0) return handOver;
-        string refused = MembershipJudge.FindRefusal(world, plan);
+        string refused = MembershipJudge.FindRejectedChange(world, plan);
         if (refused.Length > 0) return refused;
         string unreplaced = ReplacementJudge.FindUnreplaced(world, quiet * 3);
         if (unreplaced.Length > 0) return unreplaced;

@@ -49,11 +49,11 @@ internal sealed class LockHolders(SimulatedWorld world, RunPlan plan)
     public void Look(SimulatedNode node)
     {
         Checker.Look();
-        if (BrokenLocks == 0 || node.IsWitness || RefusesWatches(node)) return;
+        if (BrokenLocks == 0 || node.IsWitness || RejectsWatches(node)) return;
         foreach (LockHolder holder in _holders) holder.OnWatched(node);
     }
 
     public void Stop() => _holders.ForEach(holder => holder.Stop());
 
-    private bool RefusesWatches(SimulatedNode node) => new Draws(plan.Seed).Of(Concern.BrokenLocks, node.Position + 1, node.Life).Chance(plan.Workload.RefusedWatches);
+    private bool RejectsWatches(SimulatedNode node) => new Draws(plan.Seed).Of(Concern.BrokenLocks, node.Position + 1, node.Life).Chance(plan.Workload.RejectedWatches);
 }

@@ -67,7 +67,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
             return nameof(HistoryEventType.Ok);
         }
 
-        if (IsCall(operation) && KeyValueReply.TryRead(reply, out KeyValueReply refusal) && AccessRefusal.In(refusal) != AccessVerdict.Allowed)
+        if (IsCall(operation) && KeyValueReply.TryRead(reply, out KeyValueReply refusal) && AccessRejection.In(refusal) != AccessVerdict.Allowed)
         {
             _ = JudgeReply(operation, reply, refusal.Revision);
             world.Contents.Add(Quantity.RefusedCalls);
@@ -141,7 +141,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     /// Records that the cluster definitely rejected the operation. The command tracker is told only about unique commands: deletions, and commands for leases,
     /// locks and compaction, may have the same bytes as other commands.
     /// </summary>
-    public string Refused(ClientOperation operation, TimeSpan now)
+    public string Rejected(ClientOperation operation, TimeSpan now)
     {
         bool isUnique = operation.Function != ClientFunction.Delete && operation.Step.Store is StoreAction.None or StoreAction.Txn;
         if (operation.Proposal is { Record: var proposal }) proposal.IsRejected = true;
@@ -149,12 +149,12 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         return Failed(operation, now);
     }
 
-    public void RefusedByQuota(ClientOperation operation, Refusal refusal)
+    public void RejectedByQuota(ClientOperation operation, Rejection refusal)
     {
-        QuotaChecker.OnRefused(
+        QuotaChecker.OnRejected(
             refusal, operation.Command, world.Branches.All.SelectMany(branch => Enumerable.Range(0, (int)branch.LastIndex).Select(age => branch.At(branch.LastIndex - age).Store)));
-        if (refusal.Cause is RefusalCause.LeaseQuota or RefusalCause.KeysQuota or RefusalCause.BytesQuota) world.Contents.Add(Quantity.TenantRefusals);
-        if (refusal.Cause is RefusalCause.LeaseQuota) world.Contents.Add(Quantity.RefusedGrants);
+        if (refusal.Cause is RejectionCause.LeaseQuota or RejectionCause.KeysQuota or RejectionCause.BytesQuota) world.Contents.Add(Quantity.TenantRefusals);
+        if (refusal.Cause is RejectionCause.LeaseQuota) world.Contents.Add(Quantity.RefusedGrants);
     }
 
     /// <summary>Records that the operation definitely did not happen.</summary>

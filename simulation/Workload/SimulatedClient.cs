@@ -403,14 +403,14 @@ internal sealed class SimulatedClient : ISessionPort
     {
         TimeSpan now = _world.Queue.Now;
         operation.Answer = outcome;
-        if (RefusalCodec.Read(outcome, reply) is { Cause: RefusalCause.MemoryBudget or RefusalCause.HeapFull or RefusalCause.EventBound or RefusalCause.FedMachineFull })
+        if (RejectionCodec.Read(outcome, reply) is { Cause: RejectionCause.MemoryBudget or RejectionCause.HeapFull or RejectionCause.EventBound or RejectionCause.FedMachineFull })
         {
-            MemoryChecker.OnRefused(operation.Command);
+            MemoryChecker.OnRejected(operation.Command);
             _world.Contents.Add(Quantity.MemoryRefusals);
         }
 
-        if (RefusalCodec.Read(outcome, reply) is { IsQuotaOrShare: true } ofQuota) _book.RefusedByQuota(operation, ofQuota);
-        if (RefusalCodec.Read(outcome, reply) is { Status: CommandStatus.StorageFull, IsStated: false } && !_world.Levels.HasAnyRunBelow(FeatureLevel.Fifth))
+        if (RejectionCodec.Read(outcome, reply) is { IsQuotaOrShare: true } ofQuota) _book.RejectedByQuota(operation, ofQuota);
+        if (RejectionCodec.Read(outcome, reply) is { Status: CommandStatus.StorageFull, IsStated: false } && !_world.Levels.HasAnyRunBelow(FeatureLevel.Fifth))
             throw new ViolationException($"ANS client {Index} was refused for want of room, and not told the cause");
         switch (outcome)
         {
@@ -420,19 +420,19 @@ internal sealed class SimulatedClient : ISessionPort
             case OperationOutcome.NoLeader:
             case OperationOutcome.Overloaded:
             case OperationOutcome.StorageFull:
-            case OperationOutcome.Malformed when AccessRefusal.In(reply) == AccessVerdict.Unauthenticated:
+            case OperationOutcome.Malformed when AccessRejection.In(reply) == AccessVerdict.Unauthenticated:
             case OperationOutcome.Malformed when _plan.Machine is { IsService: true } && operation.Function == ClientFunction.Add:
-            case OperationOutcome.Malformed when operation.Proposal?.Machine.MayReject(operation.Command, RefusalCodec.Read(outcome, reply)!) == true:
+            case OperationOutcome.Malformed when operation.Proposal?.Machine.MayReject(operation.Command, RejectionCodec.Read(outcome, reply)!) == true:
             case OperationOutcome.Malformed when operation.Step.Store != StoreAction.None || CallerMark.IsIn(operation.Command):
                 MoveOn();
-                Finish(_book.Refused(operation, now), succeeded: false);
+                Finish(_book.Rejected(operation, now), succeeded: false);
                 break;
             case OperationOutcome.Unknown:
                 GiveUp(operation);
                 break;
             case OperationOutcome.Malformed:
             default:
-                throw new ViolationException($"ANS client {Index} was told {outcome} ({RefusalCodec.Read(outcome, reply)?.Cause}) for a well-formed command");
+                throw new ViolationException($"ANS client {Index} was told {outcome} ({RejectionCodec.Read(outcome, reply)?.Cause}) for a well-formed command");
         }
     }
 

@@ -47,7 +47,7 @@ internal sealed class SlowReader
         _pieceItems = 1 + (expected.Length / PiecesMax);
         _checker = new ViewChecker($"a slow reader of {(_readsEvents ? "events" : "a range")} on {node.Id}", _revision, expected);
         _view = new RevisionView(Open, _revision);
-        if (_view.TryRead(static _ => 0, out _) is not StoreStatus.Ok and var status) _checker.OnRefused(status, wasRevoked: false, newest);
+        if (_view.TryRead(static _ => 0, out _) is not StoreStatus.Ok and var status) _checker.OnRejected(status, wasRevoked: false, newest);
     }
 
     private ModelState Newest => _branch.At(_node.Store.Newest.AppliedIndex).Store;
@@ -71,7 +71,7 @@ internal sealed class SlowReader
             StoreStatus status = _view.TryRead(Take, out List<ModelEvent> piece);
             if (status != StoreStatus.Ok)
             {
-                _checker.OnRefused(status, _wasRevoked, Newest);
+                _checker.OnRejected(status, _wasRevoked, Newest);
                 _contents.Add(Quantity.CompactedReaders);
                 return false;
             }

@@ -37,7 +37,7 @@ internal sealed partial class SimulatedWorld
         if (!node.TakesIn(happened))
         {
             if (isFrame) Watcher?.OnLost(Queue.Now, happened.Number);
-            else if (happened.Kind == EventKind.WireGreets) Wires.Refuse(happened.Number);
+            else if (happened.Kind == EventKind.WireGreets) Wires.Reject(happened.Number);
             else if (happened.Kind == EventKind.RequestArrives) Wires.OnUnknown(node, _requests[happened.Number].Wire);
             return;
         }

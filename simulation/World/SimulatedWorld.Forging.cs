@@ -33,11 +33,11 @@ internal sealed partial class SimulatedWorld
     /// Checks that a node rejects a message as impossible only if its sender has forged something. The exception is a receiver that is not on its own data
     /// directory: it has forgotten what it sent itself, and does not know that yet.
     /// </summary>
-    public void OnRefused(SimulatedNode hearer, RefusedWord refused)
+    public void OnRejected(SimulatedNode hearer, RefusedWord refused)
     {
         bool isRight = _liars.Contains(refused.From) || !hearer.HasOwnDirectory;
         if (!isRight) throw new ViolationException($"WORD {hearer.Id} refuses what a correct node has said: {refused}");
-        hearer.Refused++;
+        hearer.Rejected++;
     }
 
     private void Forge(SimulatedNode hearer, ForgeStep step)

@@ -19,7 +19,7 @@ internal sealed partial class SimulatedWorld
 
     private void OnDataTooNew(SimulatedNode node, string message)
     {
-        Levels.OnStartRefused(node, message);
+        Levels.OnStartRejected(node, message);
         Contents.Add(Quantity.OutdatedStarts);
         node.Crash(Unsynced.Stays);
         node.NeedsNewerProgram = true;

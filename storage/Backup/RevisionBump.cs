@@ -31,13 +31,13 @@ internal sealed class RevisionBump : IDisposable
     private RevisionBump(SnapshotFiles target, IValueStore values, long index) => (_target, _values, _index) = (target, values, index);
 
     /// <summary>Returns the reason why a backup that ends at an index cannot be bumped by the given amount, or null if it can.</summary>
-    public static string? RefusalOf(long bump, long index) => bump == 0 || (bump > 0 && bump <= IndexMax - index) ? null
+    public static string? RejectionOf(long bump, long index) => bump == 0 || (bump > 0 && bump <= IndexMax - index) ? null
         : $"The revision of this backup cannot be bumped by {bump}: the allowed range is 0 to {Math.Max(0, IndexMax - index)}. Nothing was restored. "
             + "A billion is enough for most clusters.";
 
     /// <param name="source">A stream at the beginning of the backup. A backup from release 0.1.0-preview is converted.</param>
     /// <param name="backup">The backup's ID, as determined by an earlier read.</param>
-    /// <param name="bump">The amount to add to the backup's index, which <see cref="RefusalOf"/> must have allowed.</param>
+    /// <param name="bump">The amount to add to the backup's index, which <see cref="RejectionOf"/> must have allowed.</param>
     /// <param name="target">The destination, which must be open.</param>
     /// <param name="values">Keeps the store's values until they are written in their new order.</param>
     /// <returns>The durable snapshot, or null if the source no longer matches the backup's ID.</returns>

@@ -8,7 +8,7 @@ namespace DEngine.Storage.Disk;
 /// </summary>
 public sealed class ReadOnlyDisk : IDisk
 {
-    private const string Refusal = "The directory is open in read-only mode.";
+    private const string Rejection = "The directory is open in read-only mode.";
 
     private readonly string _directory;
 
@@ -47,19 +47,19 @@ public sealed class ReadOnlyDisk : IDisk
 
     /// <summary>Not supported, because the disk is read-only.</summary>
     /// <exception cref="NotSupportedException">Always thrown.</exception>
-    public IDiskFile Create(string name) => throw new NotSupportedException(Refusal);
+    public IDiskFile Create(string name) => throw new NotSupportedException(Rejection);
 
     /// <summary>Not supported, because the disk is read-only.</summary>
     /// <exception cref="NotSupportedException">Always thrown.</exception>
-    public void Rename(string oldName, string newName) => throw new NotSupportedException(Refusal);
+    public void Rename(string oldName, string newName) => throw new NotSupportedException(Rejection);
 
     /// <summary>Not supported, because the disk is read-only.</summary>
     /// <exception cref="NotSupportedException">Always thrown.</exception>
-    public void Delete(string name) => throw new NotSupportedException(Refusal);
+    public void Delete(string name) => throw new NotSupportedException(Rejection);
 
     /// <summary>Not supported, because the disk is read-only.</summary>
     /// <exception cref="NotSupportedException">Always thrown.</exception>
-    public void SyncDirectory() => throw new NotSupportedException(Refusal);
+    public void SyncDirectory() => throw new NotSupportedException(Rejection);
 
     /// <summary>Does nothing, because the disk holds no resources. Open files must be disposed of separately.</summary>
     public void Dispose()

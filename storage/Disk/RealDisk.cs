@@ -168,10 +168,10 @@ public sealed class RealDisk : IDisk
 
     private void WithDescriptor(Action open)
     {
-        if (FindRefusal(open) is { } refusal) _wait!(refusal, () => FindRefusal(open) is null);
+        if (FindRejection(open) is { } refusal) _wait!(refusal, () => FindRejection(open) is null);
     }
 
-    private IOException? FindRefusal(Action open)
+    private IOException? FindRejection(Action open)
     {
         try
         {

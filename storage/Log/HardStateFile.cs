@@ -51,7 +51,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     private IDiskFile? _file;
     private long _version;
     private bool _isDirty;
-    private bool _isRefused;
+    private bool _isRejected;
     private LogAddress _durableReach;
 
     /// <summary>
@@ -183,7 +183,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     public void Write(HardState hardState, LogAddress reach, long committed = 0)
     {
         // A rejected write may have reached the file anyway, and would count as the newest, so it is overwritten before anything is synced.
-        if (reach == Reach && hardState == Written && committed == Committed && !_isRefused) return;
+        if (reach == Reach && hardState == Written && committed == Committed && !_isRejected) return;
         (LogAddress Reach, long Committed) before = (Reach, Committed);
         (Reach, Committed) = (reach, committed);
         try
@@ -203,7 +203,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     /// <summary>Records a new status of the log, which is durable after <see cref="Sync"/>.</summary>
     public void Write(LogStanding standing)
     {
-        if (standing == Standing && !_isRefused) return;
+        if (standing == Standing && !_isRejected) return;
         LogStanding before = Standing;
         Standing = standing;
         try
@@ -242,12 +242,12 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
             BinaryPrimitives.WriteUInt32LittleEndian(second[CommittedChecksumOffset..], whole);
         }
 
-        _isRefused = true;
+        _isRejected = true;
         _file!.Write((version & 1) * SlotBytes, bytes);
 
         // A write that fails on a full disk may tear its slot. The next write then goes to the same slot, so that the other one stays intact.
         _version = version;
-        _isRefused = false;
+        _isRejected = false;
         _isDirty = true;
         Written = hardState;
     }
@@ -291,7 +291,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     public bool Mend()
     {
         // A write that failed on a full disk is repeated with the batch that it belongs to.
-        if (_isRefused) return false;
+        if (_isRejected) return false;
         Sync();
         if (IsAsWritten()) return false;
         WriteBoth(Reach);

@@ -19,7 +19,7 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
     private static readonly byte[] Zeros = new byte[256 << 10];
 
     private long _zeroedThrough = zeroedThrough;
-    private long _refusedThrough;
+    private long _rejectedThrough;
     private ISyncThread? _syncing;
 
     public long Sequence => header.Sequence;
@@ -48,7 +48,7 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
     /// </exception>
     public void Append(ReadOnlySpan<byte> records, bool isNote = false)
     {
-        EraseRefused();
+        EraseRejectedWrite();
         long newEnd = End.Offset + records.Length;
         ZeroAhead(isNote ? newEnd : newEnd + NoteBytes);
         if (header.IsRecycled) ZeroLastBlock(newEnd);
@@ -58,8 +58,8 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
         }
         catch (DiskFullException)
         {
-            _refusedThrough = newEnd;
-            TryEraseRefused();
+            _rejectedThrough = newEnd;
+            TryEraseRejected();
             throw;
         }
         End = LogAddress.At(header.Sequence, newEnd);
@@ -68,14 +68,14 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
     public void Sync()
     {
         WaitForSync();
-        TryEraseRefused();
+        TryEraseRejected();
         SyncFile();
     }
 
     /// <summary>Has another thread sync what has been appended so far.</summary>
     public void BeginSync(ISyncThread thread)
     {
-        TryEraseRefused();
+        TryEraseRejected();
         _syncing = thread;
         thread.Begin(SyncFile);
     }
@@ -94,15 +94,15 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
     /// Overwrites what a rejected write may have left after the end, so that it cannot be mistaken for a part of the log. This is synced, because a later
     /// record in its place may happen to continue the same checksum chain that the leftovers depend on.
     /// </summary>
-    public void EraseRefused()
+    public void EraseRejectedWrite()
     {
-        if (_refusedThrough <= End.Offset) return;
+        if (_rejectedThrough <= End.Offset) return;
         WaitForSync();
-        WriteZeros(file, End.Offset, _refusedThrough);
+        WriteZeros(file, End.Offset, _rejectedThrough);
 
         // This also syncs the earlier records, so a failure is final, as for their own sync (D6).
         SyncFile();
-        _refusedThrough = 0;
+        _rejectedThrough = 0;
     }
 
     public void Dispose() => file.Dispose();
@@ -120,11 +120,11 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
 
     private void SyncFile() => FinalSync.Of(file, "The log");
 
-    private void TryEraseRefused()
+    private void TryEraseRejected()
     {
         try
         {
-            EraseRefused();
+            EraseRejectedWrite();
         }
         catch (DiskFullException)
         {

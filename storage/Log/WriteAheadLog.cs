@@ -448,7 +448,7 @@ public sealed partial class WriteAheadLog : ILogStorage
 
     private OpenSegment Rotate(OpenSegment segment)
     {
-        segment.EraseRefused();
+        segment.EraseRejectedWrite();
         // A segment is complete and durable before its successor becomes visible. Recovery relies on this to distinguish corruption from a torn tail (D8).
         SyncSegment(segment);
         OpenSegment next = _files.Create(

@@ -21,7 +21,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
     private IEnumerator<long>? _reads;
 
     /// <summary>The cost of a failed read. A worn disk may take seconds to fail a read, so each failure ends the step.</summary>
-    private long RefusalCost => files.Options.PortionBytes;
+    private long RejectionCost => files.Options.PortionBytes;
 
     public override bool Step()
     {
@@ -56,7 +56,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
                 continue;
             }
 
-            if (!IsRefused(failed))
+            if (!IsRejected(failed))
             {
                 _volume.Failed.Remove(failed);
                 SaveIfWhole(failed.Page);
@@ -66,7 +66,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
 
             bool isUndecided = !IsLost(failed), stays = ++failed.FailedRechecks >= FailuresMax;
             if (isUndecided && !stays) _volume.Failed.HasUndecided = true;
-            yield return RefusalCost;
+            yield return RejectionCost;
             foreach (long cost in isUndecided && stays ? Condemn(failed) : []) yield return cost;
             yield break;
         }
@@ -91,7 +91,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
             if (!_volume.Pages.Contains(page)) yield break;
             string? error = ErrorOf(page, record);
             if (error is not null) _volume.LoseUnreadable(record, page, error);
-            yield return error is null ? record.ValueLength : RefusalCost;
+            yield return error is null ? record.ValueLength : RejectionCost;
         }
 
         if (!_volume.HasLostIn(page)) Rewritten ??= failed.Error;
@@ -102,7 +102,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
 
     private bool IsNeeded(Page page, in Row record) => page.HasAlive(record.Address) && _volume.Lost.FindMended(record.Address) is null;
 
-    private bool IsRefused(FailedRead failed)
+    private bool IsRejected(FailedRead failed)
     {
         if (failed.Record is { } record) return ErrorOf(failed.Page, record) is not null;
         try

@@ -70,7 +70,7 @@ public static partial class LogStorageConformance
         ExpectDropped(log, before: 0);
     }
 
-    private static void RefusesAnotherDirectory(StorageUnderTest log)
+    private static void RejectsAnotherDirectory(StorageUnderTest log)
     {
         if (!log.TryOpenIn(Life(1, starts: 1))) return;
         for (uint starts = 2; starts < 5; starts++)

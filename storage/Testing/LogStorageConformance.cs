@@ -57,9 +57,9 @@ public static partial class LogStorageConformance
         Case("Up to where entries were dropped is told, though none is left", SaysWhatWasDropped),
         Case("A log that was cut because a snapshot took its place says so", SaysWhatASnapshotReplaced),
         Case("When the snapshot is lost the log may begin anew before it", BeginsAnewBeforeALostSnapshot),
-        Case("A log of another data directory is refused", RefusesAnotherDirectory),
+        Case("A log of another data directory is refused", RejectsAnotherDirectory),
         Case("A log that does not know of the newest life is an older one", KnowsTheNewestLife),
-        Case("An entry that does not follow the last one is refused as a broken invariant", RefusesGaps),
+        Case("An entry that does not follow the last one is refused as a broken invariant", RejectsGaps),
         Case("A batch may be reused as soon as Write has returned", DoesNotKeepTheBatch),
         Case("Writing goes on after every reopening", GoesOnAfterReopening),
         Case("Thousands of entries in batches of every size come back", ManyEntries),
@@ -350,7 +350,7 @@ public static partial class LogStorageConformance
         log.Reopen();
     }
 
-    private static void RefusesGaps(StorageUnderTest log)
+    private static void RejectsGaps(StorageUnderTest log)
     {
         log.Open();
         log.Append(term: 1, count: 3);

@@ -50,7 +50,7 @@ public static class StateMachineConformance
         new("How commands are grouped into runs changes neither replies nor state", RunsDoNotMatter),
         new("An entry that is not for the state machine may be published without a command", PublishesNothing),
         new("A command's bytes are not kept, and a reply is added behind what the writer holds", StatesDifferWhenCommandsDo),
-        new("A command that makes no sense is answered and changes nothing", RefusesMalformed),
+        new("A command that makes no sense is answered and changes nothing", RejectsMalformed),
         new("Cut and mutilated commands are answered without an exception, alike on every replica", AnswersAnything),
         new("Readers see nothing before it is published", ReadersSeeWhatIsPublished),
         new("Equal states give the same snapshot, piece by piece", SnapshotsAreEqual),
@@ -128,7 +128,7 @@ public static class StateMachineConformance
             Expect.That(one.Machine.ComputeDigest() != other.Machine.ComputeDigest(), "Different commands produced different snapshots, but the same digest.");
     }
 
-    private static void RefusesMalformed(StateMachineFixture fixture)
+    private static void RejectsMalformed(StateMachineFixture fixture)
     {
         using MachineUnderTest machine = New(fixture).Run(50);
         using MachineUnderTest other = New(fixture).Run(50);

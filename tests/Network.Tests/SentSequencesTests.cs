@@ -24,7 +24,7 @@ public sealed class SentSequencesTests
     private bool Refuse(ulong sequence)
     {
         bool mayBeRepeat = Submit(sequence);
-        _sequences.OnRefused();
+        _sequences.OnRejected();
         return mayBeRepeat;
     }
 }

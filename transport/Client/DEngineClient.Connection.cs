@@ -293,7 +293,7 @@ public sealed partial class DEngineClient
             write.End(new WriteResult(outcome, read)
             {
                 OtherReply = isOther ? reply.ToArray() : null,
-                Cause = RefusalCodec.Read(outcome, reply),
+                Cause = RejectionCodec.Read(outcome, reply),
             });
         }
 
@@ -303,7 +303,7 @@ public sealed partial class DEngineClient
             EngineActivities.End(failed.Read.Span, status, ReadStatus.Ready);
             failed.End(status switch
             {
-                ReadStatus.Overloaded => failed.Read.Refusal?.ToException()
+                ReadStatus.Overloaded => failed.Read.Rejection?.ToException()
                     ?? new OverloadedException("Too many reads are pending on the node or in this client."),
                 ReadStatus.Stopping => client._isDisposed ? Disposed() : client.NotServed(),
                 ReadStatus.NoLeader => client.NotServed(),
@@ -322,7 +322,7 @@ public sealed partial class DEngineClient
             RemoteRead read = attempt.Read;
             DEngineException? refusal = read.OfService is not null && !connection.HasServices ? ServiceErrors.UpgradeRequired()
                 : read.IsOfTime && !connection.HasServices ? StoreErrors.TimesNeedUpgrade()
-                : connection.RefusalOf(read.Query.Length);
+                : connection.CheckRequest(read.Query.Length);
             ReadOnlyMemory<byte> query = connection.HasServices || read.QueryBeforeServices.IsEmpty ? read.Query : read.QueryBeforeServices;
             if (refusal is null) return connection.TrySend(new ClientQuery(attempt.Id, read.Consistency), query.Span);
             attempt.End(refusal);

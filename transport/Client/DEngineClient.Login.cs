@@ -49,9 +49,9 @@ public sealed partial class DEngineClient
     private async Call<WriteResult> SubmitAgainAsync(WriteResult refused, CommandBuffer command, Activity? span, CancellationToken cancellationToken)
     {
         // A rejection at apply time may only mean that the node did not know that authentication is enabled, and omitted the name in the client's certificate.
-        if (refused.Refusal == AccessVerdict.Unauthenticated && (_options.User is not null || refused.Reply.Revision > 0) && TryLoginAgain())
+        if (refused.Rejection == AccessVerdict.Unauthenticated && (_options.User is not null || refused.Reply.Revision > 0) && TryLoginAgain())
             refused = await SubmitOnceAsync(CommandBuffer.Copy(command.Span), span, cancellationToken);
-        return refused.Refusal == AccessVerdict.Allowed ? refused : throw ErrorOf(refused.Refusal, RequestSummary.Of(command.Span));
+        return refused.Rejection == AccessVerdict.Allowed ? refused : throw ErrorOf(refused.Rejection, RequestSummary.Of(command.Span));
     }
 
     private async Call<ScanPage> ReadAsUserAsync(RemoteRead read, TimeSpan timeout, CancellationToken cancellationToken)
@@ -92,7 +92,7 @@ public sealed partial class DEngineClient
         lock (_gate)
         {
             if (verdict != AccessVerdict.Unauthenticated || _wires.GetValueOrDefault(_router.Connection) is not { LoginFailure: { } failure } wire)
-                return request.ToRefusal(verdict, user);
+                return request.ToAccessException(verdict, user);
             string message = $"Nothing was done. {failure}";
             return wire.WasLoginOverloaded ? new OverloadedException(message) : new UnauthenticatedException(message);
         }
@@ -122,7 +122,7 @@ public sealed partial class DEngineClient
         {
             if (Connection is not { } connection) return;
             byte[] credentials = ClientLogin.Encode(client._options.User ?? "", client._options.Password ?? "");
-            if (connection.RefusalOf(credentials.Length) is null && connection.TrySend(new ClientLogin(LoginId), credentials)) _pendingLogins++;
+            if (connection.CheckRequest(credentials.Length) is null && connection.TrySend(new ClientLogin(LoginId), credentials)) _pendingLogins++;
         }
 
         private void OnLoginResult(CommandStatus status, ReadOnlySpan<byte> failure)
@@ -134,7 +134,7 @@ public sealed partial class DEngineClient
             if (WasLoginOverloaded && LoginFailure is not null) client._lastWords[address] = LoginFailure;
             if (failure.IsEmpty) client._loginBackoff.OnAccepted();
             else if (WasLoginOverloaded) client._loginBackoff.OnOverloaded(client._clock.Now);
-            else client._loginBackoff.OnRefused(client._clock.Now);
+            else client._loginBackoff.OnRejected(client._clock.Now);
             if (status == CommandStatus.NoLeader) client._router.OnConnectionRejected(Id, client._clock.Now);
         }
     }

@@ -39,11 +39,11 @@ public sealed partial class DEngineClient
         }
     }
 
-    private void OnReadPutOff(long connection, ulong id, Refusal refusal)
+    private void OnReadPutOff(long connection, ulong id, Rejection refusal)
     {
         lock (_gate)
         {
-            _reads.GetValueOrDefault(id)?.Read.Refusal = refusal;
+            _reads.GetValueOrDefault(id)?.Read.Rejection = refusal;
             _router.OnReadThrottled(connection, id, _clock.Now);
         }
     }
@@ -88,7 +88,7 @@ public sealed partial class DEngineClient
         public ReadConsistency Consistency { get; init; }
 
         /// <summary>The read's most recent rejection by a quota.</summary>
-        public Refusal? Refusal { get; set; }
+        public Rejection? Rejection { get; set; }
 
         public Activity? Span { get; set; }
 

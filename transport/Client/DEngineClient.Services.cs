@@ -51,7 +51,7 @@ public sealed partial class DEngineClient
             if (written.Outcome == OperationOutcome.Applied) return ServiceErrors.ReplyIn(written.OtherReply, message);
             if (written.Cause is not { } refusal) throw client.ErrorOf(written);
             Exception refused = client.ErrorOf(written with { Cause = refusal with { Machine = name } });
-            var question = new ServiceRead.Refusal(name, message, idempotencyKey.Length > 0, json, written.Outcome);
+            var question = new ServiceRead.Rejection(name, message, idempotencyKey.Length > 0, json, written.Outcome);
             bool mustAsk = !refusal.IsStated && question.MayHaveCause && client.ConnectedNode is not null;
             throw (mustAsk ? await CauseOfAsync(question, cancellationToken) : null) ?? refused;
         }
@@ -72,7 +72,7 @@ public sealed partial class DEngineClient
 
             // The time that a reader waits for an event says nothing about the cluster's speed, so it is neither measured nor traced.
             _ = await (read is ServiceRead.Events events ? client.ReadUntracedAsync(remote, client._options.RequestTimeout + events.Wait, cancellationToken)
-                : read is ServiceRead.Refusal { Outcome: OperationOutcome.NoLeader } ? client.ReadUntracedAsync(remote, LateCausePatience, cancellationToken)
+                : read is ServiceRead.Rejection { Outcome: OperationOutcome.NoLeader } ? client.ReadUntracedAsync(remote, LateCausePatience, cancellationToken)
                 : client.ReadAsync(remote, cancellationToken));
             return remote.ServiceAnswer!;
         }
@@ -81,7 +81,7 @@ public sealed partial class DEngineClient
         /// Asks the node for the cause that a release before 0.5 omits from a rejection. Returns null if the node does not know the cause, or does not report
         /// it.
         /// </summary>
-        private async Call<Exception?> CauseOfAsync(ServiceRead.Refusal question, CancellationToken cancellationToken)
+        private async Call<Exception?> CauseOfAsync(ServiceRead.Rejection question, CancellationToken cancellationToken)
         {
             try
             {

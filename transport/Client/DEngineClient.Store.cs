@@ -114,7 +114,7 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
         public bool OnAnswer(in ClientAnswer message, ReadOnlySpan<byte> answer)
         {
             if (message.Status == ReadStatus.Ready && ServiceAnswer.IsIn(answer)) return OnServiceAnswer(message.Id, answer);
-            if (message.Status == ReadStatus.Overloaded && RefusalCodec.Read(OperationOutcome.Overloaded, answer) is { IsQuotaOrShare: true } refusal)
+            if (message.Status == ReadStatus.Overloaded && RejectionCodec.Read(OperationOutcome.Overloaded, answer) is { IsQuotaOrShare: true } refusal)
             {
                 client.OnReadPutOff(Id, message.Id, refusal);
                 return true;

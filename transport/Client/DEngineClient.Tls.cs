@@ -8,7 +8,7 @@ public sealed partial class DEngineClient
     /// <summary>The addresses that have failed in this round of connection attempts, and whether each failure was caused by a certificate.</summary>
     private readonly Dictionary<string, bool> _failedDials = [];
 
-    private bool _isRefusedByTls;
+    private bool _isRejectedByTls;
 
     /// <summary>
     /// Whether the client has ever connected. If so, its setup was once correct, so a TLS rejection is treated as an error in a certificate renewal, and
@@ -23,11 +23,11 @@ public sealed partial class DEngineClient
     private void OnDialFailed(string address, Exception error)
     {
         if (_hasConnected) return;
-        _failedDials[address] = error is TlsException { IsRefusal: true };
+        _failedDials[address] = error is TlsException { IsRejection: true };
         if (!Addresses.All(_failedDials.ContainsKey)) return;
-        _isRefusedByTls = 2 * _failedDials.Count(static dial => dial.Value) > _failedDials.Count;
+        _isRejectedByTls = 2 * _failedDials.Count(static dial => dial.Value) > _failedDials.Count;
         _failedDials.Clear();
-        if (!_isRefusedByTls) return;
+        if (!_isRejectedByTls) return;
 
         // The router knows whether a write may have happened over an earlier connection.
         foreach (ulong write in _writes.Keys) _router.Cancel(write);
@@ -39,6 +39,6 @@ public sealed partial class DEngineClient
     private void OnDialSucceeded()
     {
         _failedDials.Clear();
-        (_isRefusedByTls, _hasConnected) = (false, true);
+        (_isRejectedByTls, _hasConnected) = (false, true);
     }
 }

@@ -81,7 +81,7 @@ public sealed partial class DEngineClient
 
             if (stream.Error is { } error and not OverloadedException) throw error;
             if (_clock.Now - openedAt >= WatchPatience) refusedSince = null;
-            if (!stream.WasRefused) continue;
+            if (!stream.WasRejected) continue;
 
             // A new watch fails as soon as no node is left to try. An established watch keeps retrying for a while, because after a failover all watches arrive
             // at the same time.
@@ -224,7 +224,7 @@ public sealed partial class DEngineClient
         /// <summary>The error that ends the watch after the remaining items, or null if the watch continues with another stream.</summary>
         public DEngineException? Error { get; private set; }
 
-        public bool WasRefused { get; private set; }
+        public bool WasRejected { get; private set; }
 
         /// <summary>Whether the node had no free watch slot or no memory for the watch. It is set before the stream ends.</summary>
         public bool FoundNoRoom { get; set; }
@@ -239,7 +239,7 @@ public sealed partial class DEngineClient
         public void SendOver(NativeConnection connection)
         {
             if (_isOver) return;
-            if (connection.RefusalOf(request.Length) is { } refusal)
+            if (connection.CheckRequest(request.Length) is { } refusal)
             {
                 End(refusal);
                 return;
@@ -254,7 +254,7 @@ public sealed partial class DEngineClient
         public void End(DEngineException? error = null, bool wasRefused = false)
         {
             if (_isOver) return;
-            (_isOver, Error, WasRefused) = (true, error, wasRefused);
+            (_isOver, Error, WasRejected) = (true, error, wasRefused);
             Items.Writer.Complete();
         }
 
@@ -305,7 +305,7 @@ public sealed partial class DEngineClient
             {
                 if (!client._streams.Remove(message.Id)) return;
                 stream.FoundNoRoom = message.Reason is WatchEnd.Overloaded or WatchEnd.Again;
-                stream.GoesToAnotherNode = stream.FoundNoRoom && (!client._router.Uses(Id) || client._watchMoves.OnRefused(client._endpoints.Count, client._clock.Now));
+                stream.GoesToAnotherNode = stream.FoundNoRoom && (!client._router.Uses(Id) || client._watchMoves.OnRejected(client._endpoints.Count, client._clock.Now));
                 stream.End(error, wasRefused: true);
                 if (message.Reason == WatchEnd.Elsewhere || stream.GoesToAnotherNode) client._router.OnWatchEndedByNode(Id, client._clock.Now);
             }

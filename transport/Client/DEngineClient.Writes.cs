@@ -30,7 +30,7 @@ public sealed partial class DEngineClient
     private Call<WriteResult> SubmitOnceAsync(CommandBuffer command, Activity? span, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return SubmitAsync(new RemoteWrite<WriteResult>(this, command, static (_, written) => written, cancellationToken) { TakesRefusal = true, Span = span });
+        return SubmitAsync(new RemoteWrite<WriteResult>(this, command, static (_, written) => written, cancellationToken) { TakesRejection = true, Span = span });
     }
 
     private Call<T> SubmitAsync<T>(CommandBuffer command, Func<DEngineClient, WriteResult, T> resultOf, CancellationToken cancellationToken)
@@ -79,7 +79,7 @@ public sealed partial class DEngineClient
         public Activity? Span { get; set; }
 
         /// <summary>Whether an access denial is returned as the result, instead of causing the client to authenticate again.</summary>
-        public bool TakesRefusal { get; init; }
+        public bool TakesRejection { get; init; }
 
         /// <summary>Registers for cancellation, which makes the router end the write and report whether it may have been applied.</summary>
         public void OnSubmitted(ulong id)
@@ -99,7 +99,7 @@ public sealed partial class DEngineClient
         public void Deliver()
         {
             if (_failure is not null) Fail(_failure);
-            else if (_written.Refusal != AccessVerdict.Allowed && !TakesRefusal) _ = RepeatAsync();
+            else if (_written.Rejection != AccessVerdict.Allowed && !TakesRejection) _ = RepeatAsync();
             else if (cancellationToken.IsCancellationRequested && _written.Outcome == OperationOutcome.NoLeader) Fail(new OperationCanceledException(cancellationToken));
             else if (cancellationToken.IsCancellationRequested && _written.Outcome == OperationOutcome.Unknown) Fail(StoppedWaiting());
             else Finish(_written);

@@ -259,7 +259,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         lock (_gate)
         {
             string reasons = LastWords;
-            if (_isRefusedByTls)
+            if (_isRejectedByTls)
                 return new UnauthenticatedException(
                     "The TLS handshake failed, so the client cannot connect to any node. Nothing was done. "
                     + $"Check the client's CA file, certificate and private key. {reasons}.");

@@ -9,11 +9,11 @@ namespace DEngine;
 internal readonly record struct WriteResult(OperationOutcome Outcome, KeyValueReply Reply, bool IsCancelled = false)
 {
     /// <summary>The rejection of the write, or null if the write was applied or may have been.</summary>
-    public Refusal? Cause { get; init; }
+    public Rejection? Cause { get; init; }
 
     /// <summary>In a remote client, the bytes of a reply that is not a <see cref="KeyValueReply"/>.</summary>
     public byte[]? OtherReply { get; init; }
 
     /// <summary>Whether the caller was denied access, by a node or at apply time. It is always Allowed if the outcome of the write is unknown.</summary>
-    public AccessVerdict Refusal => Outcome == OperationOutcome.Unknown ? AccessVerdict.Allowed : AccessRefusal.In(Reply);
+    public AccessVerdict Rejection => Outcome == OperationOutcome.Unknown ? AccessVerdict.Allowed : AccessRejection.In(Reply);
 }

@@ -41,7 +41,7 @@ internal enum SenderVerdict : byte
 internal sealed class PeerGate(TimeSpan silence)
 {
     private readonly Dictionary<NodeId, PeerInfo> _heard = [];
-    private readonly Dictionary<NodeId, Refusals> _refused = [];
+    private readonly Dictionary<NodeId, Rejections> _rejected = [];
 
     /// <summary>A counter that rises whenever any peer's directory stamp changes.</summary>
     public int Changes { get; private set; }
@@ -98,13 +98,13 @@ internal sealed class PeerGate(TimeSpan silence)
     /// </summary>
     public bool IsNewFork(NodeId from, in DirectoryStamp sender) =>
         _heard.TryGetValue(from, out PeerInfo? heard) && heard.Stamp.Directory == sender.Directory && !heard.Stamp.Continues(sender.Incarnation)
-        && !(_refused.TryGetValue(from, out Refusals refusals) && refusals.Sender == sender);
+        && !(_rejected.TryGetValue(from, out Rejections refusals) && refusals.Sender == sender);
 
     /// <summary>Records a rejected frame. Returns true once, when frames with this stamp have been rejected for <paramref name="time"/>.</summary>
     public bool RecordRejection(NodeId from, in DirectoryStamp sender, TimeSpan now, TimeSpan time)
     {
-        ref Refusals refusals = ref CollectionsMarshal.GetValueRefOrAddDefault(_refused, from, out _);
-        if (refusals.Sender != sender) refusals = new Refusals(sender, now, now, HasTold: false);
+        ref Rejections refusals = ref CollectionsMarshal.GetValueRefOrAddDefault(_rejected, from, out _);
+        if (refusals.Sender != sender) refusals = new Rejections(sender, now, now, HasTold: false);
         refusals = refusals with { Latest = now };
         if (refusals.HasTold || now - refusals.Since < time) return false;
         refusals = refusals with { HasTold = true };
@@ -115,7 +115,7 @@ internal sealed class PeerGate(TimeSpan silence)
     /// Whether frames from a stale copy of a peer's data directory have been rejected for a long time, and were still being rejected after
     /// <paramref name="since"/>.
     /// </summary>
-    public bool IsStaleCopy(NodeId peer, TimeSpan since) => _refused.TryGetValue(peer, out Refusals refusals) && refusals.HasTold && refusals.Latest > since;
+    public bool IsStaleCopy(NodeId peer, TimeSpan since) => _rejected.TryGetValue(peer, out Rejections refusals) && refusals.HasTold && refusals.Latest > since;
 
     /// <summary>Returns the newest admitted incarnation of a peer's data directory, or none if the peer was last seen on another directory.</summary>
     public Incarnation LifeOf(NodeId peer, NodeIdentity directory) =>
@@ -154,5 +154,5 @@ internal sealed class PeerGate(TimeSpan silence)
         public FeatureLevel Level;
     }
 
-    private readonly record struct Refusals(DirectoryStamp Sender, TimeSpan Since, TimeSpan Latest, bool HasTold);
+    private readonly record struct Rejections(DirectoryStamp Sender, TimeSpan Since, TimeSpan Latest, bool HasTold);
 }

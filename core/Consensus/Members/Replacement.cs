@@ -49,17 +49,17 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
     /// <summary>Takes the next step, if it can be taken now. Call it again until the replacement is done or rejected.</summary>
     internal ReplacementStep Advance(RaftNode raft, TimeSpan now)
     {
-        if (!raft.IsLeader) return Refuse(ReplacementReason.NotLeader);
+        if (!raft.IsLeader) return Reject(ReplacementReason.NotLeader);
         if (node == raft.Id) return AnswerForLeader(raft);
         if (_began is null) (_began, _firstRound) = (now, raft.Round + 1);
         PeerProgress? peer = Find(raft);
         DirectoryStanding standing = peer is null ? DirectoryStanding.Member : raft.StandingOf(peer, _began.Value);
         bool mayComeBack = standing is DirectoryStanding.Member or DirectoryStanding.Replaced;
-        if (!mayComeBack) return Refuse(ReplacementReason.WrongDirectory) with { Standing = standing };
-        if (peer is not null && raft.IsOutdated(node)) return Refuse(ReplacementReason.Outdated) with { Level = raft.Membership.Level };
-        if (peer is null && !isListed) return Refuse(ReplacementReason.Unknown);
-        if (peer is null && becomesVoter && !mayBeNew && !raft.MayHaveLeft(node)) return Refuse(ReplacementReason.NeverMember);
-        if (peer is null && !mayBeNew && raft.Membership.WasRemoved(node)) return Refuse(ReplacementReason.WasRemoved);
+        if (!mayComeBack) return Reject(ReplacementReason.WrongDirectory) with { Standing = standing };
+        if (peer is not null && raft.IsOutdated(node)) return Reject(ReplacementReason.Outdated) with { Level = raft.Membership.Level };
+        if (peer is null && !isListed) return Reject(ReplacementReason.Unknown);
+        if (peer is null && becomesVoter && !mayBeNew && !raft.MayHaveLeft(node)) return Reject(ReplacementReason.NeverMember);
+        if (peer is null && !mayBeNew && raft.Membership.WasRemoved(node)) return Reject(ReplacementReason.WasRemoved);
         if (raft.MembershipIndex > raft.CommitIndex || raft.Membership.IsJoint) return Wait(ReplacementReason.NotCommitted);
         if (peer is null) return Make(MembershipTarget.Learner, raft, now);
         if (standing == DirectoryStanding.Replaced) return Make(MembershipTarget.Removed, raft, now);
@@ -67,7 +67,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
         HasProgressed |= peer.Match > _progress?.Match || peer.SnapshotProgress > _progress?.Transfer;
         _progress = (peer.Match, peer.SnapshotProgress);
         bool isVoter = raft.Membership.IsVoter(node);
-        if (isVoter && !HasBegun && !raft.HasTakenPlace(node)) return Refuse(ReplacementReason.NotReplaced);
+        if (isVoter && !HasBegun && !raft.HasTakenPlace(node)) return Reject(ReplacementReason.NotReplaced);
 
         // The node must have stored the latest configuration. One that does not get that far may never get any further.
         if (peer.CountedMatch < raft.MembershipIndex) return Wait(ReplacementReason.NotCaughtUp);
@@ -77,7 +77,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
     /// <summary>The node may have been elected since an earlier request, whose response was lost, completed its replacement.</summary>
     private static ReplacementStep AnswerForLeader(RaftNode raft)
     {
-        if (!raft.Membership.IsVoter(raft.Id) || !raft.HasTakenPlace(raft.Id)) return Refuse(ReplacementReason.IsLeader);
+        if (!raft.Membership.IsVoter(raft.Id) || !raft.HasTakenPlace(raft.Id)) return Reject(ReplacementReason.IsLeader);
         bool isCommitted = raft.MembershipIndex <= raft.CommitIndex && !raft.Membership.IsJoint && raft.HasCommittedInTerm;
         return isCommitted ? new ReplacementStep(ReplacementStage.Done) : Wait(ReplacementReason.NotCommitted);
     }
@@ -98,7 +98,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
             case MembershipStatus.Busy or MembershipStatus.NotReady:
                 return Wait(ReplacementReason.IsBusy);
             case MembershipStatus.WouldStop or MembershipStatus.NoVoterLeft:
-                return target == MembershipTarget.Removed ? Refuse(ReplacementReason.WouldStop) : Wait(ReplacementReason.WouldStop);
+                return target == MembershipTarget.Removed ? Reject(ReplacementReason.WouldStop) : Wait(ReplacementReason.WouldStop);
             default:
                 Invariant.Broken($"{node} is to become {target}: {status}");
                 return default;
@@ -118,5 +118,5 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
 
     private static ReplacementStep Wait(ReplacementReason reason) => new(ReplacementStage.Waits, reason);
 
-    private static ReplacementStep Refuse(ReplacementReason reason) => new(ReplacementStage.Refused, reason);
+    private static ReplacementStep Reject(ReplacementReason reason) => new(ReplacementStage.Refused, reason);
 }

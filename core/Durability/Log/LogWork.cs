@@ -38,8 +38,8 @@ public sealed class LogWork
     private long _madeRoomBefore;
     private long _cutTicket;
     private long _committed;
-    private bool _isRefused;
-    private bool _isRefusedDespiteRoom;
+    private bool _isRejected;
+    private bool _isRejectedDespiteRoom;
     private bool _isStopping;
     private bool _hasGivenUp;
 
@@ -72,7 +72,7 @@ public sealed class LogWork
     /// Gets the device's free space at the last measurement, in bytes. It is 0 while the device rejects a write despite reporting ample space, as when it has
     /// no inodes left or a quota is exceeded. The node must not promise that deletions succeed in that case.
     /// </summary>
-    public long FreeBytes => _isRefused && _isRefusedDespiteRoom && _room.FreeBytes != long.MaxValue ? 0 : _room.FreeBytes;
+    public long FreeBytes => _isRejected && _isRejectedDespiteRoom && _room.FreeBytes != long.MaxValue ? 0 : _room.FreeBytes;
 
     /// <summary>Gets whether there was no disk space for the next batch, or more commands would leave none for the next snapshot.</summary>
     public bool IsFull { get; private set; }
@@ -99,7 +99,7 @@ public sealed class LogWork
         {
             if (IsOver) return null;
             if (IsSyncDone) return TimeSpan.MinValue;
-            TimeSpan? write = _waiting.Count > 0 && !_isRefused ? TimeSpan.MinValue : IsFull ? _retryAt : null;
+            TimeSpan? write = _waiting.Count > 0 && !_isRejected ? TimeSpan.MinValue : IsFull ? _retryAt : null;
 
             // Measure the free space on a timer, because other programs change it, and a node that rejects commands has no write that would notice.
             if (write is null && FreeBytes != long.MaxValue) write = _lookAt;
@@ -121,7 +121,7 @@ public sealed class LogWork
         _lastAdded = batch.Ticket;
         _waiting.Enqueue(batch);
         _room.OnAdded(batch);
-        if (_isRefused && (batch.TruncateFrom is not null || (batch.DropBefore is not null && FindDrop() > _triedDrop))) _retryAt = TimeSpan.MinValue;
+        if (_isRejected && (batch.TruncateFrom is not null || (batch.DropBefore is not null && FindDrop() > _triedDrop))) _retryAt = TimeSpan.MinValue;
     }
 
     public bool IsDue(TimeSpan now) => !IsOver && (NextAt <= now || _flush.IsDue(now));
@@ -168,7 +168,7 @@ public sealed class LogWork
             ticket = next;
         }
 
-        _isRefused = isRefused;
+        _isRejected = isRefused;
         if (isRefused) _hasGivenUp |= _isStopping;
         bool syncs = _flush.MustSyncFirst;
         if (syncs)
@@ -253,7 +253,7 @@ public sealed class LogWork
         _room.MeasureIfNeeded();
 
         // The order matters: evaluating the free space first also asks a log that had a rejected write to release what space it can.
-        IsFull = _room.IsFull || _isRefused;
+        IsFull = _room.IsFull || _isRejected;
         if (IsFull) _retryAt = now + _options.FullRetryInterval;
     }
 
@@ -267,7 +267,7 @@ public sealed class LogWork
             {
                 bool isAdmitted = _room.Admits(part, _parts.CurrentBytes, batch.AddsNoData);
                 if (isAdmitted && TryWritePart(part)) break;
-                _isRefusedDespiteRoom = isAdmitted && _storage.FreeBytes - _parts.CurrentBytes > AmpleBytes;
+                _isRejectedDespiteRoom = isAdmitted && _storage.FreeBytes - _parts.CurrentBytes > AmpleBytes;
                 if (!TryMakeRoom()) return false;
             }
 

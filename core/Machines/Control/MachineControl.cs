@@ -126,8 +126,8 @@ internal abstract record MachineControl
 
 /// <summary>The reply to an operator's <see cref="MachineControl"/>.</summary>
 /// <param name="Version">The state machine's version after the command.</param>
-/// <param name="Refusal">The reason why the command was rejected, or an empty string if it succeeded.</param>
-internal readonly record struct ControlReply(int Version, string Refusal)
+/// <param name="Rejection">The reason why the command was rejected, or an empty string if it succeeded.</param>
+internal readonly record struct ControlReply(int Version, string Rejection)
 {
     public static ControlReply Read(ReadOnlySpan<byte> bytes) => Fields.Read(bytes, reader => new ControlReply(reader.ReadInt32(), reader.ReadString()));
 

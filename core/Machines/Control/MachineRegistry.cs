@@ -131,14 +131,14 @@ internal sealed class MachineRegistry
             case MachineControl.Raise:
                 return Raise(control.Name, record, context, steps);
             case MachineControl.Skip skip when !record.Skipped.Contains(skip.Index):
-                refusal = RefusalOf(skip, record, context.Index);
+                refusal = RejectionOf(skip, record, context.Index);
                 if (refusal.Length > 0) break;
                 record.Skipped.RemoveWhere(index => index < record.Comparison.AgreedIndex);
                 record.Skipped.Add(skip.Index);
                 Overrule(record, new MachineStep(StepKind.Skip, context, Subject: skip.Index), steps);
                 break;
             case MachineControl.Adopt adopt:
-                refusal = RefusalOf(adopt, record);
+                refusal = RejectionOf(adopt, record);
                 if (refusal.Length == 0) Overrule(record, new MachineStep(StepKind.Adopt, context, Subject: adopt.Node.Value), steps);
                 break;
         }
@@ -220,7 +220,7 @@ internal sealed class MachineRegistry
         return new ControlReply(version, $"Node {behind.Value} has version {oldest.Version} of the state machine \"{name}\". Update it, then ask again.");
     }
 
-    private static string RefusalOf(MachineControl.Skip skip, MachineRecord record, long index)
+    private static string RejectionOf(MachineControl.Skip skip, MachineRecord record, long index)
     {
         if (!record.IsUsed || record.Halts.Count == 0) return $"The state machine \"{skip.Name}\" is not halted, so no command is skipped.";
         if (skip.Index < record.Comparison.AgreedIndex) return $"A majority has got past entry {skip.Index}, so it is not skipped.";
@@ -232,7 +232,7 @@ internal sealed class MachineRegistry
             : $"The state machine \"{skip.Name}\" has not failed on entry {skip.Index}, so it is not skipped: {record.Halts.Values.First().Fault.Cause}.";
     }
 
-    private string RefusalOf(MachineControl.Adopt adopt, MachineRecord record)
+    private string RejectionOf(MachineControl.Adopt adopt, MachineRecord record)
     {
         if (!record.IsUsed || (record.Halts.Count == 0 && record.Comparison.DisputedIndex == 0))
             return $"The state machine \"{adopt.Name}\" is not halted, so no state is adopted.";

@@ -35,7 +35,7 @@ internal sealed class DocumentWriter
 
     private IEnumerable<Part> WriteItems(Hole collection, string path, int level, int depth, bool isChecked)
     {
-        if (depth >= RoundTrip.DepthMax) throw RoundTrip.Refuse(_json, "state", $"it is nested more than {RoundTrip.DepthMax} deep");
+        if (depth >= RoundTrip.DepthMax) throw RoundTrip.Reject(_json, "state", $"it is nested more than {RoundTrip.DepthMax} deep");
         if (level == _levels.Count) _levels.Add(new Level(_json.Options, new JsonScope(_rules) { InlineItemsMax = level == 0 ? 0 : InlineItemsMax }));
         Level own = _levels[level];
         IBatchWriter batches = collection.Converter.BeginWrite(collection.Collection, _json.Options);
@@ -81,10 +81,10 @@ internal sealed class DocumentWriter
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            throw RoundTrip.Refuse(_json, "state", failure);
+            throw RoundTrip.Reject(_json, "state", failure);
         }
 
-        if (difference is not null) throw RoundTrip.Refuse(_json, "state", difference);
+        if (difference is not null) throw RoundTrip.Reject(_json, "state", difference);
 
         string? ReadBack()
         {

@@ -40,7 +40,7 @@ internal sealed class JsonCapture(IEnumerable<DocumentWriter.Part> document, int
         {
             while (_rest.IsEmpty && _parts.MoveNext())
             {
-                if (_parts.Current.NeedsSecondLevel && level < FeatureLevel.Second) throw JsonFormat.RefuseAtFirstLevel("state");
+                if (_parts.Current.NeedsSecondLevel && level < FeatureLevel.Second) throw JsonFormat.RejectAtFirstLevel("state");
                 _rest = _parts.Current.Bytes;
             }
         }

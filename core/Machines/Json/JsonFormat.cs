@@ -185,7 +185,7 @@ internal sealed record JsonFormat<T>
         var scope = new JsonScope(rules);
         using JsonScope.Entered entered = scope.Enter();
         byte[] document = _copier.TryVerify(value, what, rules) ? JsonSerializer.SerializeToUtf8Bytes(value, Exact) : RoundTrip.Write(value, Exact, what, rules);
-        return scope.NeedsSecondLevel && level < FeatureLevel.Second ? throw JsonFormat.RefuseAtFirstLevel(what) : document;
+        return scope.NeedsSecondLevel && level < FeatureLevel.Second ? throw JsonFormat.RejectAtFirstLevel(what) : document;
     }
 }
 
@@ -205,7 +205,7 @@ internal static class JsonFormat
         return format with { Rules = rules with { IsOrdinal = rules.IsStrict || (seen.HasOrdinalKeys && !seen.HasDefaultKeys) } };
     }
 
-    public static NotSupportedException RefuseAtFirstLevel(string what) => new(
+    public static NotSupportedException RejectAtFirstLevel(string what) => new(
         $"The {what} holds a string that is not valid Unicode, or a collection with a comparer of its own, and feature level {FeatureLevel.First} has no form for "
         + "that. Update all nodes, then run `dengine upgrade`.");
 }

@@ -27,7 +27,7 @@ internal static class RoundTrip
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            throw Refuse(json, what, failure);
+            throw Reject(json, what, failure);
         }
 
         Verify(value, document, readAs ?? json, what, rules);
@@ -45,17 +45,17 @@ internal static class RoundTrip
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            throw Refuse(json, what, failure);
+            throw Reject(json, what, failure);
         }
 
-        if (difference is not null) throw Refuse(json, what, difference);
+        if (difference is not null) throw Reject(json, what, difference);
     }
 
-    public static NotSupportedException Refuse(JsonTypeInfo json, string what, string problem) =>
+    public static NotSupportedException Reject(JsonTypeInfo json, string what, string problem) =>
         new($"The {what} of type {TypeFacts.NameOf(json.Type)} does not survive JSON: {problem}.");
 
-    public static NotSupportedException Refuse(JsonTypeInfo json, string what, Exception failure) =>
-        Refuse(json, what, failure is NotSupportedException && FindBaseType(json, failure.Message) is { } family
+    public static NotSupportedException Reject(JsonTypeInfo json, string what, Exception failure) =>
+        Reject(json, what, failure is NotSupportedException && FindBaseType(json, failure.Message) is { } family
             ? $"{family} must name each type that derives from it. Put [JsonDerivedType(typeof(TheDerivedType), \"a-name\")] on {family}, once for each. "
                 + failure.Message.TrimEnd('.')
             : $"{failure.Message} Look for a constructor that refuses the value, a computed property that throws (mark it [JsonIgnore]), "

@@ -64,10 +64,10 @@ internal sealed class StateShape
         if (!_seen.Add(type)) return;
         JsonTypeInfo json = _state.Options.GetTypeInfo(type);
         string name = TypeFacts.NameOf(type);
-        if (type == typeof(object)) throw Refuse(path, "has the type object, which does not round-trip through JSON. Declare it with a specific type");
+        if (type == typeof(object)) throw Reject(path, "has the type object, which does not round-trip through JSON. Declare it with a specific type");
         if (TypeFacts.IsHashTable(type) && json.Kind != JsonTypeInfoKind.None)
         {
-            throw Refuse(path, $"has no fixed order: {name} is ordered by hash codes, which can differ between processes, so Apply would enumerate it "
+            throw Reject(path, $"has no fixed order: {name} is ordered by hash codes, which can differ between processes, so Apply would enumerate it "
                 + "differently on each node. Use ImmutableSortedDictionary or ImmutableSortedSet, with StringComparer.Ordinal for strings");
         }
 
@@ -75,18 +75,18 @@ internal sealed class StateShape
         {
             if (!CollectionConverters.Knows(type))
             {
-                throw Refuse(path, $"may change in place, or has no fixed order: its type is {name}. "
+                throw Reject(path, $"may change in place, or has no fixed order: its type is {name}. "
                     + "Use ImmutableList, ImmutableArray, ImmutableQueue, ImmutableSortedDictionary or ImmutableSortedSet");
             }
 
             if (json.KeyType is { } key && _state.Options.GetTypeInfo(key).Kind != JsonTypeInfoKind.None)
-                throw Refuse(path, $"has keys that JSON cannot write: their type is {TypeFacts.NameOf(key)}. Use strings, numbers, enums or Guids");
+                throw Reject(path, $"has keys that JSON cannot write: their type is {TypeFacts.NameOf(key)}. Use strings, numbers, enums or Guids");
             Check(json.ElementType!, $"{path}[]");
         }
 
         if (json.Kind != JsonTypeInfoKind.Object) return;
         if (type.IsAbstract && json.PolymorphismOptions is null)
-            throw Refuse(path, $"is abstract. Add a [JsonDerivedType] attribute to {name} for each type that derives from it");
+            throw Reject(path, $"is abstract. Add a [JsonDerivedType] attribute to {name} for each type that derives from it");
         foreach (JsonDerivedType derived in json.PolymorphismOptions?.DerivedTypes ?? []) Check(derived.DerivedType, path);
         if (type.IsAbstract) return;
         _computed.AddRange(json.Properties.Where(static property => property.Get is not null && !StoredMembers.IsRestored(property))
@@ -109,12 +109,12 @@ internal sealed class StateShape
     {
         string member = $"{TypeFacts.NameOf(owner.Type)}.{name}";
         path = $"{path}.{name}";
-        if (!isInitOnly && !owner.Type.IsValueType) throw Refuse(path, $"may change in place. Make {member} init-only");
+        if (!isInitOnly && !owner.Type.IsValueType) throw Reject(path, $"may change in place. Make {member} init-only");
         JsonPropertyInfo? property = owner.Properties.FirstOrDefault(property => StoredMembers.NameOf(property) == name);
         if (property is null || !StoredMembers.IsRestored(property))
-            throw Refuse(path, $"would be missing after a restore. Make {member} a public property with init, or a parameter of the record");
+            throw Reject(path, $"would be missing after a restore. Make {member} a public property with init, or a parameter of the record");
         if (property.CustomConverter is null) Check(type, path);
     }
 
-    private NotSupportedException Refuse(string path, string why) => new($"The state of type {TypeFacts.NameOf(_state.Type)} cannot be replicated: {path} {why}.");
+    private NotSupportedException Reject(string path, string why) => new($"The state of type {TypeFacts.NameOf(_state.Type)} cannot be replicated: {path} {why}.");
 }

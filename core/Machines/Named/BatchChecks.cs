@@ -7,16 +7,16 @@ namespace DEngine.Core.StateMachine.Named;
 internal static class BatchChecks
 {
     /// <summary>Returns why the state machine can never apply a batch, or null if it can.</summary>
-    public static Refusal? RefusalOf(NamedStateMachine code, ReadOnlySpan<byte> body)
+    public static Rejection? RejectionOf(NamedStateMachine code, ReadOnlySpan<byte> body)
     {
-        if (code.Service is not null || CommandBatch.CountIn(body) == 0) return Refusal.Unreadable with { Machine = code.Name };
+        if (code.Service is not null || CommandBatch.CountIn(body) == 0) return Rejection.Unreadable with { Machine = code.Name };
         int position = 0;
         foreach (ReadOnlySpan<byte> command in CommandBatch.CommandsIn(body))
         {
             if (!code.CanApply(command, out _))
             {
                 string subject = $"CanApply rejected the command at position {position} of the batch, so none of its commands was applied.";
-                return Refusal.Unreadable with { Machine = code.Name, Subject = subject };
+                return Rejection.Unreadable with { Machine = code.Name, Subject = subject };
             }
 
             position++;

@@ -250,24 +250,24 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     }
 
     /// <summary>Returns the reason why the body of a <see cref="ServiceCommand"/> can never be applied, or null if it can.</summary>
-    internal Refusal? RefusalOfService(ReadOnlyMemory<byte> body) => ServiceCommand.TryRead(body) switch
+    internal Rejection? RejectionOfService(ReadOnlyMemory<byte> body) => ServiceCommand.TryRead(body) switch
     {
-        ServiceCommand.Call call => RefusalOfName(call) ?? Service!.RefusalOfJson(call),
+        ServiceCommand.Call call => RejectionOfName(call) ?? Service!.RejectionOfJson(call),
         ServiceCommand entry and (ServiceCommand.EndCall or ServiceCommand.Resolve { IsRetry: true })
             when Service?.Applied.KeptFor(entry, default) is { } kept && Service.FindReasonCannotRun(kept) is { } obstacle =>
-            new(CommandStatus.Malformed, RefusalCause.UnfitJson) { Subject = obstacle },
+            new(CommandStatus.Malformed, RejectionCause.UnfitJson) { Subject = obstacle },
         not null when Service is not null => null,
-        _ => Refusal.Unreadable with { Machine = Name },
+        _ => Rejection.Unreadable with { Machine = Name },
     };
 
     /// <summary>
     /// Returns a rejection if a call names an unknown service or message, and otherwise null. A service that exposes nothing appears to a remote caller not to
     /// exist.
     /// </summary>
-    internal Refusal? RefusalOfName(ServiceCommand.Call call) => Service switch
+    internal Rejection? RejectionOfName(ServiceCommand.Call call) => Service switch
     {
-        null => Refusal.UnknownService(Name),
-        _ when Service.RefusalOfName(call) is { } unknown => call.IsRemote && !Service.Messages.IsAnyExposed ? Refusal.UnknownService(Name) : unknown,
+        null => Rejection.UnknownService(Name),
+        _ when Service.RejectionOfName(call) is { } unknown => call.IsRemote && !Service.Messages.IsAnyExposed ? Rejection.UnknownService(Name) : unknown,
         _ => null,
     };
 

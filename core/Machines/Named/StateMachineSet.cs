@@ -99,24 +99,24 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     internal ReadOnlyMemory<byte> Payload { get; set; }
 
     /// <inheritdoc/>
-    public bool CanApply(ReadOnlySpan<byte> command) => RefusalOf(ClassifiedCommand.Of(command)) is null;
+    public bool CanApply(ReadOnlySpan<byte> command) => RejectionOf(ClassifiedCommand.Of(command)) is null;
 
     /// <summary>Returns the reason why this application could never apply a command, or null if it can.</summary>
-    internal Refusal? RefusalOf(ClassifiedCommand command)
+    internal Rejection? RejectionOf(ClassifiedCommand command)
     {
-        if (command.Kind == CommandKind.Store) return _store is null ? new(CommandStatus.Malformed, RefusalCause.NoStore) : null;
-        if (command.Kind == CommandKind.Control) return IsIsolating && MachineControl.TryRead(command.Named) is not null ? null : Refusal.Unreadable;
+        if (command.Kind == CommandKind.Store) return _store is null ? new(CommandStatus.Malformed, RejectionCause.NoStore) : null;
+        if (command.Kind == CommandKind.Control) return IsIsolating && MachineControl.TryRead(command.Named) is not null ? null : Rejection.Unreadable;
         if (Find(command.Named)?.Code is not { } code)
         {
             bool mayBeRemote = command is { Kind: CommandKind.Service, Body: [] or [(byte)ServiceCommandKind.RemoteCall, ..] };
-            return mayBeRemote ? Refusal.UnknownService(command.Name) : new(CommandStatus.Malformed, RefusalCause.MachineMissing) { Machine = command.Name };
+            return mayBeRemote ? Rejection.UnknownService(command.Name) : new(CommandStatus.Malformed, RejectionCause.MachineMissing) { Machine = command.Name };
         }
 
         return command.Kind switch
         {
-            CommandKind.Batch => BatchChecks.RefusalOf(code, command.Body),
-            CommandKind.Service => code.RefusalOfService(command.Body.ToArray()),
-            _ => code.CanApply(command.Body, out _) ? null : Refusal.Unreadable with { Machine = code.Name },
+            CommandKind.Batch => BatchChecks.RejectionOf(code, command.Body),
+            CommandKind.Service => code.RejectionOfService(command.Body.ToArray()),
+            _ => code.CanApply(command.Body, out _) ? null : Rejection.Unreadable with { Machine = code.Name },
         };
     }
 

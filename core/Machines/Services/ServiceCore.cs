@@ -137,11 +137,11 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     public MessageFormat<T> FormatOf<T>(JsonStrictness strictness) => new(new JsonFormat<T>(json, Rules, strictness), json);
 
     /// <summary>Returns the reason why a caller may not use this command name, or null if it may. It runs no application code. Thread-safe.</summary>
-    public Refusal? RefusalOfName(ServiceCommand.Call call)
+    public Rejection? RejectionOfName(ServiceCommand.Call call)
     {
         // The name must match exactly here, because the leader uses it to check the words of the command.
         bool isKnown = Messages.Find(call.Message) is CommandType { Role: MessageRole.Command } type && type.Name == call.Message && (type.IsExposed || !call.IsRemote);
-        return isKnown ? null : new(CommandStatus.Malformed, RefusalCause.UnknownMessage) { Subject = Messages.DescribeUnknown(call.Message, call.IsRemote) };
+        return isKnown ? null : new(CommandStatus.Malformed, RejectionCause.UnknownMessage) { Subject = Messages.DescribeUnknown(call.Message, call.IsRemote) };
     }
 
     /// <summary>
@@ -149,7 +149,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// Thread-safe.
     /// </summary>
     [SuppressMessage("Design", "CA1031", Justification = "The constructors of the application's messages may throw anything.")]
-    public Refusal? RefusalOfJson(ServiceCommand.Call call)
+    public Rejection? RejectionOfJson(ServiceCommand.Call call)
     {
         MessageType type = Messages.Find(call.Message)!;
         try
@@ -163,7 +163,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         }
         catch (Exception unfit) when (unfit is not OutOfMemoryException)
         {
-            return new(CommandStatus.Malformed, RefusalCause.UnfitJson) { Subject = DescribeInvalidJson(type, unfit) };
+            return new(CommandStatus.Malformed, RejectionCause.UnfitJson) { Subject = DescribeInvalidJson(type, unfit) };
         }
     }
 

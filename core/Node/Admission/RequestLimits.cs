@@ -23,10 +23,10 @@ internal sealed class RequestLimits(TxnRules rules)
     };
 
     /// <summary>Returns whether a command from the network may enter the log.</summary>
-    public bool MayPropose(EntryKind kind, ReadOnlySpan<byte> payload) => RefusalOf(kind, payload) is null;
+    public bool MayPropose(EntryKind kind, ReadOnlySpan<byte> payload) => RejectionOf(kind, payload) is null;
 
     /// <summary>
-    /// Like <see cref="MayPropose"/>, but for a node that calls <see cref="RefusalOfTransaction"/> itself, so that a transaction is parsed only once.
+    /// Like <see cref="MayPropose"/>, but for a node that calls <see cref="RejectionOfTransaction"/> itself, so that a transaction is parsed only once.
     /// </summary>
     public bool MaySubmit(EntryKind kind, ReadOnlySpan<byte> payload) =>
         kind == EntryKind.Command && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) && StoreCommand.IsTransaction(envelope.Command)
@@ -36,44 +36,44 @@ internal sealed class RequestLimits(TxnRules rules)
     /// <summary>Returns the reason why a transaction may not enter the log, or null if it may or the command is not a transaction.</summary>
     /// <param name="command">The command of a write.</param>
     /// <param name="parser">The event loop's parser, or null if the node has no store.</param>
-    public Refusal? RefusalOfTransaction(in UnwrappedCommand command, CommandParser? parser)
+    public Rejection? RejectionOfTransaction(in UnwrappedCommand command, CommandParser? parser)
     {
         if (!StoreCommand.IsTransaction(command.Body)) return null;
         parser?.Begin(command.Payload);
-        return RefusalOf(parser is null ? StoreCommand.TryRead(command.Body) : parser.Read(command.Body));
+        return RejectionOf(parser is null ? StoreCommand.TryRead(command.Body) : parser.Read(command.Body));
     }
 
     /// <summary>Returns the reason why a command from the network may not enter the log, or null if it may.</summary>
-    public Refusal? RefusalOf(EntryKind kind, ReadOnlySpan<byte> payload)
+    public Rejection? RejectionOf(EntryKind kind, ReadOnlySpan<byte> payload)
     {
-        if (kind == EntryKind.RegisterSession) return payload.IsEmpty ? null : Refusal.Unreadable;
-        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return Refusal.Unreadable;
+        if (kind == EntryKind.RegisterSession) return payload.IsEmpty ? null : Rejection.Unreadable;
+        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return Rejection.Unreadable;
         if (envelope.Closes) return null;
-        if (ServiceCommand.TryFind(envelope.Command, out ReadOnlySpan<byte> named)) return CallerMark.IsIn(envelope.Command) ? Refusal.Unreadable : RefusalOfCall(named);
+        if (ServiceCommand.TryFind(envelope.Command, out ReadOnlySpan<byte> named)) return CallerMark.IsIn(envelope.Command) ? Rejection.Unreadable : RejectionOfCall(named);
         if (AccessCommand.IsIn(envelope.Command))
-            return AccessCommand.TryRead(envelope.Command) is not { } change ? Refusal.Unreadable : change.NamesKeys ? Refuse(rules.MistakeOf(change.Keys)) : null;
-        if (StoreCommand.IsIn(envelope.Command)) return RefusalOfStoreCommand(envelope.Command);
-        if (!KeyValueCommand.TryRead(envelope.Command, out KeyValueCommand command)) return Refusal.Unreadable;
-        return Refuse((command.Key.IsEmpty ? null : rules.MistakeOfKey(command.Key.Length)) ?? rules.MistakeOfValue(Math.Max(command.Value.Length, command.Expected.Length)));
+            return AccessCommand.TryRead(envelope.Command) is not { } change ? Rejection.Unreadable : change.NamesKeys ? Reject(rules.MistakeOf(change.Keys)) : null;
+        if (StoreCommand.IsIn(envelope.Command)) return RejectionOfStoreCommand(envelope.Command);
+        if (!KeyValueCommand.TryRead(envelope.Command, out KeyValueCommand command)) return Rejection.Unreadable;
+        return Reject((command.Key.IsEmpty ? null : rules.MistakeOfKey(command.Key.Length)) ?? rules.MistakeOfValue(Math.Max(command.Value.Length, command.Expected.Length)));
     }
 
-    private static Refusal? Refuse(RequestMistake? mistake) => mistake is null ? null : Refusal.BeyondLimits(mistake.Message);
+    private static Rejection? Reject(RequestMistake? mistake) => mistake is null ? null : Rejection.BeyondLimits(mistake.Message);
 
     /// <summary>
     /// Accepts only a remote call. The other kinds of <see cref="ServiceCommand"/> are exempt from permission checks, so only a node may write them.
     /// </summary>
-    private Refusal? RefusalOfCall(ReadOnlySpan<byte> named) =>
+    private Rejection? RejectionOfCall(ReadOnlySpan<byte> named) =>
         NamePrefix.IsValid(NamePrefix.NameIn(named)) && ServiceCommand.TryRead(NamePrefix.After(named).ToArray()) is ServiceCommand.Call { IsRemote: true } call
-            ? Refuse(rules.MistakeOfValue(call.Json.Length)) : Refusal.Unreadable;
+            ? Reject(rules.MistakeOfValue(call.Json.Length)) : Rejection.Unreadable;
 
-    private Refusal? RefusalOfStoreCommand(ReadOnlySpan<byte> command) => command.Length > rules.TransactionBytesMax
-        ? Refusal.BeyondLimits($"The request has {command.Length} bytes; at most {rules.TransactionBytesMax} are allowed (raft.limits).")
-        : RefusalOf(StoreCommand.TryRead(command));
+    private Rejection? RejectionOfStoreCommand(ReadOnlySpan<byte> command) => command.Length > rules.TransactionBytesMax
+        ? Rejection.BeyondLimits($"The request has {command.Length} bytes; at most {rules.TransactionBytesMax} are allowed (raft.limits).")
+        : RejectionOf(StoreCommand.TryRead(command));
 
-    private Refusal? RefusalOf(StoreCommand? command) => command switch
+    private Rejection? RejectionOf(StoreCommand? command) => command switch
     {
-        null or StoreCommand.Maintain => Refusal.Unreadable,
-        StoreCommand.Transact transact => Refuse(rules.MistakeOfShape(transact.Transaction)),
+        null or StoreCommand.Maintain => Rejection.Unreadable,
+        StoreCommand.Transact transact => Reject(rules.MistakeOfShape(transact.Transaction)),
         _ => null,
     };
 }

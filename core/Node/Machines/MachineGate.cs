@@ -19,7 +19,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     private const string BatchFeature = "ProposeBatchAsync";
 
     /// <summary>The words of this application's vocabulary that the cluster's version or a member lacks, each with the reason for rejecting it.</summary>
-    private readonly Dictionary<string, Refusal> _unknown = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Rejection> _unknown = new(StringComparer.Ordinal);
     private readonly MachineRoom _room = new(set, replica, feeds, raft, network, options);
     private int _changes = -1;
     private int _version;
@@ -34,24 +34,24 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     /// <param name="isOfHandler">Whether the command was sent by a handler on this node, of any state machine.</param>
     /// <param name="now">The time of the attempt.</param>
     /// <param name="user">The user who sent the command, or null if there is none.</param>
-    public Refusal? RefusalOf(ClassifiedCommand command, bool isOfHandler, TimeSpan now, string? user)
+    public Rejection? RejectionOf(ClassifiedCommand command, bool isOfHandler, TimeSpan now, string? user)
     {
-        if (replica.Code is not { } code) return Refuse(RefusalCause.MachineMissing, mayPass: replica.Record.IsUsed);
+        if (replica.Code is not { } code) return Reject(RejectionCause.MachineMissing, mayPass: replica.Record.IsUsed);
         if ((OfHalt(now) ?? OfMembers(now)) is { } refusal) return refusal;
 
         // Capacity is freed by a handler's progress, which needs the handler's commands. So only callers' commands are held back (U14).
         bool isOfNode = command.IsServiceBookkeeping;
         if (!isOfNode && raft.IsLeader && raft.Membership.Level >= FeatureLevel.Fourth && code.Service is { } service && !service.Applied.Events.Has(service.Setup))
-            return Refuse(RefusalCause.HandlersUnregistered, mayPass: true);
+            return Reject(RejectionCause.HandlersUnregistered, mayPass: true);
         bool isOfCaller = !isOfNode && !isOfHandler && !(command.Kind == CommandKind.Service && ServiceCommand.IsCallOfHandler(command.Body));
-        if (isOfCaller && _room.RefusalOfGrowth(now) is { } ofGrowth && !code.Shrinks(command)) return ofGrowth;
+        if (isOfCaller && _room.RejectionOfGrowth(now) is { } ofGrowth && !code.Shrinks(command)) return ofGrowth;
         if (isOfCaller && command.Kind == CommandKind.Service && OfKeys(code.Service, command, user, now) is { } ofKeys) return ofKeys;
         if (_changes != set.Changes) Refresh(code);
-        if (raft.IsLeader && !replica.Record.IsUsed && FindOlderMemberInLog() is { } older) return Refuse(RefusalCause.MachinesUnannounced, mayPass: true).At(older);
-        if (command.Kind == CommandKind.Batch) return RefusalOfBatch(code, command.Body);
+        if (raft.IsLeader && !replica.Record.IsUsed && FindOlderMemberInLog() is { } older) return Reject(RejectionCause.MachinesUnannounced, mayPass: true).At(older);
+        if (command.Kind == CommandKind.Batch) return RejectionOfBatch(code, command.Body);
         if (_unknown.Count > 0 && UnknownWordIn(code.Commands!, command) is { } word) return _unknown[word];
         if (code.Commands is null && command.Kind == CommandKind.Custom && code.Version > _version && code.CanApply(command.Body, out int needed))
-            return RefusalOfVersion(needed);
+            return RejectionOfVersion(needed);
         return null;
     }
 
@@ -70,9 +70,9 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
 
     /// <param name="cause">The cause of the rejection.</param>
     /// <param name="mayPass">Whether the condition may clear without an operator, so that the command is worth retrying.</param>
-    private Refusal Refuse(RefusalCause cause, bool mayPass = false) => new(mayPass ? CommandStatus.NoLeader : CommandStatus.Malformed, cause) { Machine = Name };
+    private Rejection Reject(RejectionCause cause, bool mayPass = false) => new(mayPass ? CommandStatus.NoLeader : CommandStatus.Malformed, cause) { Machine = Name };
 
-    private Refusal Halted(string reason, bool mayPass) => Refuse(RefusalCause.Halted, mayPass) with { Subject = reason };
+    private Rejection Halted(string reason, bool mayPass) => Reject(RejectionCause.Halted, mayPass) with { Subject = reason };
 
     /// <summary>
     /// Returns a word in the command that is in <see cref="_unknown"/>, or null if there is none. The response to an external call is checked like a caller's
@@ -93,9 +93,9 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     /// An older release halts on a batch (U17), so the leader accepts none while it is connected to such a member. A member that is down does not prevent
     /// batches: if it returns with an older release, it copies the state from a peer.
     /// </summary>
-    private Refusal? RefusalOfBatch(NamedStateMachine code, ReadOnlySpan<byte> body)
+    private Rejection? RejectionOfBatch(NamedStateMachine code, ReadOnlySpan<byte> body)
     {
-        if (raft.Membership.Level < FeatureLevel.Fifth) return Refusal.BatchesNeedUpgrade;
+        if (raft.Membership.Level < FeatureLevel.Fifth) return Rejection.BatchesNeedUpgrade;
         foreach (ref readonly Member member in raft.Membership.Members)
         {
             if (member.IsWitness || member.Id == raft.Id) continue;
@@ -104,21 +104,21 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
 
             // A stamp from before the member's last restart says nothing about the release that it runs now.
             if (stamp.Continues(member.Incarnation) && network.IsConnected(member.Id))
-                return Refuse(RefusalCause.MemberOutdated) with { Subject = BatchFeature, Node = member.Id };
+                return Reject(RejectionCause.MemberOutdated) with { Subject = BatchFeature, Node = member.Id };
         }
 
-        return code.Version > _version ? RefusalOfVersion(BatchChecks.VersionOf(code, body)) : null;
+        return code.Version > _version ? RejectionOfVersion(BatchChecks.VersionOf(code, body)) : null;
     }
 
-    private Refusal? RefusalOfVersion(int needed) =>
-        needed > _version ? Refuse(RefusalCause.VersionNotRaised) with { Amount = needed, Limit = _version } : null;
+    private Rejection? RejectionOfVersion(int needed) =>
+        needed > _version ? Reject(RejectionCause.VersionNotRaised) with { Amount = needed, Limit = _version } : null;
 
-    private Refusal? OfKeys(ServiceCore? service, ClassifiedCommand command, string? user, TimeSpan now) =>
+    private Rejection? OfKeys(ServiceCore? service, ClassifiedCommand command, string? user, TimeSpan now) =>
         service?.Applied.Keys.IsFullAt(raft.ClusterTimeAt(now) + set.TimeAhead, service.KeyBounds, user, raft.Membership.Level) == true
         && command.ReadServiceCommand() is ServiceCommand.Call { IdempotencyKey: not "" } call && !service.Remembers(call, user, raft.Membership.Level)
-            ? new(CommandStatus.Overloaded, RefusalCause.IdempotencyKeys) { Machine = Name, Subject = user ?? "", Limit = service.KeyBounds.BytesMax } : null;
+            ? new(CommandStatus.Overloaded, RejectionCause.IdempotencyKeys) { Machine = Name, Subject = user ?? "", Limit = service.KeyBounds.BytesMax } : null;
 
-    private Refusal? OfHalt(TimeSpan now)
+    private Rejection? OfHalt(TimeSpan now)
     {
         if (!replica.IsRunning) return Halted(replica.Outage!, mayPass: replica.IsRecovering || Array.Exists(set.Registry.Voters, Runs));
         if (replica.Outage is { } dispute) return Halted(dispute, MayBeDecided);
@@ -136,7 +136,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         return null;
     }
 
-    private Refusal? OfMembers(TimeSpan now)
+    private Rejection? OfMembers(TimeSpan now)
     {
         if (replica.Record.IsUsed) return null;
         NodeId silent = NodeId.None;
@@ -149,7 +149,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
             }
             else if (!program.Machines.ContainsKey(Name))
             {
-                return Refuse(RefusalCause.MachineMissing, mayPass: member.Id == raft.Id).At(member.Id);
+                return Reject(RejectionCause.MachineMissing, mayPass: member.Id == raft.Id).At(member.Id);
             }
         }
 
@@ -157,7 +157,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         // halts.
         if (silent.IsNone) return null;
         _waitsUntil ??= now + (2 * options.Raft.ElectionTimeoutMax);
-        return now < _waitsUntil || !set.Registry.Announcements.ContainsKey(raft.Id.Value) ? Refuse(RefusalCause.MachinesUnannounced, mayPass: true).At(silent) : null;
+        return now < _waitsUntil || !set.Registry.Announcements.ContainsKey(raft.Id.Value) ? Reject(RejectionCause.MachinesUnannounced, mayPass: true).At(silent) : null;
     }
 
     /// <summary>
@@ -192,12 +192,12 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
                 node != raft.Id.Value && !replica.Record.Halts.ContainsKey(node) && set.Registry.CodeOf(new NodeId(node), Name)?.Knows(hash) == false);
             if (!cluster.Knows(hash))
             {
-                RefusalCause cause = code.Version > _version ? RefusalCause.VersionNotRaised : RefusalCause.VersionNotDeclared;
-                _unknown[word] = Refuse(cause) with { Subject = word, Amount = code.Version, Limit = _version };
+                RejectionCause cause = code.Version > _version ? RejectionCause.VersionNotRaised : RejectionCause.VersionNotDeclared;
+                _unknown[word] = Reject(cause) with { Subject = word, Amount = code.Version, Limit = _version };
             }
             else if (lacking != 0)
             {
-                _unknown[word] = Refuse(RefusalCause.MemberOutdated) with { Subject = word, Node = new NodeId(lacking) };
+                _unknown[word] = Reject(RejectionCause.MemberOutdated) with { Subject = word, Node = new NodeId(lacking) };
             }
         }
     }

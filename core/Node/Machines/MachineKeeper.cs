@@ -54,7 +54,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     public string? LoneRepair { get; private set; }
 
     /// <summary>Whether a state machine is rejecting its callers' new data, because a voter's heap or its event queue is full.</summary>
-    public bool RefusesGrowth { get; private set; }
+    public bool RejectsGrowth { get; private set; }
 
     /// <summary>The heap limit while the heap is nearly full, and otherwise 0. The host measures it.</summary>
     public long FullHeapBytes
@@ -264,18 +264,18 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     /// <param name="now">The time of the attempt.</param>
     /// <param name="sender">See <see cref="ServiceFeeds.SenderOf"/>.</param>
     /// <param name="user">The user who sent the command, or null if there is none.</param>
-    public Refusal? RefusalOf(ClassifiedCommand command, TimeSpan now, string? sender = null, string? user = null)
+    public Rejection? RejectionOf(ClassifiedCommand command, TimeSpan now, string? sender = null, string? user = null)
     {
         if (command.HasServiceEncoding && raft.Membership.Level < FeatureLevel.Fourth)
-            return command.Kind == CommandKind.Batch ? Refusal.BatchesNeedUpgrade : Refusal.ServicesNeedUpgrade;
+            return command.Kind == CommandKind.Batch ? Rejection.BatchesNeedUpgrade : Rejection.ServicesNeedUpgrade;
         if (set.Find(command.Named) is not { } replica) return null;
         if (raft.IsLeader && (_appliedTerm != raft.Term || !set.IsIsolating) && raft.Membership.Level >= FeatureLevel.Second)
-            return Refusal.LeaderCatchingUp;
+            return Rejection.LeaderCatchingUp;
         if (sender is not null && set.Find(sender) is { } source) Feeds.Add(source, replica, set.Replicas);
-        if (!set.IsIsolating || GateOf(replica).RefusalOf(command, isOfHandler: sender is not null, now, user) is not { } refusal) return null;
+        if (!set.IsIsolating || GateOf(replica).RejectionOf(command, isOfHandler: sender is not null, now, user) is not { } refusal) return null;
 
         // A caller learns nothing about a service through a command that it cannot send.
-        return replica.Code is { } code && command.ReadServiceCommand() is ServiceCommand.Call call ? code.RefusalOfName(call) ?? refusal : refusal;
+        return replica.Code is { } code && command.ReadServiceCommand() is ServiceCommand.Call call ? code.RejectionOfName(call) ?? refusal : refusal;
     }
 
     /// <summary>Whether a command frees space in its state machine, so that it is accepted even if the disk is full (D7).</summary>
@@ -330,13 +330,13 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         // A node that is replaying its log would respond to events that the cluster has long moved past.
         bool maySpeak = !raft.Leader.IsNone && raft.IsMember && applied.Term == raft.Term && raft.CommitIndex - applied.Index < options.ApplyEntriesMax;
         if (maySpeak) Announce(now);
-        RefusesGrowth = false;
+        RejectsGrowth = false;
         foreach (Replica replica in set.Replicas)
         {
             replica.HaltIfHotReloaded(applied.Index);
             CommitAppliedEntries(replica);
             ReplicaContext care = CareOf(replica);
-            RefusesGrowth |= care.Gate.Room.RefusalOfGrowth(now) is { Status: CommandStatus.StorageFull };
+            RejectsGrowth |= care.Gate.Room.RejectionOfGrowth(now) is { Status: CommandStatus.StorageFull };
             care.Files?.Tick(applied, isFetching: care.Transfer.Progress is not null, now);
             care.Source.Tick(now);
             care.Transfer.Tick(applied.Index, now);

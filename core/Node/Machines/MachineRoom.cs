@@ -52,19 +52,19 @@ internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceF
     }
 
     /// <summary>Returns the reason why a caller may not add data to the state machine, or null if it may.</summary>
-    public Refusal? RefusalOfGrowth(TimeSpan now)
+    public Rejection? RejectionOfGrowth(TimeSpan now)
     {
         if (EventsOf(replica) is { Blocker: { } handler } events)
-            return new(CommandStatus.StorageFull, RefusalCause.EventBound) { Machine = replica.Name, Subject = $"{handler.Id}", Amount = handler.Pending, Limit = events.BytesMax };
+            return new(CommandStatus.StorageFull, RejectionCause.EventBound) { Machine = replica.Name, Subject = $"{handler.Id}", Amount = handler.Pending, Limit = events.BytesMax };
         if (FindShortage(replica, now) is var (voter, shortage))
         {
-            return shortage.IsCertain ? new(CommandStatus.StorageFull, RefusalCause.HeapFull) { Machine = replica.Name, Node = voter, Limit = shortage.HeapBytes }
-                : new Refusal(CommandStatus.NoLeader, RefusalCause.HeapBeingMeasured) { Machine = replica.Name }.At(voter);
+            return shortage.IsCertain ? new(CommandStatus.StorageFull, RejectionCause.HeapFull) { Machine = replica.Name, Node = voter, Limit = shortage.HeapBytes }
+                : new Rejection(CommandStatus.NoLeader, RejectionCause.HeapBeingMeasured) { Machine = replica.Name }.At(voter);
         }
 
         foreach (Replica fed in feeds.FedBy(replica))
         {
-            if (IsQueueLong(fed) || FillsHeap(fed, now)) return new(CommandStatus.StorageFull, RefusalCause.FedMachineFull) { Machine = replica.Name, Subject = fed.Name };
+            if (IsQueueLong(fed) || FillsHeap(fed, now)) return new(CommandStatus.StorageFull, RejectionCause.FedMachineFull) { Machine = replica.Name, Subject = fed.Name };
         }
 
         return null;

@@ -16,25 +16,25 @@ internal static class NewerCode
     /// <param name="command">The rejected command.</param>
     /// <param name="registry">The announcements.</param>
     /// <param name="leader">This node.</param>
-    public static Refusal Explain(Refusal refusal, ClassifiedCommand command, MachineRegistry registry, NodeId leader)
+    public static Rejection Explain(Rejection refusal, ClassifiedCommand command, MachineRegistry registry, NodeId leader)
     {
-        if (refusal.Cause is not (RefusalCause.UnknownService or RefusalCause.UnknownMessage or RefusalCause.UnfitJson or RefusalCause.Unreadable)) return refusal;
+        if (refusal.Cause is not (RejectionCause.UnknownService or RejectionCause.UnknownMessage or RejectionCause.UnfitJson or RejectionCause.Unreadable)) return refusal;
         if (command.Kind == CommandKind.Store || !registry.Announcements.ContainsKey(leader.Value)) return refusal;
         string name = command.Name;
         MachineCode? own = registry.CodeOf(leader, name);
         foreach ((uint member, Announcement program) in registry.Announcements)
         {
             if (program.Machines.GetValueOrDefault(name) is not { } other || other.Version < own?.Version) continue;
-            if (own is null) return new(CommandStatus.Malformed, RefusalCause.MachineMissing) { Machine = name };
-            if (refusal.Cause is RefusalCause.UnfitJson or RefusalCause.Unreadable)
+            if (own is null) return new(CommandStatus.Malformed, RejectionCause.MachineMissing) { Machine = name };
+            if (refusal.Cause is RejectionCause.UnfitJson or RejectionCause.Unreadable)
             {
                 bool readsMore = other.Words.Count == 0 ? other.Version > own.Version : !other.Words.TrueForAll(own.Knows);
-                if (readsMore) return refusal with { Cause = RefusalCause.LeaderOutdated, Machine = name, Node = new NodeId(member) };
+                if (readsMore) return refusal with { Cause = RejectionCause.LeaderOutdated, Machine = name, Node = new NodeId(member) };
             }
             else if (command.ReadServiceCommand() is ServiceCommand.Call call
                 && Vocabulary.WordOf(call) is var word && other.Knows(Vocabulary.HashOf(word)) && !own.Knows(Vocabulary.HashOf(word)))
             {
-                RefusalCause cause = other.Version > own.Version ? RefusalCause.VersionNotRaised : RefusalCause.VersionNotDeclared;
+                RejectionCause cause = other.Version > own.Version ? RejectionCause.VersionNotRaised : RejectionCause.VersionNotDeclared;
                 return new(CommandStatus.Malformed, cause) { Machine = name, Subject = word, Amount = other.Version, Limit = own.Version };
             }
         }

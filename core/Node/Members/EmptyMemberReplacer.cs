@@ -23,7 +23,7 @@ internal sealed class EmptyMemberReplacer(RaftNode raft, RaftOptions options, IN
     /// <param name="said">What the node reports about its directory.</param>
     /// <param name="answering">The incarnation of the process that is currently connected with that ID.</param>
     /// <param name="now">The time of arrival.</param>
-    public void OnRefusedAnswer(NodeId from, in DirectoryStamp said, Incarnation answering, TimeSpan now)
+    public void OnRejectedResponse(NodeId from, in DirectoryStamp said, Incarnation answering, TimeSpan now)
     {
         if (options.ReplaceEmptyAfter == TimeSpan.Zero || !raft.IsLeader || raft.ProgressOf(from) is not { IsReplaced: true } peer) return;
         if (!said.History.IsNone || said.Incarnation != answering || !IsAtItsAddress(from)) return;

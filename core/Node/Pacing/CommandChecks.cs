@@ -84,7 +84,7 @@ internal sealed class CommandCheck(CheckJob job, NamedStateMachine service, Read
     {
         try
         {
-            _isFit = service.RefusalOfService(body) is null;
+            _isFit = service.RejectionOfService(body) is null;
         }
         catch (OutOfMemoryException)
         {

@@ -80,12 +80,12 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
         return status;
     }
 
-    /// <summary>Calls <see cref="Applier.RefusalOf"/> and times it.</summary>
-    public Refusal? RefusalOf(Applier applier, in UnwrappedCommand command, MachineCost? cost)
+    /// <summary>Calls <see cref="Applier.RejectionOf"/> and times it.</summary>
+    public Rejection? RejectionOf(Applier applier, in UnwrappedCommand command, MachineCost? cost)
     {
-        if (cost is null) return applier.RefusalOf(command);
+        if (cost is null) return applier.RejectionOf(command);
         Begin(nameof(IStateMachine.CanApply), index: 0, NameOf(cost));
-        Refusal? refusal = applier.RefusalOf(command);
+        Rejection? refusal = applier.RejectionOf(command);
         _checking += End();
         return refusal;
     }

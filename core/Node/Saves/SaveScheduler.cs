@@ -205,7 +205,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
             if (freeSpace.WasLow && freeSpace.IsSaveWorthwhile(BytesSinceSnapshot)) return SaveReason.LowFreeSpace;
         }
 
-        return freeSpace.HasRefusedData && now >= _nextFullDiskAttemptAt ? SaveReason.FullDisk : null;
+        return freeSpace.HasRejectedData && now >= _nextFullDiskAttemptAt ? SaveReason.FullDisk : null;
     }
 
     /// <summary>

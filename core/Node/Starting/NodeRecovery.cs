@@ -127,7 +127,7 @@ public sealed record NodeRecovery
         StartFacts facts = reader.Read();
 
         StartVerdict verdict = StartVerdict.Of(facts);
-        if (isOnlyVoter && verdict.IsSnapshotLost && verdict.DiscardsEntries) throw Refusal(verdict.SnapshotDamage, reader.Restore);
+        if (isOnlyVoter && verdict.IsSnapshotLost && verdict.DiscardsEntries) throw Rejection(verdict.SnapshotDamage, reader.Restore);
 
         StartWriter.Write(log, snapshots, facts, verdict);
         return new NodeRecovery
@@ -145,7 +145,7 @@ public sealed record NodeRecovery
     /// Creates the exception that stops the only voter from starting without its snapshot. An intact copy of the file may exist, and continuing would truncate
     /// the log permanently (D10).
     /// </summary>
-    private static StorageDamagedException Refusal(string damage, SnapshotRestore? older)
+    private static StorageDamagedException Rejection(string damage, SnapshotRestore? older)
     {
         older?.Dispose();
         return new StorageDamagedException(

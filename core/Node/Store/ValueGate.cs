@@ -53,7 +53,7 @@ internal sealed class ValueGate(IPagedStore store, RaftNode raft, ISnapshotPort 
         if (needed.FirstMissed is { } missed && !store.IsUnreadable(missed)) return new(GateWait.ForRead);
         if (!isSettled) return new(GateWait.ForLog);
         return needed.FirstMissed is not { } lost ? new(GateWait.None, needed)
-            : new(GateWait.None, Refusal: new(CommandStatus.NoLeader, RefusalCause.LostValue) { Subject = KeyFormatter.Of(lost.KeyBytes) });
+            : new(GateWait.None, Rejection: new(CommandStatus.NoLeader, RejectionCause.LostValue) { Subject = KeyFormatter.Of(lost.KeyBytes) });
     }
 
     /// <summary>Makes the first command in the queue wait, and starts to read its values if it waits for them.</summary>
@@ -140,5 +140,5 @@ internal enum GateWait
 /// <summary>The decision of the <see cref="ValueGate"/> about a command. The default value lets the command pass.</summary>
 /// <param name="Wait">What the command waits for, or none if it is proposed or rejected now.</param>
 /// <param name="Values">The values to hold until the command is applied, or null if it reads none.</param>
-/// <param name="Refusal">The rejection if the command needs a value that cannot be read, and otherwise null.</param>
-internal readonly record struct GateVerdict(GateWait Wait, HeldValues? Values = null, Refusal? Refusal = null);
+/// <param name="Rejection">The rejection if the command needs a value that cannot be read, and otherwise null.</param>
+internal readonly record struct GateVerdict(GateWait Wait, HeldValues? Values = null, Rejection? Rejection = null);

@@ -25,12 +25,12 @@ internal sealed class Forwarder(
     {
         if (!ledger.TryEnter(write))
         {
-            answers.Refuse(write.Target, condition.Serves ? Refusal.TooManyWrites : Refusal.NoLeader, now);
+            answers.Reject(write.Target, condition.Serves ? Rejection.TooManyWrites : Rejection.NoLeader, now);
         }
         else if (!condition.Serves || raft.Leader.IsNone || !network.IsConnected(raft.Leader))
         {
             ledger.Remove(write.Bytes);
-            answers.Refuse(write.Target, Refusal.NoLeader, now);
+            answers.Reject(write.Target, Rejection.NoLeader, now);
         }
         else
         {
@@ -54,7 +54,7 @@ internal sealed class Forwarder(
         // A frame may arrive twice, and the session's status describes only one copy. Another copy may have been applied before the session expired, or may
         // arrive after the session's window has advanced (X4).
         bool isOfOneCopy = result.Status == CommandStatus.SessionWindowExceeded
-            || (result.Status == CommandStatus.SessionExpired && !IsRefusedInEveryCopy(forwarded, reply));
+            || (result.Status == CommandStatus.SessionExpired && !IsRejectedInEveryCopy(forwarded, reply));
         answers.Answer(forwarded.Target, isOfOneCopy ? CommandStatus.Unknown : result.Status, reply, now);
     }
 
@@ -72,7 +72,7 @@ internal sealed class Forwarder(
     /// Whether no copy of a command can have been applied before its session expired. An applied copy would come after the index that was committed when the
     /// command left this node, and the rejection names an index that is above every use of the session. A non-member knows no such commit index.
     /// </summary>
-    private bool IsRefusedInEveryCopy(in Forwarded forwarded, ReadOnlySpan<byte> reply) =>
+    private bool IsRejectedInEveryCopy(in Forwarded forwarded, ReadOnlySpan<byte> reply) =>
         raft.IsMember && SessionReply.TryReadLastUseBefore(reply, out long index) && index <= forwarded.CommitIndex + 1;
 
     private void GiveUp(in Forwarded forwarded, TimeSpan now)

@@ -26,8 +26,8 @@ internal sealed class LeaderBacklog(RaftNode raft, Applier applier, PendingWrite
     /// cannot become stuck. The retry of a write that is in the log is never rejected: it costs the state machine nothing, and is the only way for its caller
     /// to learn the outcome.
     /// </summary>
-    public Refusal? RefusalOf(in Write write) =>
-        write.Machine is { } machine && IsLate(machine, write.Delay) && !IsRetry(write.Command.Envelope) ? Refusal.SlowMachine(machine.Name) : null;
+    public Rejection? RejectionOf(in Write write) =>
+        write.Machine is { } machine && IsLate(machine, write.Delay) && !IsRetry(write.Command.Envelope) ? Rejection.SlowMachine(machine.Name) : null;
 
     private bool IsLate(MachineCost machine, TimeSpan delay) => delay.Ticks + (ledger.CountFor(machine) * machine.Median.Ticks) > _backlogMax.Ticks;
 

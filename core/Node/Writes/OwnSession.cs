@@ -24,19 +24,19 @@ internal sealed class OwnSession : ISessionPort
     private readonly AccessControl _access;
     private readonly MachineTimer _timer;
     private readonly IReplySink _replies;
-    private readonly RefusalCount _refusals;
+    private readonly RejectionCounter _rejections;
     private readonly SubmitWrite _submit;
     private readonly SessionClient _session;
     private readonly OperationBacklog _backlog;
     private TimeSpan _now;
 
     public OwnSession(
-        RaftNode raft, ServingCondition condition, AccessControl access, MachineTimer timer, IReplySink replies, RefusalCount refusals, SubmitWrite submit,
+        RaftNode raft, ServingCondition condition, AccessControl access, MachineTimer timer, IReplySink replies, RejectionCounter refusals, SubmitWrite submit,
         NodeOptions options, ulong seed)
     {
-        (_raft, _condition, _access, _timer, _replies, _refusals, _submit) = (raft, condition, access, timer, replies, refusals, submit);
+        (_raft, _condition, _access, _timer, _replies, _rejections, _submit) = (raft, condition, access, timer, replies, refusals, submit);
         _session = new SessionClient(options.OwnSession, this, seed) { IsFenceOpen = raft.LeadsIn };
-        _backlog = new OperationBacklog(raft, _session, options, timer.Slice, Refuse);
+        _backlog = new OperationBacklog(raft, _session, options, timer.Slice, Reject);
     }
 
     /// <summary>When <see cref="Tick"/> next has work to do, or null if no operation is in progress.</summary>
@@ -89,10 +89,10 @@ internal sealed class OwnSession : ISessionPort
         _replies.OnOperationResult(operation, outcome, reply);
     }
 
-    private void Refuse(ulong token, Refusal refusal)
+    private void Reject(ulong token, Rejection refusal)
     {
         bool isOverloaded = refusal.Status == CommandStatus.Overloaded;
-        if (isOverloaded) _refusals.Add(CommandStatus.Overloaded, _now);
+        if (isOverloaded) _rejections.Add(CommandStatus.Overloaded, _now);
         _replies.OnOperationResult(token, isOverloaded ? OperationOutcome.Overloaded : OperationOutcome.NoLeader, refusal.At(_raft.Id).Encode());
     }
 }

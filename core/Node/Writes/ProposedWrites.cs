@@ -61,7 +61,7 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
         Invariant.Holds(proposal.Position == position, "a proposal is answered by its own entry (X1)", proposal.Position, position);
 
         // A state that may differ from the cluster's may also produce a wrong reply.
-        bool isCertain = !condition.IsInDoubt && !IsRefusalOfOneCopy(status, proposal);
+        bool isCertain = !condition.IsInDoubt && !IsRejectionOfOneCopy(status, proposal);
         _applied.Add(isCertain ? new(proposal.Target, ToCommandStatus(status), _replyBytes.Add(reply)) : new(proposal.Target, CommandStatus.Unknown, default));
     }
 
@@ -109,7 +109,7 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
     /// Returns true if a rejection may apply to only one copy of a forwarded command. No session records that a command without credentials was rejected, so
     /// another copy of its frame could be applied after authentication is disabled (X4).
     /// </summary>
-    private bool IsRefusalOfOneCopy(ApplyStatus status, in Proposal proposal) =>
+    private bool IsRejectionOfOneCopy(ApplyStatus status, in Proposal proposal) =>
         status == ApplyStatus.Malformed && access.State.IsEnabled && proposal.Target.Route == ReplyRoute.Peer
         && !copies.TryBarBehind(proposal.Position.Index, proposal.Target.Peer, proposal.Target.Id);
 

@@ -61,7 +61,7 @@ internal sealed class Proposer(
     {
         if (!ledger.TryEnter(write))
         {
-            Refuse(write, condition.Serves ? Refusal.TooManyWrites : Refusal.NoLeader, now);
+            Reject(write, condition.Serves ? Rejection.TooManyWrites : Rejection.NoLeader, now);
             return;
         }
 
@@ -120,7 +120,7 @@ internal sealed class Proposer(
     private Verdict Judge(in Write write, TimeSpan now)
     {
         bool isBarred = write.IsForwarded && copies.IsBarred(write.Target.Peer, write.Target.Id, write.Term);
-        if (!condition.Serves || !raft.LeadsIn(write.Term) || isBarred) return Refusal.NoLeader;
+        if (!condition.Serves || !raft.LeadsIn(write.Term) || isBarred) return Rejection.NoLeader;
         Store?.Engine.Parser.Begin(write.Command.Payload);
         WriteCost cost = default;
         foreach (IWriteCheck check in Checks)
@@ -135,10 +135,10 @@ internal sealed class Proposer(
 
     private void CarryOut(in Write write, in Verdict verdict, TimeSpan now)
     {
-        if (verdict.Refusal is { } refusal)
+        if (verdict.Rejection is { } refusal)
         {
             ledger.Remove(write.Bytes);
-            Refuse(write, refusal, now);
+            Reject(write, refusal, now);
             return;
         }
 
@@ -167,10 +167,10 @@ internal sealed class Proposer(
     /// Rejects a write. A forwarded frame may arrive twice, so its rejection is certain only if this is the first copy and later copies are barred from the log
     /// (X4).
     /// </summary>
-    private void Refuse(in Write write, Refusal refusal, TimeSpan now)
+    private void Reject(in Write write, Rejection refusal, TimeSpan now)
     {
         ReplyTarget target = write.Target;
         if (write.IsForwarded && !(raft.LeadsIn(write.Term) && copies.TryBarFirst(target.Peer, target.Id, write.Term))) answers.AnswerUnknown(target, now);
-        else answers.Refuse(target, refusal, now);
+        else answers.Reject(target, refusal, now);
     }
 }

@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Writes;
 
 /// <summary>Routes the response to a write: to a client, to the follower that forwarded it, or to the node's own session.</summary>
-internal sealed class WriteAnswers(RaftNode raft, IReplySink replies, MessageSender sender, OwnSession ownSession, RefusalCount refusals)
+internal sealed class WriteAnswers(RaftNode raft, IReplySink replies, MessageSender sender, OwnSession ownSession, RejectionCounter refusals)
 {
     public void Answer(ReplyTarget target, CommandStatus status, ReadOnlySpan<byte> reply, TimeSpan now)
     {
@@ -34,7 +34,7 @@ internal sealed class WriteAnswers(RaftNode raft, IReplySink replies, MessageSen
     public void AnswerUnknown(ReplyTarget target, TimeSpan now) => Answer(target, CommandStatus.Unknown, default, now);
 
     /// <summary>Rejects a write that certainly was not applied, for a reason that lies with the node, and counts the rejection.</summary>
-    public void Refuse(ReplyTarget target, Refusal refusal, TimeSpan now)
+    public void Reject(ReplyTarget target, Rejection refusal, TimeSpan now)
     {
         refusals.Add(refusal.Status, now);
         Explain(target, refusal, now);
@@ -43,10 +43,10 @@ internal sealed class WriteAnswers(RaftNode raft, IReplySink replies, MessageSen
     /// <summary>
     /// Rejects a write without counting the rejection, which is meant for a caller's own error. A release before 0.5 gets the status without the cause.
     /// </summary>
-    public void Explain(ReplyTarget target, Refusal refusal, TimeSpan now)
+    public void Explain(ReplyTarget target, Rejection refusal, TimeSpan now)
     {
         ReadOnlySpan<byte> reply = refusal.At(raft.Id).Encode();
         bool knowsCauses = raft.KnowsCauses(target.Route == ReplyRoute.Peer ? target.Peer : raft.Id);
-        Answer(target, refusal.Status, knowsCauses ? reply : RefusalCodec.ForLegacyRelease(refusal.Status, reply), now);
+        Answer(target, refusal.Status, knowsCauses ? reply : RejectionCodec.ForLegacyRelease(refusal.Status, reply), now);
     }
 }

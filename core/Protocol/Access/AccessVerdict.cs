@@ -11,7 +11,7 @@ internal enum AccessVerdict : byte
 }
 
 /// <summary>Converts between authorization failures and replies. Every kind of command is denied with a <see cref="KeyValueReply"/>.</summary>
-internal static class AccessRefusal
+internal static class AccessRejection
 {
     public static KeyValueReply ToReply(this AccessVerdict verdict, long index) =>
         new(verdict == AccessVerdict.Denied ? KeyValueStatus.PermissionDenied : KeyValueStatus.Unauthenticated, Succeeded: false, index);

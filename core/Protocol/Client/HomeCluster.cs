@@ -18,7 +18,7 @@ internal sealed class HomeCluster(TimeSpan dialTimeout)
     private Visit? _visited;
 
     /// <summary>The first connection that was rejected since the last handshake with a node of this cluster, or null if none was.</summary>
-    private long? _firstRefused;
+    private long? _firstRejected;
 
     /// <summary>The time from which this cluster counts as gone, unless one of its nodes completes a handshake first.</summary>
     private TimeSpan? _goneAt;
@@ -47,8 +47,8 @@ internal sealed class HomeCluster(TimeSpan dialTimeout)
 
         // A single-node cluster does not survive the loss of its node's data directory.
         if (IsHome(directory, history) || isRestored || _members.Length <= 1 || now >= _goneAt) return true;
-        _firstRefused ??= connection;
-        if (connection - _firstRefused >= dialsPerRound) _goneAt ??= now + dialTimeout;
+        _firstRejected ??= connection;
+        if (connection - _firstRejected >= dialsPerRound) _goneAt ??= now + dialTimeout;
         return false;
     }
 
@@ -73,7 +73,7 @@ internal sealed class HomeCluster(TimeSpan dialTimeout)
     private void Settle()
     {
         if (_visited is { Root: not 0 and var root }) _root = root;
-        (_visited, _firstRefused, _goneAt) = (null, null, null);
+        (_visited, _firstRejected, _goneAt) = (null, null, null);
     }
 
     private bool IsHome(NodeIdentity directory, HistoryId history) => _members.Contains(directory) || (history.IsFormed && history.Root == _root);

@@ -15,7 +15,7 @@ internal sealed class LoginBackoff
 
     public void OnAccepted() => (_pause, _dueAt) = (PauseMin, TimeSpan.Zero);
 
-    public void OnRefused(TimeSpan now) => (_dueAt, _pause) = (now + _pause, _pause < PauseMax ? 2 * _pause : PauseMax);
+    public void OnRejected(TimeSpan now) => (_dueAt, _pause) = (now + _pause, _pause < PauseMax ? 2 * _pause : PauseMax);
 
     /// <summary>Schedules a retry after the minimum delay. The node has not checked the password, so it may be correct.</summary>
     public void OnOverloaded(TimeSpan now) => _dueAt = now + PauseMin;

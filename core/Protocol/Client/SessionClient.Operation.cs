@@ -56,7 +56,7 @@ public sealed partial class SessionClient
         /// <summary>
         /// The encoded rejection in the last response, if that response asked for a retry. It is returned to the caller if the operation is given up.
         /// </summary>
-        public byte[]? LastRefusal { get; set; }
+        public byte[]? LastRejection { get; set; }
 
         /// <summary>Resets the session, the sequence number and the attempt counts, as if the operation had never been attempted.</summary>
         public void Reset() => (Session, Sequence, Attempts, Unknowns) = (0, 0, 0, 0);

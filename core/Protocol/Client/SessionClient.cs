@@ -90,7 +90,7 @@ public sealed partial class SessionClient
         bool isRenewal = RenewalReserve.IsFor(command.Span);
         if (RenewalReserve.IsFull(Count, Bytes, _options.OperationsMax, _options.OperationBytesMax, command.Length, isRenewal))
         {
-            _port.Complete(id, OperationOutcome.Overloaded, Refusal.TooManyWrites.Encode());
+            _port.Complete(id, OperationOutcome.Overloaded, Rejection.TooManyWrites.Encode());
             return;
         }
 
@@ -359,10 +359,10 @@ public sealed partial class SessionClient
         operation.Attempt = 0;
 
         // An operation that lacks memory, disk space or quota must not block the window, because renewals and deletions can still succeed.
-        bool waitsForRoom = RefusalCodec.CauseIn(status, reply) is RefusalCause.MemoryInUse or RefusalCause.RateQuota or RefusalCause.QuotaUndecided;
+        bool waitsForRoom = RejectionCodec.CauseIn(status, reply) is RejectionCause.MemoryInUse or RejectionCause.RateQuota or RejectionCause.QuotaUndecided;
         bool isInTheWay = (waitsForRoom || status == CommandStatus.StorageFull) && (long)(_bySequence.Next - operation.Sequence) > _options.WindowMax / 2;
         operation.IsDeferred = status == CommandStatus.Overloaded && waitsForRoom && !isInTheWay;
-        operation.LastRefusal = status == CommandStatus.NoLeader || operation.IsDeferred ? reply.ToArray() : null;
+        operation.LastRejection = status == CommandStatus.NoLeader || operation.IsDeferred ? reply.ToArray() : null;
         switch (status)
         {
             case CommandStatus.Applied:
@@ -430,8 +430,8 @@ public sealed partial class SessionClient
         bool unknown = operation.MayBeApplied || operation.Attempt != 0;
         bool isOverloaded = operation.IsDeferred && !_cancelled.Contains(operation.Id);
         if (unknown) Finish(operation, OperationOutcome.Unknown, default);
-        else if (isOverloaded) Finish(operation, OperationOutcome.Overloaded, operation.LastRefusal);
-        else Finish(operation, OperationOutcome.NoLeader, operation.IsDeferred ? null : operation.LastRefusal);
+        else if (isOverloaded) Finish(operation, OperationOutcome.Overloaded, operation.LastRejection);
+        else Finish(operation, OperationOutcome.NoLeader, operation.IsDeferred ? null : operation.LastRejection);
     }
 
     private void Finish(Operation operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)

@@ -34,7 +34,7 @@ internal static class ServiceJson
         options.NumberHandling |= JsonNumberHandling.AllowNamedFloatingPointLiterals;
         options.TypeInfoResolver ??= JsonSerializer.IsReflectionEnabledByDefault ? new DefaultJsonTypeInfoResolver()
             : throw new NotSupportedException("A service's messages cannot be written as JSON, because reflection is off. Pass the options of a JsonSerializerContext.");
-        if (!isPlain) options.TypeInfoResolver = options.TypeInfoResolver.WithAddedModifier(static type => LeaveOutDefaults(type, isIdentical: null)).WithAddedModifier(RefuseDerived);
+        if (!isPlain) options.TypeInfoResolver = options.TypeInfoResolver.WithAddedModifier(static type => LeaveOutDefaults(type, isIdentical: null)).WithAddedModifier(RejectDerived);
         options.MakeReadOnly();
         return options;
     }
@@ -68,7 +68,7 @@ internal static class ServiceJson
     /// Makes serialization throw if an object's type is derived from its declared type. The serializer would otherwise write it as the base type, and silently
     /// drop its other members.
     /// </summary>
-    private static void RefuseDerived(JsonTypeInfo type)
+    private static void RejectDerived(JsonTypeInfo type)
     {
         if (type is not { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null, Type.IsSealed: false }) return;
         Action<object>? own = type.OnSerializing;

@@ -22,7 +22,7 @@ internal abstract record ServiceRead(string Service)
     private const byte Mark = 0x20;
 
     // These values are sent on the wire, and must never change.
-    private const byte QueryKind = 0, EventsKind = 1, NewestKind = 2, RefusalKind = 3;
+    private const byte QueryKind = 0, EventsKind = 1, NewestKind = 2, RejectionKind = 3;
 
     /// <summary>The consistency with which the node confirms that it is current before it responds, or null if the caller chooses it.</summary>
     public virtual ReadConsistency? Confirmation => null;
@@ -35,12 +35,12 @@ internal abstract record ServiceRead(string Service)
         var fields = new FieldReader(bytes);
         fields.Require(fields.Byte() == Mark);
         string service = ReadName(fields);
-        ServiceRead read = fields.Byte(max: RefusalKind) switch
+        ServiceRead read = fields.Byte(max: RejectionKind) switch
         {
             QueryKind => new Query(service, ReadName(fields), fields.Bytes()),
             EventsKind => new Events(service, ReadPosition(fields), TimeSpan.FromMilliseconds(fields.Number(0, WaitMsMax))),
             NewestKind => new Newest(service),
-            _ => new Refusal(service, ReadName(fields), fields.Flags(1)[0], fields.Bytes(), (OperationOutcome)fields.Byte()),
+            _ => new Rejection(service, ReadName(fields), fields.Flags(1)[0], fields.Bytes(), (OperationOutcome)fields.Byte()),
         };
         return fields.IsComplete ? read : null;
     }
@@ -97,7 +97,7 @@ internal abstract record ServiceRead(string Service)
     /// Asks why a command was rejected, because releases before 0.5 do not report a cause. The response is the failure, or an empty result if the node knows no
     /// cause.
     /// </summary>
-    internal sealed record Refusal(string Service, string Message, bool HasKey, ReadOnlyMemory<byte> Json, OperationOutcome Outcome) : ServiceRead(Service)
+    internal sealed record Rejection(string Service, string Message, bool HasKey, ReadOnlyMemory<byte> Json, OperationOutcome Outcome) : ServiceRead(Service)
     {
         public override ReadConsistency? Confirmation => ReadConsistency.Eventual;
 
@@ -108,6 +108,6 @@ internal abstract record ServiceRead(string Service)
         public bool MayHaveCause =>
             Outcome is OperationOutcome.Malformed or OperationOutcome.NoLeader or OperationOutcome.StorageFull || (Outcome == OperationOutcome.Overloaded && HasKey);
 
-        protected override void Write(FieldWriter fields) => WriteName(fields.Byte(RefusalKind), Message).Flags(HasKey).Bytes(Json.Span).Byte((byte)Outcome);
+        protected override void Write(FieldWriter fields) => WriteName(fields.Byte(RejectionKind), Message).Flags(HasKey).Bytes(Json.Span).Byte((byte)Outcome);
     }
 }

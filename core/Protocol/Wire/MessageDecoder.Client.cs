@@ -29,7 +29,7 @@ public sealed partial class MessageDecoder
             case MessageKind.ClientScan:
                 return OnClientScan(ref body, ref handler);
             default:
-                return Refuse(kind);
+                return Reject(kind);
         }
     }
 
@@ -54,7 +54,7 @@ public sealed partial class MessageDecoder
             case MessageKind.ClientScanResult:
                 return OnClientScanResult(ref body, ref handler);
             default:
-                return Refuse(kind);
+                return Reject(kind);
         }
     }
 

@@ -33,7 +33,7 @@ public sealed partial class MessageDecoder
                 if (TryRead(ref body, out ClientLogin login)) body.Require(handler.OnLogin(login, body.Attached));
                 return body.Error;
             default:
-                return Refuse(kind);
+                return Reject(kind);
         }
     }
 
@@ -59,7 +59,7 @@ public sealed partial class MessageDecoder
                 if (TryRead(ref body, out ClientWatchEnd end)) handler.OnWatchEnd(end, body.Attached);
                 return body.Error;
             default:
-                return Refuse(kind);
+                return Reject(kind);
         }
     }
 }

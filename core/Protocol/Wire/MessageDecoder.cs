@@ -75,7 +75,7 @@ public sealed partial class MessageDecoder
             MessageKind.ValueAnswer => Read<ValueAnswer, THandler>(ref body, ref handler),
             MessageKind.ArchiveNotice => Read<ArchiveNotice, THandler>(ref body, ref handler),
             MessageKind.LoginNotice => Read<LoginNotice, THandler>(ref body, ref handler),
-            _ => Refuse(kind),
+            _ => Reject(kind),
         };
     }
 
@@ -126,7 +126,7 @@ public sealed partial class MessageDecoder
         return count;
     }
 
-    private static DecodeError Refuse(MessageKind kind) => FrameFormat.IsKnown((byte)kind) ? DecodeError.UnexpectedKind : DecodeError.UnknownKind;
+    private static DecodeError Reject(MessageKind kind) => FrameFormat.IsKnown((byte)kind) ? DecodeError.UnexpectedKind : DecodeError.UnknownKind;
 
     private static DecodeError Open(
         ReadOnlySpan<byte> frame, out MessageKind kind, out BodyReader body, long termMax = BodyReader.NumberMax, TimeSpan? timeMax = null)

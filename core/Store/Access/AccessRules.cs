@@ -6,12 +6,12 @@ namespace DEngine.Core.StateMachine.Access;
 /// <summary>Validates and applies the commands that change users and roles. The rules are the same as etcd's.</summary>
 internal static class AccessRules
 {
-    public static AccessStatus RefusalOf(AccessCommand command, AccessTables tables, bool isEnabled)
+    public static AccessStatus Validate(AccessCommand command, AccessTables tables, bool isEnabled)
     {
         (Account? user, StoreRole? role) = (tables.FindUser(command.User), tables.FindRole(command.Role));
         return command.Action switch
         {
-            AccessAction.Enable => RefusalToEnable(tables),
+            AccessAction.Enable => ValidateEnable(tables),
             AccessAction.AddUser => user is null ? AccessStatus.Ok : AccessStatus.UserExists,
             AccessAction.AddRole => role is null ? AccessStatus.Ok : AccessStatus.RoleExists,
             _ when isEnabled && command is { Action: AccessAction.DeleteUser, User: AccessFields.Root } or { Action: AccessAction.DeleteRole, Role: AccessFields.Root }
@@ -26,7 +26,7 @@ internal static class AccessRules
         };
     }
 
-    public static AccessStatus RefusalToEnable(AccessTables tables) =>
+    public static AccessStatus ValidateEnable(AccessTables tables) =>
         tables.FindUser(AccessFields.Root) is not { } root ? AccessStatus.RootUserMissing : root.Has(AccessFields.Root) ? AccessStatus.Ok : AccessStatus.RootRoleMissing;
 
     /// <summary>Returns the tables after a command. The command must name a user or a role, and must not have been rejected.</summary>

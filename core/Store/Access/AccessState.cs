@@ -18,7 +18,7 @@ internal sealed class AccessState
     private AccessState(long revision, long enabledAt, AccessTables tables)
     {
         Invariant.Holds(enabledAt <= revision, "turning authentication on is a change", enabledAt, revision);
-        Invariant.Holds(enabledAt == 0 || AccessRules.RefusalToEnable(tables) == AccessStatus.Ok, "root has its role while authentication is on", enabledAt, revision);
+        Invariant.Holds(enabledAt == 0 || AccessRules.ValidateEnable(tables) == AccessStatus.Ok, "root has its role while authentication is on", enabledAt, revision);
         (Revision, EnabledAt, _tables) = (revision, enabledAt, tables);
         if (revision == 0)
         {
@@ -65,7 +65,7 @@ internal sealed class AccessState
             if (fields.IsValid) tables = tables.With(user);
         }
 
-        fields.Require(enabledAt == 0 || AccessRules.RefusalToEnable(tables) == AccessStatus.Ok);
+        fields.Require(enabledAt == 0 || AccessRules.ValidateEnable(tables) == AccessStatus.Ok);
         return fields.IsValid ? new(revision, enabledAt, tables) : Blank;
     }
 
@@ -78,7 +78,7 @@ internal sealed class AccessState
     /// <summary>Returns the state after a command, or this state if the command is rejected.</summary>
     public AccessState After(AccessCommand command, long index, out AccessStatus status)
     {
-        status = AccessRules.RefusalOf(command, _tables, IsEnabled);
+        status = AccessRules.Validate(command, _tables, IsEnabled);
         if (status != AccessStatus.Ok) return this;
         Invariant.Holds(index >= Revision, "users and roles change in the order of the log", index, Revision);
         AccessState next = command.Action switch

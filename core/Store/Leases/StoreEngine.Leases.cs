@@ -22,11 +22,11 @@ internal sealed partial class StoreEngine
 
     private StoreReply Grant(StoreCommand.Grant grant, in ApplyContext context)
     {
-        if (Leases.Find(grant.Id) is not null) return Refused(StoreStatus.LeaseExists, grant.Id);
+        if (Leases.Find(grant.Id) is not null) return Rejected(StoreStatus.LeaseExists, grant.Id);
 
         // Below feature level 0.3 a replica may run 0.2.0, which also counts the lease of each key with a time to live.
         int counted = context.Level >= FeatureLevel.Third ? Leases.GrantedCount : Leases.Count;
-        if (counted >= StoreLimits.LeasesMax) return Refused(StoreStatus.TooManyLeases);
+        if (counted >= StoreLimits.LeasesMax) return Rejected(StoreStatus.TooManyLeases);
         string owner = context.Level >= FeatureLevel.Fifth ? context.Caller ?? "" : "";
         return Done(AddLease(grant.Id != 0 ? grant.Id : Leases.NewId(context, step: 0), grant.TimeToLiveMs, isImplicit: false, owner));
     }

@@ -9,7 +9,7 @@ internal static class QueryReader
 {
     public static StoreAnswer Answer(PublishedRoot root, StoreQuery query) => query switch
     {
-        StoreQuery.Ranges ranges => RefusalOf(root, ranges.Queries.Select(static range => range.Options)) ?? ReadPages(root, ranges.Queries, query.Memory),
+        StoreQuery.Ranges ranges => RejectionOf(root, ranges.Queries.Select(static range => range.Options)) ?? ReadPages(root, ranges.Queries, query.Memory),
         StoreQuery.Evaluate evaluate => Evaluate(root, evaluate.Transaction, query.Memory),
         StoreQuery.Scan scan => Scan(root, scan),
         _ when !root.Header.HasHistory => Begin(root, StoreStatus.UpgradeRequired),
@@ -38,7 +38,7 @@ internal static class QueryReader
     private static StoreAnswer Begin(PublishedRoot root, StoreStatus status = StoreStatus.Ok) =>
         new(status, root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
 
-    private static StoreAnswer? RefusalOf(PublishedRoot root, IEnumerable<RangeOptions> reads)
+    private static StoreAnswer? RejectionOf(PublishedRoot root, IEnumerable<RangeOptions> reads)
     {
         foreach (RangeOptions read in reads)
         {
@@ -67,7 +67,7 @@ internal static class QueryReader
     {
         var steps = new TxnSteps(transaction, root.Tree, root.Values);
         if (steps.IsTooLarge) return Begin(root, StoreStatus.TooManyKeys);
-        if (RefusalOf(root, steps.Operations.OfType<GetOperation>().Select(static get => get.Options)) is { } refusal) return refusal;
+        if (RejectionOf(root, steps.Operations.OfType<GetOperation>().Select(static get => get.Options)) is { } refusal) return refusal;
         var reply = new StoreReply(StoreStatus.Ok, steps.Succeeded, root.AppliedIndex, root.StoreRevision, [.. steps.Numbers]);
         return ReadPages(root, new TxnOutcome(transaction, reply).Reads, memory) with { Reply = reply };
     }

@@ -22,7 +22,7 @@ internal sealed class RecentReads(int marks, long bytesMax)
     /// <summary>
     /// A full table is discarded after it has rejected this many records per slot. Reads that cover very many keys therefore rarely pay for adding a record.
     /// </summary>
-    private const int RefusalsPerSlot = 4;
+    private const int RejectionsPerSlot = 4;
 
     /// <summary>The marks: the revision of the last change, indexed by key hash.</summary>
     private readonly long[] _changedAt = new long[marks];
@@ -74,7 +74,7 @@ internal sealed class RecentReads(int marks, long bytesMax)
         }
 
         // A race on this counter only changes when the table is discarded.
-        if (++table.Refusals > marks * SlotsPerMark * RefusalsPerSlot) _table = null;
+        if (++table.Rejections > marks * SlotsPerMark * RejectionsPerSlot) _table = null;
     }
 #pragma warning restore RS0030
 
@@ -85,7 +85,7 @@ internal sealed class RecentReads(int marks, long bytesMax)
     private sealed class Table(int slots)
     {
         public long Bytes;
-        public int Refusals;
+        public int Rejections;
 
         private readonly KeyValueRecord?[] _slots = new KeyValueRecord?[slots + Ways - 1];
 

@@ -18,8 +18,8 @@ internal sealed partial class StoreEngine
 
         _ = steps.KeptValues();
         Work += steps.Work;
-        if (steps.IsTooLarge) return Refused(StoreStatus.TooManyKeys);
-        if ((RefusalOf(steps.Operations) ?? RefusalByQuota(steps.Operations, deletions)) is { } refusal) return refusal;
+        if (steps.IsTooLarge) return Rejected(StoreStatus.TooManyKeys);
+        if ((RejectionOf(steps.Operations) ?? RejectionByQuota(steps.Operations, deletions)) is { } refusal) return refusal;
 
         for (int step = 0; step < steps.Operations.Count; step++)
         {
@@ -37,17 +37,17 @@ internal sealed partial class StoreEngine
     /// Returns the reply that rejects the operations, or null if they are valid. A get at a revision that is not retained rejects the whole transaction here,
     /// on every replica, although only one replica will execute the get.
     /// </summary>
-    private StoreReply? RefusalOf(List<TxnOperation> operations)
+    private StoreReply? RejectionOf(List<TxnOperation> operations)
     {
         int attached = 0;
         foreach (TxnOperation operation in operations)
         {
-            if (operation is GetOperation get && RefusalOfRevision(get.Options.Revision) is { } refusal) return refusal;
+            if (operation is GetOperation get && RejectionOfRevision(get.Options.Revision) is { } refusal) return refusal;
             if (operation is not PutOperation { Options: var options } put) continue;
-            if ((options.KeepValue || options.KeepLease) && Keys.Live.Find(put.Key.Span) is null) return Refused(StoreStatus.KeyNotFound);
+            if ((options.KeepValue || options.KeepLease) && Keys.Live.Find(put.Key.Span) is null) return Rejected(StoreStatus.KeyNotFound);
             if (options.Lease == 0) continue;
-            if (Leases.Find(options.Lease) is not { } lease) return Refused(StoreStatus.LeaseNotFound, options.Lease);
-            if (Keys.Live.Find(put.Key.Span)?.Lease != lease.Id && lease.Keys.Count + ++attached > StoreLimits.KeysPerRevisionMax) return Refused(StoreStatus.TooManyKeys);
+            if (Leases.Find(options.Lease) is not { } lease) return Rejected(StoreStatus.LeaseNotFound, options.Lease);
+            if (Keys.Live.Find(put.Key.Span)?.Lease != lease.Id && lease.Keys.Count + ++attached > StoreLimits.KeysPerRevisionMax) return Rejected(StoreStatus.TooManyKeys);
         }
 
         return null;
@@ -57,13 +57,13 @@ internal sealed partial class StoreEngine
     /// Returns the reply that rejects the operations for exceeding the quota, or null. A transaction without a put is always accepted, so that a full store can
     /// be emptied.
     /// </summary>
-    private StoreReply? RefusalByQuota(List<TxnOperation> operations, long[]?[] deletions)
+    private StoreReply? RejectionByQuota(List<TxnOperation> operations, long[]?[] deletions)
     {
         if (_header.QuotaBytes == 0 || !operations.Exists(static operation => operation is PutOperation)) return null;
         long moreBytes = -deletions.SelectMany(static addresses => addresses ?? []).Distinct().Sum(address => VersionedKeys.BytesOf(Keys.Rows.Table[address]));
         foreach (PutOperation put in operations.OfType<PutOperation>().Where(static put => !put.Options.KeepValue))
             moreBytes += put.Key.Length + put.Value.Length - (Keys.Live.Find(put.Key.Span) is { } current ? VersionedKeys.BytesOf(current) : 0);
-        return ExceedsQuota(moreBytes) ? Refused(StoreStatus.QuotaExceeded, _header.QuotaBytes) : null;
+        return ExceedsQuota(moreBytes) ? Rejected(StoreStatus.QuotaExceeded, _header.QuotaBytes) : null;
     }
 
     /// <returns>The ID of the lease that was created for the put, or 0 if none was.</returns>

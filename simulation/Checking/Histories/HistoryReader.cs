@@ -93,14 +93,14 @@ public static class HistoryReader
 
         if (json.Read())
             throw new LineException("more than one JSON value on the line");
-        RefuseTypos(fields);
+        RejectTypos(fields);
         return fields;
     }
 
     /// <summary>
     /// Rejects unknown fields that look like misspellings of known ones. A misspelled "key" would otherwise merge all keys into one register.
     /// </summary>
-    private static void RefuseTypos(Fields fields)
+    private static void RejectTypos(Fields fields)
     {
         foreach (string name in fields.Names.Where(name => !Known.Contains(name)))
         {

@@ -129,7 +129,7 @@ internal sealed class CommittedStates
         if (_applier.Access.State.Revision == entry.Index) AdmissionChecker.Judge(_applier.Access.State, Access);
         _digests.Add(_applier.Digest);
         CountSessions(entry, status);
-        if (AccessRefusal.In(outcome.Reply) != AccessVerdict.Allowed) _contents.Add(Quantity.AccessRefusals);
+        if (AccessRejection.In(outcome.Reply) != AccessVerdict.Allowed) _contents.Add(Quantity.AccessRefusals);
         if (_states[^2].Store is { HasHistory: true } before && _records.State.CompactRevision > before.CompactRevision) _contents.Add(Quantity.Compactions);
         int keys = _records.Records.Count;
         if (keys <= SmallTreeKeysMax && keys != _states[^2].Records.Count) JudgeTree();

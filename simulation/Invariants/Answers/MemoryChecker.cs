@@ -23,7 +23,7 @@ internal static class MemoryChecker
         if (bytes > budget.DataBytes) throw new ViolationException($"HEAP at index {state.Index} the store takes {bytes} bytes, and has {budget.DataBytes}");
     }
 
-    public static void OnRefused(ReadOnlySpan<byte> command)
+    public static void OnRejected(ReadOnlySpan<byte> command)
     {
         _ = CallerMark.Take(ref command);
         bool addsNothing = KeyValueCommand.TryRead(command, out KeyValueCommand simple) ? simple.Operation == KeyValueOperation.Delete

@@ -53,7 +53,7 @@ internal static class QuotaChecker
     /// <param name="refusal">The rejection, which is due to a quota or to an owner's share.</param>
     /// <param name="command">The rejected command.</param>
     /// <param name="committed">Every state that was ever committed.</param>
-    public static void OnRefused(Refusal refusal, ReadOnlySpan<byte> command, IEnumerable<ModelState> committed)
+    public static void OnRejected(Rejection refusal, ReadOnlySpan<byte> command, IEnumerable<ModelState> committed)
     {
         _ = CallerMark.Take(ref command);
         (long keys, long bytes) = KeyValueCommand.TryRead(command, out KeyValueCommand simple)
@@ -63,9 +63,9 @@ internal static class QuotaChecker
         if (keys + leases == 0) throw new ViolationException($"QUOTA a command that adds nothing is refused for {refusal.Cause}");
         (string resource, long most) = refusal.Cause switch
         {
-            RefusalCause.LeaseQuota => (ModelLimit.Leases, leases),
-            RefusalCause.KeysQuota => (ModelLimit.Keys, keys),
-            RefusalCause.BytesQuota => (ModelLimit.Bytes, bytes),
+            RejectionCause.LeaseQuota => (ModelLimit.Leases, leases),
+            RejectionCause.KeysQuota => (ModelLimit.Keys, keys),
+            RejectionCause.BytesQuota => (ModelLimit.Bytes, bytes),
             _ => ("", 0),
         };
         bool isTrue = resource.Length == 0 || (refusal.Amount + most > refusal.Limit && committed.Any(state => state.Limits.Exists(limit =>

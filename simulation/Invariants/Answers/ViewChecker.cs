@@ -32,7 +32,7 @@ internal sealed class ViewChecker(string who, long revision, IReadOnlyList<Model
     /// <param name="status">The reason that the reader was given.</param>
     /// <param name="wasRevoked">Whether the node has revoked a read view of this reader.</param>
     /// <param name="newest">The model at the node's applied index.</param>
-    public void OnRefused(StoreStatus status, bool wasRevoked, ModelState newest)
+    public void OnRejected(StoreStatus status, bool wasRevoked, ModelState newest)
     {
         if (status != StoreStatus.Compacted || newest.StatusOf(revision) != status) throw Wrong($"is told {status}; history begins at revision {newest.CompactRevision}");
         if (!wasRevoked) throw Wrong("is cut off by a compaction, and its view was not revoked");

@@ -13,13 +13,13 @@ internal static class GateChecker
     {
         RaftNode raft = node.Raft;
         bool shows = node.DoubtIndex == 0 && !raft.IsAbandoned && !raft.IsWitness && raft.MayShow(node.AppliedIndex);
-        if (!shows) MustRefuse(node, ReadConsistency.Eventual, now);
+        if (!shows) MustReject(node, ReadConsistency.Eventual, now);
         bool isCurrent = raft.IsLeader && shows && node.AppliedIndex == raft.CommitIndex && raft.IsMember && raft.HoldsLeaseAt(now);
-        if (!isCurrent) MustRefuse(node, ReadConsistency.Lease, now);
-        else if (!raft.IsAlone && raft.LeaseUntil is { } end) MustRefuse(node, ReadConsistency.Lease, end);
+        if (!isCurrent) MustReject(node, ReadConsistency.Lease, now);
+        else if (!raft.IsAlone && raft.LeaseUntil is { } end) MustReject(node, ReadConsistency.Lease, end);
     }
 
-    private static void MustRefuse(Node node, ReadConsistency consistency, TimeSpan at)
+    private static void MustReject(Node node, ReadConsistency consistency, TimeSpan at)
     {
         if (node.Gate.Admits(consistency, at)) throw new ViolationException($"READ the gate of {node.Id} admits a {consistency} read at {at}, unlike its loop");
     }

@@ -23,28 +23,28 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
     private const int RecordBytes = 48;
 
     private VoteCopyChecker? _copy = copy;
-    private int _refusals;
-    private byte[] _beforeRefused = [];
+    private int _rejections;
+    private byte[] _beforeRejected = [];
     private DiskOperation _lastWrite;
-    private DiskOperation _refused;
+    private DiskOperation _rejected;
 
     /// <summary>The disk write of the last records, or null if something else has been written since.</summary>
     private DiskOperation? _records;
-    private bool _hasRefused;
+    private bool _hasRejected;
 
     /// <summary>Whether a rejected operation may have left a file, or bytes after the end of the log, that the log cannot remove immediately.</summary>
     private bool _mayHaveLeftovers;
 
-    private bool IsAtEase => !_hasRefused && disk.CapacityBytes == long.MaxValue;
+    private bool IsAtEase => !_hasRejected && disk.CapacityBytes == long.MaxValue;
 
     public void Before(in DiskOperation operation, bool isRefused)
     {
         bool isCopy = operation.File == VoteCopy.File;
         if (isRefused)
         {
-            _mayHaveLeftovers |= ++_refusals > 1 || operation.Kind != DiskOperationKind.Write;
-            (_refused, _hasRefused) = (operation, true);
-            if (IsNamed(operation.File, ".log")) disk.Peek(operation.File, operation.Offset, _beforeRefused = new byte[operation.Length]);
+            _mayHaveLeftovers |= ++_rejections > 1 || operation.Kind != DiskOperationKind.Write;
+            (_rejected, _hasRejected) = (operation, true);
+            if (IsNamed(operation.File, ".log")) disk.Peek(operation.File, operation.Offset, _beforeRejected = new byte[operation.Length]);
             if (isCopy) _copy = null;
         }
 
@@ -55,7 +55,7 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
             throw new ViolationException($"LIM {node} keeps {operation.File} for later use beside {CountSpares()} others");
     }
 
-    public void BeginWrite() => _refusals = 0;
+    public void BeginWrite() => _rejections = 0;
 
     public void OnWritten(PersistBatch write)
     {
@@ -77,19 +77,19 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
     }
 
     /// <summary>Checks a write that failed for lack of space. No part of it may remain, and no segment may be kept for reuse (D7).</summary>
-    public void OnRefused(PersistBatch write)
+    public void OnRejected(PersistBatch write)
     {
-        _hasRefused = true;
+        _hasRejected = true;
         if (write.Recovery is not (null or RecoveryReason.None)) _copy = null;
         if (_mayHaveLeftovers) return;
         if (write.DropBefore is null) OnGivenBack();
-        if (_refusals == 0 || !IsNamed(_refused.File, ".log")) return;
-        byte[] left = new byte[_refused.Length];
-        disk.Peek(_refused.File, _refused.Offset, left);
+        if (_rejections == 0 || !IsNamed(_rejected.File, ".log")) return;
+        byte[] left = new byte[_rejected.Length];
+        disk.Peek(_rejected.File, _rejected.Offset, left);
 
         // A recycled file still has bytes from its previous use there.
-        if (left.Where((value, at) => value != 0 && value != _beforeRefused[at]).Any() && disk.FlipsOf(_refused.File).Count == 0)
-            throw new ViolationException($"DUR {node} leaves a part of a refused write at {_refused.Offset} of {_refused.File} (D7)");
+        if (left.Where((value, at) => value != 0 && value != _beforeRejected[at]).Any() && disk.FlipsOf(_rejected.File).Count == 0)
+            throw new ViolationException($"DUR {node} leaves a part of a refused write at {_rejected.Offset} of {_rejected.File} (D7)");
     }
 
     public void OnGivenBack()

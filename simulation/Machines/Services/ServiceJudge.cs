@@ -82,7 +82,7 @@ internal static class ServiceJudge
     private static bool AwaitsUpdate(SimulatedWorld world, PendingCall call)
     {
         if (world.LeaderOr(-1) is not (>= 0 and var position) || world.Nodes[position] is not { Node: { } leader, OwnReplica.Code: { } code }) return false;
-        if ((code.Service?.Messages.Find(call.Message) as CallType)?.Queue?.Find(call.Id) is not { IsRefused: true }) return false;
+        if ((code.Service?.Messages.Find(call.Message) as CallType)?.Queue?.Find(call.Id) is not { IsRejected: true }) return false;
         return world.Nodes.ToArray().Any(node => !node.IsWitness && leader.Raft.Membership.IsMember(node.Id)
             && (leader.Machines!.Set.Registry.CodeOf(node.Id, OwnMachine.Name)?.Version ?? 0) < code.Version);
     }

@@ -107,7 +107,7 @@ internal sealed class SimulatedCaller
     private bool HasSlotForRetry(CallQueue queue)
     {
         if (!_world.Machine!.MayWorkUnasked || _service.IsCongested || queue.IsFull) return false;
-        TriedCall[] running = [.. _attempts.Where(attempt => attempt.Queue == queue && !attempt.Tried.IsRefused).Select(static attempt => attempt.Tried)];
+        TriedCall[] running = [.. _attempts.Where(attempt => attempt.Queue == queue && !attempt.Tried.IsRejected).Select(static attempt => attempt.Tried)];
         TriedCall[] retries = Array.FindAll(running, static tried => tried.IsRepeat);
         int retriesMax = Math.Max(1, _concurrency * 3 / 4);
         return running.Length < _concurrency && (retries.Length < retriesMax || (retriesMax > 1 && retries.All(tried => _checker.IsInherited(tried.Call))));
@@ -225,7 +225,7 @@ internal sealed class SimulatedCaller
             return false;
         }
 
-        queue.OnRefused(tried, "It is not in the log.", Now);
+        queue.OnRejected(tried, "It is not in the log.", Now);
         return true;
     }
 

@@ -54,7 +54,7 @@ internal static class StorePlanDraw
     {
         DeterministicRandom random = new Draws(seed).Of(Concern.BrokenLocks);
         if (workload.LockHolders == 0 || !random.Chance(0.5)) return workload;
-        return workload with { BrokenLocks = random.Between(1, 4) / 10.0, RefusedWatches = random.Between(3, 9) / 10.0 };
+        return workload with { BrokenLocks = random.Between(1, 4) / 10.0, RejectedWatches = random.Between(3, 9) / 10.0 };
     }
 
     /// <summary>Gives some runs a memory budget that is large enough for a few keys, and for a burst of a few entries.</summary>

@@ -36,7 +36,7 @@ internal sealed record NumberCondition(string Text, int Node, JudgedNumber Numbe
             JudgedNumber.Applied => node.AppliedIndex,
             JudgedNumber.Last => node.Raft.Log.LastIndex,
             JudgedNumber.First => node.Raft.Log.FirstIndex,
-            JudgedNumber.Refused => scene.World.Nodes[Node].Refused,
+            JudgedNumber.Refused => scene.World.Nodes[Node].Rejected,
             JudgedNumber.Missing => node.Raft.MissingMembers.Count,
             JudgedNumber.Snapshot => node.Raft.Snapshot.Last.Index,
             _ => node.Raft.DurableIndex,

@@ -78,7 +78,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         new("quota-share", p => Text(p.Workload.QuotaShare), (p, w) => WithLoad(p, p.Workload with { QuotaShare = w.Fraction("share", 1) })),
         Count("lock-holders", p => p.Workload.LockHolders, (p, n) => WithLoad(p, p.Workload with { LockHolders = n }), 0, 8),
         new("broken-locks", p => Text(p.Workload.BrokenLocks), (p, w) => WithLoad(p, p.Workload with { BrokenLocks = w.Fraction("share", 1) })),
-        new("refused-watches", p => Text(p.Workload.RefusedWatches), (p, w) => WithLoad(p, p.Workload with { RefusedWatches = w.Fraction("share", 1) })),
+        new("refused-watches", p => Text(p.Workload.RejectedWatches), (p, w) => WithLoad(p, p.Workload with { RejectedWatches = w.Fraction("share", 1) })),
         Time("history-age", p => p.Node.Store.HistoryAgeMax, (p, t) => WithStore(p, p.Node.Store with { HistoryAgeMax = t })),
         Time("history-age-min", p => p.Node.Store.HistoryAgeMin, (p, t) => WithStore(p, p.Node.Store with { HistoryAgeMin = t })),
         Count("history-bytes", p => (int)p.Node.Store.HistoryBytesMax, (p, n) => WithStore(p, p.Node.Store with { HistoryBytesMax = n }), 0),

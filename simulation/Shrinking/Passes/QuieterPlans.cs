@@ -17,7 +17,7 @@ internal static class QuieterPlans
         if (load.QuotaShare > 0) yield return plan with { Workload = load with { QuotaShare = 0 } };
         if (load.StoreShare > 0) yield return plan with { Workload = load with { StoreShare = 0 } };
         if (load.LockHolders > 0) yield return plan with { Workload = load with { LockHolders = load.LockHolders - 1 } };
-        if (load.BrokenLocks > 0) yield return plan with { Workload = load with { BrokenLocks = 0, RefusedWatches = 0 } };
+        if (load.BrokenLocks > 0) yield return plan with { Workload = load with { BrokenLocks = 0, RejectedWatches = 0 } };
         if (network.Loss > 0) yield return plan with { Network = network with { Loss = 0 } };
         if (network.Duplicate > 0) yield return plan with { Network = network with { Duplicate = 0 } };
         if (network.Late > 0) yield return plan with { Network = network with { Late = 0 } };

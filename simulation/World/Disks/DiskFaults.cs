@@ -18,7 +18,7 @@ internal sealed class DiskFaults : IDiskFaults
     private readonly List<Extent> _group = [];
     private Extent? _copy;
     private DiskFaultStep? _failure;
-    private bool _hasRefused;
+    private bool _hasRejected;
     private (DiskFaultStep Step, string Suffix)? _failingReads;
 
     /// <summary>
@@ -54,8 +54,8 @@ internal sealed class DiskFaults : IDiskFaults
     /// <inheritdoc cref="Files"/>
     public SpareChecker? Spares { get; set; }
 
-    /// <summary>The value that <see cref="TakeRefusal"/> would return.</summary>
-    public bool HasRefused => _hasRefused;
+    /// <summary>The value that <see cref="TakeWriteRejection"/> would return.</summary>
+    public bool HasRejected => _hasRejected;
 
     public void Arm(DiskFaultStep step) => _armed.Add(new Armed(step, step.Count));
 
@@ -97,10 +97,10 @@ internal sealed class DiskFaults : IDiskFaults
     }
 
     /// <summary>Returns whether a write has been rejected for lack of space since the last call.</summary>
-    public bool TakeRefusal()
+    public bool TakeWriteRejection()
     {
-        bool hasRefused = _hasRefused;
-        _hasRefused = false;
+        bool hasRefused = _hasRejected;
+        _hasRejected = false;
         return hasRefused;
     }
 
@@ -147,7 +147,7 @@ internal sealed class DiskFaults : IDiskFaults
             if (step is { Fault: DiskFaultKind.IoError, Operation: DiskOperationKind.Read }) FailedReads++;
             if (step.Fault != DiskFaultKind.Full) Fired = step;
             if (step.Fault == DiskFaultKind.IoError) _failure = step;
-            _hasRefused |= step.Fault == DiskFaultKind.Full;
+            _hasRejected |= step.Fault == DiskFaultKind.Full;
             return new DiskFault(step.Fault, KeptBytes(step, operation.Length));
         }
 

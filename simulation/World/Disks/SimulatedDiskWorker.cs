@@ -158,7 +158,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         }
 
         LogStep step = _work.Step(world.Queue.Now);
-        if (step.Refused) _log.Order.OnRefused();
+        if (step.Refused) _log.Order.OnRejected();
         _log.Groups.EndStep(_work);
 
         node.SetStorageFull(_work.IsFull);

@@ -59,7 +59,7 @@ internal sealed class WatchedLog(
         }
         catch (DiskFullException)
         {
-            files.OnRefused(batch);
+            files.OnRejected(batch);
             throw;
         }
 

@@ -45,7 +45,7 @@ internal sealed class WriteOrderChecker(NodeId node, Func<int> countWaiting)
     }
 
     /// <summary>Checks, after a step has stopped for lack of disk space, that every drop that could go ahead has been attempted.</summary>
-    public void OnRefused()
+    public void OnRejected()
     {
         long unwritten = long.MaxValue;
         foreach (PersistBatch batch in Waiting)

@@ -49,7 +49,7 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
     /// <summary>
     /// Handles a connection attempt that reaches no running process. It is either rejected or, as if the machine were down too, gets no response.
     /// </summary>
-    public void Refuse(long number)
+    public void Reject(long number)
     {
         SimulatedWire wire = Of(number);
         if (wire.State != WireState.Dialled || _draws.Of(Concern.Wire, number, 2).Chance(0.3)) return;

@@ -181,7 +181,7 @@ internal sealed partial class SimulatedNode
         }
         catch (StorageDamagedException unusable)
         {
-            judge.OnRefused(unusable.Message);
+            judge.OnRejected(unusable.Message);
             return (DiskFinding.Unusable, unusable.Message);
         }
     }

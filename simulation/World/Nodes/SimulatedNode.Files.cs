@@ -64,7 +64,7 @@ internal sealed partial class SimulatedNode
     /// <summary>Closes the node's files, as an embedded engine does when it stops while its process keeps running.</summary>
     private void CloseFiles(bool isInOrder)
     {
-        if (isInOrder && !Faults.HasRefused) Syncs.OnLogFinished();
+        if (isInOrder && !Faults.HasRejected) Syncs.OnLogFinished();
         foreach (IDisposable storage in _storages) storage.Dispose();
         Holdings.OnClosed(Disk.OpenFiles);
     }

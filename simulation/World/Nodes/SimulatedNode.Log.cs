@@ -17,7 +17,7 @@ internal sealed partial class SimulatedNode
     private WatchedLog Watch(WriteAheadLog log, NodeRecovery recovery, DirectoryLife life)
     {
         bool isRecovering = recovery.Storage.Recovery != RecoveryReason.None;
-        VoteCopyChecker? copy = VoteCopy.Read(Disk) is { } said && !Faults.HasRefused
+        VoteCopyChecker? copy = VoteCopy.Read(Disk) is { } said && !Faults.HasRejected
             ? new VoteCopyChecker(Id, said with { Owner = life.Directory.Value, Life = life.Incarnation.Starts }, isRecovering, _plan.Disk.Flush is not null)
             : null;
         Faults.Files = new LogFileChecker(Id, Disk, _plan.Disk, copy);

@@ -417,8 +417,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         bool mayRefuse = status == CommandStatus.NoLeader && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Damage is not null);
         _conduct!.Requests.OnAnswered(token, isFailed: !mayRefuse && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
         bool areKeysFull = OwnReplica?.Code?.Service is { } service && service.Applied.Keys.Bytes > service.KeyBounds.BytesMax;
-        bool isOfQuota = RefusalCodec.CauseIn(status, reply) == RefusalCause.QuotaUndecided;
-        bool isOfSlowCode = RefusalCodec.CauseIn(status, reply) == RefusalCause.SlowMachine && _applicationClock is { HasBeenSlow: true };
+        bool isOfQuota = RejectionCodec.CauseIn(status, reply) == RejectionCause.QuotaUndecided;
+        bool isOfSlowCode = RejectionCodec.CauseIn(status, reply) == RejectionCause.SlowMachine && _applicationClock is { HasBeenSlow: true };
         if (isOfSlowCode) _world.Contents.Add(Quantity.SlowMachineRefusals);
         _conduct.Deadlines.OnAnswered(token, isOverloaded: status == CommandStatus.Overloaded && !areKeysFull && !isOfQuota && !isOfSlowCode);
         if (status == CommandStatus.Applied && IsLeader) DivergenceChecker.OnServed(this, Running);
@@ -429,7 +429,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     void IReplySink.OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
         CountEffect();
-        if (RefusalCodec.Read(outcome, reply) is { Cause: RefusalCause.SlowMachine }) _world.Contents.Add(Quantity.SlowMachineRefusals);
+        if (RejectionCodec.Read(outcome, reply) is { Cause: RejectionCause.SlowMachine }) _world.Contents.Add(Quantity.SlowMachineRefusals);
         _operations!.OnResult(token, outcome, reply);
         if (outcome == OperationOutcome.Applied) _world.OnMoment(this, Moment.Answer);
     }
@@ -525,7 +525,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 _world.Contents.Add(Quantity.ResumedMachines);
                 break;
             case RefusedWord refused:
-                _world.OnRefused(this, refused);
+                _world.OnRejected(this, refused);
                 break;
             case StateDiffers { Other: var other } when !_world.IsLiar(other):
                 // A node that received a forged digest may suspect its own state until it has asked the other nodes.
@@ -533,7 +533,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 break;
             case UndecodableFrame { From: var from, Reason: var reason }:
                 if (!_hears!.IsForged) throw new ViolationException($"WIRE {Id} cannot decode a frame of {from}: {reason}");
-                Refused++;
+                Rejected++;
                 break;
         }
     }

@@ -120,7 +120,7 @@ internal sealed partial class SimulatedNode
     private long ReportedTerm { get; set; }
 
     /// <summary>How many forged messages the node has rejected.</summary>
-    public int Refused { get; set; }
+    public int Rejected { get; set; }
 
     /// <summary>The time at which no part of the disk hangs anymore.</summary>
     public TimeSpan DiskHangsUntil => _worker.HangsUntil > _snapshots.HangsUntil ? _worker.HangsUntil : _snapshots.HangsUntil;
@@ -249,7 +249,7 @@ internal sealed partial class SimulatedNode
         _truth = _truth with { Past = _world.Directories.OnStarted(Position, _truth, life.Incarnation, Durable.Losses) };
         _hasLostPower = _mayLackUnsynced = _mayBeTorn = _mayHaveDropped = false;
         WatchedLog watched = Watch(log, recovery, life);
-        Home.Reads.OnStarted(Position, mayForget: Faults.TakeRefusal() || !wasAsStopped || recovery.Storage.Recovery != RecoveryReason.None);
+        Home.Reads.OnStarted(Position, mayForget: Faults.TakeWriteRejection() || !wasAsStopped || recovery.Storage.Recovery != RecoveryReason.None);
         _world.Passes.OnStarted(Position);
         _world.Dials.OnStarted(Position);
         _world.Levels.OnStarted(Id, life.Incarnation, Program.Level);

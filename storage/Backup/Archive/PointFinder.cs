@@ -45,10 +45,10 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
     {
         if (point is { Revision: not null, At: not null }) throw new ArgumentException("Set either Revision or At, not both.", nameof(point));
         IReadOnlyList<ArchiveSpan> spans = SpansOf(point.History);
-        if (point.History is null) RefuseSeveralClusters();
+        if (point.History is null) RejectSeveralClusters();
         FoundPoint found = point.Revision is { } revision ? FindRevision(spans, revision)
             : point.At is { } at ? FindDate(spans, at) : FindLast(spans, point.History is not null);
-        if (point.History is null) RefuseOverlap(found);
+        if (point.History is null) RejectOverlap(found);
         return found;
     }
 
@@ -59,7 +59,7 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
     /// Throws if the archive contains several clusters. The files do not show which one is meant, because a cluster that has written nothing for a long time
     /// may be idle rather than replaced.
     /// </summary>
-    private void RefuseSeveralClusters()
+    private void RejectSeveralClusters()
     {
         // All clusters that were migrated from release 0.1.0-preview have the same root.
         if (catalog.Files.Select(static file => (file.History.Root, file.History.Root == Applier.MigratedBranch ? file.History.Number : 0)).Distinct().Count() == 1) return;
@@ -72,7 +72,7 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
             + "'dengine backup list' shows all lineages (each is the history of one cluster, from its creation, last restore or last accepted data loss).");
     }
 
-    private void RefuseOverlap(FoundPoint found)
+    private void RejectOverlap(FoundPoint found)
     {
         if (HistoryOverlap.In(catalog) is not { } overlap) return;
 

@@ -39,7 +39,7 @@ public sealed class FirstCommandTests
         void Announce(uint member, uint starts, StateMachineSet program) => node.Node.SubmitCommand(
             (10 * member) + starts, EntryKind.Command, CommandBuffer.Copy(new MachineControl.Announce(new NodeId(member), new(starts, program.LocalMachines)).ToBytes()).Fill(0, 0, 0), node.Now);
 
-        Refusal? RefusalOfCommand() => node.Node.Machines!.RefusalOf(ClassifiedCommand.Of([.. set.Find("sum")!.Prefix, .. "1"u8]), node.Now);
+        Rejection? RefusalOfCommand() => node.Node.Machines!.RejectionOf(ClassifiedCommand.Of([.. set.Find("sum")!.Prefix, .. "1"u8]), node.Now);
     }
 
     private sealed class Sum(int version) : JsonStateMachine<int, int, int>(0, version)

@@ -177,7 +177,7 @@ public sealed class ServiceTests : IDisposable
     {
         ServiceCommand.Call call = Call(message, json) with { IsRemote = true };
         Assert.False(_set.CanApply(call.Encode(Prefix).Span));
-        Assert.Contains(cause, _set.RefusalOf(ClassifiedCommand.Of(call.Encode(Prefix).Span))?.Subject, StringComparison.Ordinal);
+        Assert.Contains(cause, _set.RejectionOf(ClassifiedCommand.Of(call.Encode(Prefix).Span))?.Subject, StringComparison.Ordinal);
     }
 
     [Fact]

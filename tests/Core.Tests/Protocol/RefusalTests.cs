@@ -7,7 +7,7 @@ namespace DEngine.Core.Tests.Wire;
 /// <summary>What callers of other releases make of a refusal.</summary>
 public sealed class RefusalTests
 {
-    private static readonly Refusal Bound = new(CommandStatus.StorageFull, RefusalCause.EventBound)
+    private static readonly Rejection Bound = new(CommandStatus.StorageFull, RejectionCause.EventBound)
     {
         Node = new NodeId(2),
         Machine = "shop",
@@ -21,31 +21,31 @@ public sealed class RefusalTests
     {
         byte[] bytes = Convert.FromHexString("FE18" + "0108000200000000000000" + "02040073686F70" + "030B004D61696C65723A536F6C64" + "0408000700000000000000" + "0508000000000000010000");
         Assert.Equal(bytes, Bound.Encode());
-        Assert.Equal(Bound, RefusalCodec.Read(OperationOutcome.StorageFull, bytes));
+        Assert.Equal(Bound, RejectionCodec.Read(OperationOutcome.StorageFull, bytes));
     }
 
     [Fact]
     public void A_fact_that_a_later_release_adds_is_passed_over() =>
-        Assert.Equal(Bound, RefusalCodec.Read(OperationOutcome.StorageFull, [.. Bound.Encode(), 99, 2, 0, 1, 2]));
+        Assert.Equal(Bound, RejectionCodec.Read(OperationOutcome.StorageFull, [.. Bound.Encode(), 99, 2, 0, 1, 2]));
 
     [Fact]
     public void A_reply_of_the_application_is_never_taken_for_a_refusal()
     {
-        Assert.Null(RefusalCodec.Read(OperationOutcome.Applied, Bound.Encode()));
-        Assert.Equal(Bound.Encode(), RefusalCodec.ForLegacyRelease(CommandStatus.Applied, Bound.Encode()).ToArray());
+        Assert.Null(RejectionCodec.Read(OperationOutcome.Applied, Bound.Encode()));
+        Assert.Equal(Bound.Encode(), RejectionCodec.ForLegacyRelease(CommandStatus.Applied, Bound.Encode()).ToArray());
     }
 
     [Theory]
-    [InlineData(CommandStatus.Overloaded, (byte)RefusalCause.MemoryInUse, "memory")]
-    [InlineData(CommandStatus.StorageFull, (byte)RefusalCause.MemoryBudget, "memory")]
-    [InlineData(CommandStatus.StorageFull, (byte)RefusalCause.LargeDeletion, "deletion")]
+    [InlineData(CommandStatus.Overloaded, (byte)RejectionCause.MemoryInUse, "memory")]
+    [InlineData(CommandStatus.StorageFull, (byte)RejectionCause.MemoryBudget, "memory")]
+    [InlineData(CommandStatus.StorageFull, (byte)RejectionCause.LargeDeletion, "deletion")]
     public void Releases_before_causes_keep_their_words(CommandStatus status, byte cause, string word)
     {
-        ReadOnlySpan<byte> reply = RefusalCodec.ForLegacyRelease(status, new Refusal(status, (RefusalCause)cause).Encode());
+        ReadOnlySpan<byte> reply = RejectionCodec.ForLegacyRelease(status, new Rejection(status, (RejectionCause)cause).Encode());
         Assert.Equal(word, System.Text.Encoding.ASCII.GetString(reply));
-        Assert.Equal((RefusalCause)cause, RefusalCodec.CauseIn(status, reply));
+        Assert.Equal((RejectionCause)cause, RejectionCodec.CauseIn(status, reply));
     }
 
     [Fact]
-    public void A_long_mistake_makes_no_long_refusal() => Assert.InRange(Refusal.BeyondLimits(new string('ä', 1 << 20)).Encode().Length, 1, 16 << 10);
+    public void A_long_mistake_makes_no_long_refusal() => Assert.InRange(Rejection.BeyondLimits(new string('ä', 1 << 20)).Encode().Length, 1, 16 << 10);
 }

@@ -128,7 +128,7 @@ public sealed class LoginTests
         await using (DEngineClient app = cluster.Connect("app")) await Assert.ThrowsAsync<PermissionDeniedException>(() => app.PutAsync("other/k", "secret value").AsTask());
         await using (DEngineClient app = cluster.Connect("app")) await Assert.ThrowsAsync<PermissionDeniedException>(() => app.Auth.ListUsersAsync());
         await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.ClientWith(null).Auth.GetRoleAsync("narrow"));
-        for (int i = 0; i < 100_000; i++) engine.Parts.Logins.Access.Audit.OnRefusal(SecuredCluster.Origin, user: null, "flood", ErrorCodes.Unauthenticated);
+        for (int i = 0; i < 100_000; i++) engine.Parts.Logins.Access.Audit.OnRejection(SecuredCluster.Origin, user: null, "flood", ErrorCodes.Unauthenticated);
         await engine.ClientWith(token).Auth.DisableAsync();
         await cluster.StopNodeAsync(1);
 

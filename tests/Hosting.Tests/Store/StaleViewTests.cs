@@ -142,11 +142,11 @@ public sealed class StaleViewTests
     public void A_client_that_every_node_refuses_moves_ever_more_seldom_and_at_once_again_after_a_calm()
     {
         var moves = new WatchMoves();
-        int[] movedAt = [.. Enumerable.Range(0, 7200).Where(second => moves.OnRefused(endpoints: 3, TimeSpan.FromSeconds(second)))];
+        int[] movedAt = [.. Enumerable.Range(0, 7200).Where(second => moves.OnRejected(endpoints: 3, TimeSpan.FromSeconds(second)))];
 
         Assert.Equal([0, 1, 2], movedAt[..3]);
         Assert.InRange(movedAt.Count(second => second >= 3600), 3, 40);
-        Assert.True(moves.OnRefused(endpoints: 3, TimeSpan.FromSeconds(7260)));
+        Assert.True(moves.OnRejected(endpoints: 3, TimeSpan.FromSeconds(7260)));
     }
 
     private static ValueTask<KeyView<string>> OpenAsync(IKeyValueClient store) => store.OpenViewAsync("n/", entry => entry.ValueText);

@@ -59,7 +59,7 @@ internal static class WireTargets
         ServiceRead[] reads =
         [
             new ServiceRead.Query("seats", "ClaimOf", json), new ServiceRead.Events("seats", position, TimeSpan.FromSeconds(1)), new ServiceRead.Newest("seats"),
-            new ServiceRead.Refusal("seats", "Hold", HasKey: true, json, OperationOutcome.Malformed),
+            new ServiceRead.Rejection("seats", "Hold", HasKey: true, json, OperationOutcome.Malformed),
         ];
         ServiceAnswer[] answers =
         [
@@ -72,9 +72,9 @@ internal static class WireTargets
     public static bool ParseServiceRead(byte[] input) => ServiceRead.TryRead(input) is not null | ServiceAnswer.TryRead(input) is not null;
 
     public static IEnumerable<byte[]> RefusalSamples() =>
-        [Refusal.ServicesNeedUpgrade.Encode(), (Refusal.UnknownService("seats") with { Node = new(2), Limit = 9 }).Encode()];
+        [Rejection.ServicesNeedUpgrade.Encode(), (Rejection.UnknownService("seats") with { Node = new(2), Limit = 9 }).Encode()];
 
-    public static bool ParseRefusal(byte[] input) => RefusalCodec.Read(OperationOutcome.Malformed, input) is { IsStated: true } refusal && refusal.ToException().Code != "";
+    public static bool ParseRefusal(byte[] input) => RejectionCodec.Read(OperationOutcome.Malformed, input) is { IsStated: true } refusal && refusal.ToException().Code != "";
 
     private static IEnumerable<byte[]> Golden(bool hellos)
     {

@@ -42,7 +42,7 @@ public sealed class ServiceOnFullDiskTests
         await File.WriteAllBytesAsync(filler, new byte[new DriveInfo(volume).AvailableFreeSpace - (2 << 20)]);
 
         // A put that is admitted before the node has measured again waits for room, and is not refused.
-        await Waiting.UntilAsync(() => engine.Metrics.RefusesKeys);
+        await Waiting.UntilAsync(() => engine.Metrics.RejectsKeys);
         string?[] refusals =
         [
             await RefusalAsync(client.PutAsync("key", "value")),
@@ -70,7 +70,7 @@ public sealed class ServiceOnFullDiskTests
         await pile.SendAsync(new Pile.Add());
 
         await File.WriteAllBytesAsync(Path.Combine(volume, "filler"), new byte[new DriveInfo(volume).AvailableFreeSpace - (3 << 20)]);
-        await Waiting.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.RefusesKeys));
+        await Waiting.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.RejectsKeys));
         Assert.StartsWith(OfFollowers, await RefusalAsync(pile.SendAsync(new Pile.Add())), StringComparison.Ordinal);
         Assert.Equal(0, await pile.SendAsync(new Pile.Clear()));
         return 0;

@@ -53,7 +53,7 @@ public sealed class LevelCheckerTests
     public void Only_an_old_program_is_refused()
     {
         Stage stage = Upgraded();
-        Red("LVL", "does not start", () => stage.World.Levels.OnStartRefused(stage[2], Second.Refusal("The log")));
+        Red("LVL", "does not start", () => stage.World.Levels.OnStartRejected(stage[2], Second.Refusal("The log")));
         Red("LVL", "which is not so", () => stage.World.Levels.OnOutdated(N1, new OutdatedProgram(N2, First, Second)));
     }
 

@@ -19,7 +19,7 @@ public sealed class MemoryCheckerTests
     [Fact]
     public void A_full_store_refuses_only_what_adds_to_it()
     {
-        MemoryChecker.OnRefused(new StoreCommand.Grant(0, 1000).Encode().Span);
-        Red("HEAP", "adds nothing", () => MemoryChecker.OnRefused(new StoreCommand.Renew([7]).Encode().Span));
+        MemoryChecker.OnRejected(new StoreCommand.Grant(0, 1000).Encode().Span);
+        Red("HEAP", "adds nothing", () => MemoryChecker.OnRejected(new StoreCommand.Renew([7]).Encode().Span));
     }
 }

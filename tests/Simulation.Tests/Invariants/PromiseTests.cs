@@ -116,9 +116,9 @@ public sealed class PromiseTests
         var checker = new WriteOrderChecker(N1, () => 2);
         checker.OnSubmitted(BatchOf(EntryAt(1, 5)));
         checker.OnSubmitted(new PersistBatch { DropBefore = 6 });
-        Red("ROOM", "waits for room", checker.OnRefused);
+        Red("ROOM", "waits for room", checker.OnRejected);
         checker.OnWrite(new PersistBatch { DropBefore = 5 });
-        checker.OnRefused();
+        checker.OnRejected();
         Red("DUR", "has yet to write", () => checker.OnWrite(new PersistBatch { DropBefore = 6 }));
     }
 

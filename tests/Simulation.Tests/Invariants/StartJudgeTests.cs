@@ -68,9 +68,9 @@ public sealed class StartJudgeTests : IDisposable
     public void A_start_is_refused_only_without_both_the_log_and_its_copy()
     {
         Flip(Third, 2);
-        Noticed("does not start", () => Judge.OnRefused(""));
+        Noticed("does not start", () => Judge.OnRejected(""));
         Flip(Truth.Copies[0], 2);
-        Judge.OnRefused("");
+        Judge.OnRejected("");
     }
 
     [Fact]
@@ -79,9 +79,9 @@ public sealed class StartJudgeTests : IDisposable
         using (IDiskFile identity = _disk.Create("identity")) identity.Write(0, new byte[1024]);
         _disk.FlipBit("identity", 0, 0);
         _disk.FlipBit("identity", 511, 0);
-        Noticed("does not start", () => Judge.OnRefused(""));
+        Noticed("does not start", () => Judge.OnRejected(""));
         _disk.FlipBit("identity", 512, 0);
-        Judge.OnRefused("");
+        Judge.OnRejected("");
         Noticed("cannot know whose it is", () => Judge.OnStarted(Start(), Owed, Truth));
     }
 

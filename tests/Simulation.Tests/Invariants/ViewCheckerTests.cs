@@ -29,9 +29,9 @@ public sealed class ViewCheckerTests
     public void A_reader_is_cut_off_only_by_a_revocation_and_a_compaction_together()
     {
         var compacted = new ModelState { Index = 9, CompactRevision = 6 };
-        Checker().OnRefused(StoreStatus.Compacted, wasRevoked: true, compacted);
-        Red("VIEW", "was not revoked", () => Checker().OnRefused(StoreStatus.Compacted, wasRevoked: false, compacted));
-        Red("VIEW", "history begins at revision 5", () => Checker().OnRefused(StoreStatus.Compacted, wasRevoked: true, compacted with { CompactRevision = 5 }));
+        Checker().OnRejected(StoreStatus.Compacted, wasRevoked: true, compacted);
+        Red("VIEW", "was not revoked", () => Checker().OnRejected(StoreStatus.Compacted, wasRevoked: false, compacted));
+        Red("VIEW", "history begins at revision 5", () => Checker().OnRejected(StoreStatus.Compacted, wasRevoked: true, compacted with { CompactRevision = 5 }));
     }
 
     [Fact]

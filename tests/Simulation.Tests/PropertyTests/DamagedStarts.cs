@@ -206,7 +206,7 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
         }
         catch (StorageDamagedException refusal)
         {
-            judge.OnRefused(refusal.Message);
+            judge.OnRejected(refusal.Message);
             return null;
         }
 

@@ -81,7 +81,7 @@ public sealed class JudgeTests
     [Fact]
     public void Members_that_cannot_be_changed_are_found()
     {
-        static string Find(Stage stage) => MembershipJudge.FindRefusal(stage.World, stage.Plan);
+        static string Find(Stage stage) => MembershipJudge.FindRejectedChange(stage.World, stage.Plan);
         Assert.Empty(Find(new Stage()));
         Red("LIVE", "n2 is to become a Voter", Find(new Stage("drop n1>n3 AppendRequest")));
     }

@@ -44,7 +44,7 @@ public sealed class WireTests
     {
         SimulatedFrame empty = OfN2(WithoutBody(MessageKind.AppendAccepted));
         Leader.OnFrame(1, empty with { IsForged = true });
-        Assert.Equal(1, Leader.Refused);
+        Assert.Equal(1, Leader.Rejected);
         Red("WIRE", "cannot decode a frame of n2", () => Leader.OnFrame(1, empty));
     }
 

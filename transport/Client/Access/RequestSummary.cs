@@ -58,7 +58,7 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
 
     /// <param name="verdict">The reason why access was denied.</param>
     /// <param name="user">The user name that the caller gave, or null if it gave none.</param>
-    public DEngineException ToRefusal(AccessVerdict verdict, string? user)
+    public DEngineException ToAccessException(AccessVerdict verdict, string? user)
     {
         string caller = user is null ? "this caller" : $"the user \"{CertificateChecks.Show(user)}\"";
         if (verdict == AccessVerdict.Denied)

@@ -160,7 +160,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     }
 
     /// <summary>Returns the reason why the node can never accept a query or a watch of this size, or null if it can.</summary>
-    public DEngineException? RefusalOf(int bytes) =>
+    public DEngineException? CheckRequest(int bytes) =>
         _store is null ? StoreErrors.UpgradeRequired()
         : bytes <= FrameFormat.PayloadBytesMax(FrameBytesMax) ? null
         : new InvalidRequestException($"The request is too large: its {bytes} bytes exceed the node's limits (raft.limits).", ErrorCodes.TooLarge);

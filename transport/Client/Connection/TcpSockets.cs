@@ -125,8 +125,8 @@ internal static class TcpSockets
                 ? await stream.ReadAsync(buffer.AsMemory(received, Math.Min(1, buffer.Length - received)), cancellationToken).ConfigureAwait(false)
                 : await plain.ReceiveAsync(buffer.AsMemory(received), SocketFlags.Peek, cancellationToken).ConfigureAwait(false);
             if (count == 0) throw new IOException("closed by the other side without a response");
-            if (buffer[0] == TlsRefusal.FirstByte)
-                throw await TlsRefusal.ReadAsync(stream, buffer.AsMemory(0, plain is null ? count : 0), cancellationToken).ConfigureAwait(false);
+            if (buffer[0] == TlsRejection.FirstByte)
+                throw await TlsRejection.ReadAsync(stream, buffer.AsMemory(0, plain is null ? count : 0), cancellationToken).ConfigureAwait(false);
             HelloStatus status = Handshake.Parse(buffer.AsSpan(0, received + count), out ServerHello? answer, out int length);
             if (status is not (HelloStatus.Ok or HelloStatus.NeedMore)) throw new IOException("the server at this address is not a DEngine node");
             int end = answer is null ? received + count : length;

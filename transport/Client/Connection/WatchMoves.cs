@@ -11,22 +11,22 @@ internal sealed class WatchMoves
     /// <summary>After this long without a rejection, the next one counts as the first. It is longer than the delay between a view's attempts.</summary>
     private static readonly TimeSpan Calm = TimeSpan.FromSeconds(30);
 
-    private TimeSpan _firstRefusalAt;
-    private TimeSpan? _lastRefusalAt;
+    private TimeSpan _firstRejectionAt;
+    private TimeSpan? _lastRejectionAt;
     private TimeSpan _nextRoundAt;
     private int _movesLeft;
 
     /// <summary>Records that the client's node has rejected or ended a watch for lack of capacity.</summary>
     /// <returns>Whether the client should switch to another node now.</returns>
-    public bool OnRefused(int endpoints, TimeSpan now)
+    public bool OnRejected(int endpoints, TimeSpan now)
     {
-        if (_lastRefusalAt is null || now - _lastRefusalAt > Calm) (_firstRefusalAt, _nextRoundAt, _movesLeft) = (now, now, 0);
-        _lastRefusalAt = now;
+        if (_lastRejectionAt is null || now - _lastRejectionAt > Calm) (_firstRejectionAt, _nextRoundAt, _movesLeft) = (now, now, 0);
+        _lastRejectionAt = now;
         if (endpoints == 1) return false;
         if (_movesLeft == 0 && now >= _nextRoundAt) _movesLeft = endpoints;
         if (_movesLeft == 0) return false;
         _movesLeft--;
-        _nextRoundAt = now + TimeSpan.FromTicks(Math.Clamp((now - _firstRefusalAt).Ticks, StayMin.Ticks, StayMax.Ticks));
+        _nextRoundAt = now + TimeSpan.FromTicks(Math.Clamp((now - _firstRejectionAt).Ticks, StayMin.Ticks, StayMax.Ticks));
         return true;
     }
 }

@@ -10,7 +10,7 @@ namespace DEngine;
 /// <summary>Reads and follows the owner of a <see cref="LockQueue"/>.</summary>
 internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
 {
-    private static readonly TimeSpan RefusedWatchPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RejectedWatchPause = TimeSpan.FromSeconds(1);
 
     /// <summary>An observer whose reads have all failed for this long throws, because the leader may have changed.</summary>
     public TimeSpan OutageMax { get; init; } = TimeSpan.FromSeconds(30);
@@ -75,7 +75,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
         catch (DEngineException error) when (PassingErrors.OfRead(error))
         {
             // If the problem is more than a lack of watch capacity, the read below throws.
-            await Task.Delay(RefusedWatchPause, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(RejectedWatchPause, cancellationToken).ConfigureAwait(false);
         }
 
         return await ReadAfterAsync(seen, cancellationToken).ConfigureAwait(false);

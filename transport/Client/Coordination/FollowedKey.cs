@@ -33,7 +33,7 @@ internal sealed class FollowedKey(ReadOnlyMemory<byte> key, KeyPoller poller, Ke
     /// Whether monitoring continues until its normal deadline when a read is permanently rejected. This lets a holder keep its lock while its credentials are
     /// being changed.
     /// </summary>
-    public bool OutlastsRefusals { get; init; }
+    public bool ToleratesRejections { get; init; }
 
     /// <summary>The error of the last read, if that read failed.</summary>
     public Exception? ReadError { get; set; }

@@ -228,6 +228,6 @@ internal sealed class KeyMonitor
     {
         bool mayPass = error is OperationCanceledException || (PassingErrors.OfRepeatableWrite(error) && !key.Lease.HasNodeStopped);
         lock (_gate) key.ReadError = error is OperationCanceledException ? null : error;
-        if (!mayPass && !key.OutlastsRefusals) End(key, error);
+        if (!mayPass && !key.ToleratesRejections) End(key, error);
     }
 }

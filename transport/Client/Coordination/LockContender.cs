@@ -202,7 +202,7 @@ internal sealed class LockContender : IAsyncDisposable
         var key = new FollowedKey(Encoding.UTF8.GetBytes(Key), _monitor.NewPoller(_lease.TimeToLive, CreateRevision, seenAt), _lease, OnKeyEnded)
         {
             IsWatched = isWatched,
-            OutlastsRefusals = true,
+            ToleratesRejections = true,
         };
         _monitor.Add(key);
         Loss.Ending.UnsafeRegister(_ => _monitor.Remove(key), null);

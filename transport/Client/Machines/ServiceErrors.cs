@@ -6,7 +6,7 @@ namespace DEngine.Services;
 /// <summary>Creates the errors that the callers of a service get, with the same messages on every front end.</summary>
 internal static class ServiceErrors
 {
-    public static DEngineException UpgradeRequired() => Refusal.ServicesNeedUpgrade.ToException();
+    public static DEngineException UpgradeRequired() => Rejection.ServicesNeedUpgrade.ToException();
 
     /// <exception cref="InvalidRequestException">The JSON of the message is too long.</exception>
     public static void CheckLength(string message, int bytes, int bytesMax)

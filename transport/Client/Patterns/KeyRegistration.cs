@@ -41,7 +41,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
 {
     internal static readonly TimeSpan TimeToLiveDefault = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan RefusedReadPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RejectedReadPause = TimeSpan.FromMinutes(1);
 
     private readonly IKeyValueClient _client;
     private readonly byte[] _key;
@@ -207,7 +207,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
             {
                 // A role with only write permission keeps its key, but cannot detect a deletion.
                 OnFailed(denied);
-                do await Task.Delay(RefusedReadPause, cancellationToken).ConfigureAwait(false);
+                do await Task.Delay(RejectedReadPause, cancellationToken).ConfigureAwait(false);
                 while (await IsReadDeniedAsync(cancellationToken).ConfigureAwait(false));
                 _error = null;
             }

@@ -24,6 +24,6 @@ internal sealed partial class StoreCalls
 
         // Below the required feature level, a release before 0.5 rejects the command as malformed, or its store replies that the command is invalid.
         return await channel.ExecuteAsync(command.Encode(), cancellationToken) is { } bytes && StoreReply.TryRead(bytes) is { } reply ? (AccessStatus)reply.Detail
-            : throw Refusal.ServicePermissionsNeedUpgrade.ToException();
+            : throw Rejection.ServicePermissionsNeedUpgrade.ToException();
     }
 }

@@ -40,7 +40,7 @@ internal static class StoreErrors
         + "data. Changes that were already delivered may be lost, and their revisions may be reused. Read the current state, and watch from its revision.",
         ErrorCodes.HistoryChanged);
 
-    public static DEngineException TimesNeedUpgrade() => Refusal.NeedsLevel("Revision timestamps", FeatureLevel.Fourth).ToException();
+    public static DEngineException TimesNeedUpgrade() => Rejection.NeedsLevel("Revision timestamps", FeatureLevel.Fourth).ToException();
 
-    public static DEngineException UpgradeRequired() => Refusal.StoreNeedsUpgrade.ToException();
+    public static DEngineException UpgradeRequired() => Rejection.StoreNeedsUpgrade.ToException();
 }

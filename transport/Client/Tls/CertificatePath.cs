@@ -35,7 +35,7 @@ internal sealed record CertificatePath(IReadOnlyList<X509Certificate2> Certifica
     public static CertificatePath Unanchored(X509Certificate2 certificate) => new([certificate], X509ChainStatusFlags.PartialChain);
 
     /// <summary>Creates the path for a chain that the operating system has rejected. The path has an error even if the system reports none.</summary>
-    public static CertificatePath Refused(X509Chain chain, X509Certificate2 certificate) =>
+    public static CertificatePath Rejected(X509Chain chain, X509Certificate2 certificate) =>
         FaultsOf(chain.ChainStatus) is var faults and not X509ChainStatusFlags.NoError
             ? new CertificatePath([certificate, .. chain.ChainElements.Skip(1).Select(element => element.Certificate)], faults)
             : Unanchored(certificate);

@@ -80,7 +80,7 @@ internal sealed class CertificateSet
     public string? CheckShown(X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors, string usage) =>
         shown is not X509Certificate2 certificate || chain is null ? "is missing"
         : (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None ? null
-        : Authorities is null ? CertificatePath.Refused(chain, certificate).Problem
+        : Authorities is null ? CertificatePath.Rejected(chain, certificate).Problem
         : TrustAnchors.FindPath(certificate, chain.ChainPolicy.ExtraStore, Authorities, usage).Problem;
 
     /// <summary>

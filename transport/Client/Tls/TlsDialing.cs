@@ -54,7 +54,7 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
             string reason = problem is not null ? $"its certificate {problem}"
                 : error is IOException ? "it closed the connection during the TLS handshake; is TLS enabled on that node (tls.enable_tls)?"
                 : $"the TLS handshake failed: {error.GetBaseException().Message.TrimEnd('.')}";
-            throw new TlsException(reason, error) { IsUnanswered = !isAnswered, IsRefusal = problem is not null };
+            throw new TlsException(reason, error) { IsUnanswered = !isAnswered, IsRejection = problem is not null };
         }
     }
 

@@ -9,5 +9,5 @@ internal sealed class TlsException(string reason, Exception? cause = null) : IOE
     public bool IsUnanswered { get; init; }
 
     /// <summary>Whether one side has explicitly rejected the other. Otherwise, the connection may simply have broken.</summary>
-    public bool IsRefusal { get; init; }
+    public bool IsRejection { get; init; }
 }

@@ -37,7 +37,7 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
             return new S3Failure(
                 $"The TLS connection to {call.Server} failed: {tls.Message.TrimEnd('.')}. "
                 + "If you use a private certificate authority (CA), set AWS_CA_BUNDLE to its PEM file.");
-        if (error is AmazonServiceException refusal && (refusal.StatusCode >= HttpStatusCode.Ambiguous || !string.IsNullOrEmpty(refusal.ErrorCode))) return OfRefusal(refusal, call);
+        if (error is AmazonServiceException refusal && (refusal.StatusCode >= HttpStatusCode.Ambiguous || !string.IsNullOrEmpty(refusal.ErrorCode))) return OfRejection(refusal, call);
         string cause = Find<SocketException>(error)?.Message
             ?? (Find<IOException>(error) is null ? $"the response is not a valid S3 response ({error.GetType().Name})" : "the connection was lost");
         return new S3Failure(
@@ -59,7 +59,7 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
     public static S3Failure OfSettings(Exception error) =>
         new($"The S3 settings are invalid ({error.GetType().Name}). Check AWS_ENDPOINT_URL, AWS_REGION, the file in AWS_CA_BUNDLE, and the profile.");
 
-    private static S3Failure OfRefusal(AmazonServiceException refusal, S3CallFacts call)
+    private static S3Failure OfRejection(AmazonServiceException refusal, S3CallFacts call)
     {
         // If there is no S3 error code, the SDK's message is the whole response body.
         string code = refusal.ErrorCode ?? "";

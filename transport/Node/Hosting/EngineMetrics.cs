@@ -223,8 +223,8 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>Gets a value indicating whether this node's disk has no space for new data. If so, puts are rejected while this node is the leader.</summary>
     public bool IsStorageFull => Volatile.Read(ref _isStorageFull);
 
-    /// <inheritdoc cref="Core.Nodes.Node.RefusesKeys"/>
-    internal bool RefusesKeys => _loop is { Counters.RefusesKeys: true };
+    /// <inheritdoc cref="Core.Nodes.Node.RejectsKeys"/>
+    internal bool RejectsKeys => _loop is { Counters.RejectsKeys: true };
 
     /// <summary>
     /// Gets a value indicating whether this node has lost entries that it acknowledged. A recovering node does not vote, lead or count toward the quorum.

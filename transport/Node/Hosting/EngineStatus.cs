@@ -17,7 +17,7 @@ public sealed record EngineStatus
 
     /// <summary>The values that show how close the node is to rejecting new data.</summary>
     internal IEnumerable<(string Name, long Number)> GrowthNumbers =>
-        Named([NodeNumber.MemoryDataBytes, NodeNumber.MemoryDataLimitBytes, NodeNumber.DiskFreeBytes, NodeNumber.RefusesGrowth]);
+        Named([NodeNumber.MemoryDataBytes, NodeNumber.MemoryDataLimitBytes, NodeNumber.DiskFreeBytes, NodeNumber.RejectsGrowth]);
 
     private IEnumerable<(string Name, long Number)> Named(NodeNumber[] numbers) => numbers.Select(number => (number.Name, Numbers[number.Position]));
 

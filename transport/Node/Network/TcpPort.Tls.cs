@@ -16,7 +16,7 @@ public sealed partial class TcpPort
     /// <summary>
     /// Throttles the log messages by source and also by kind of fault, so that a misconfigured client does not hide a misconfigured node on the same machine.
     /// </summary>
-    private readonly Throttle<(IPAddress, TlsFault)> _tlsRefused = new(RefusalInterval);
+    private readonly Throttle<(IPAddress, TlsFault)> _tlsRejected = new(RejectionInterval);
 
     private enum TlsFault
     {
@@ -40,20 +40,20 @@ public sealed partial class TcpPort
             // A connection that cannot stay open uses HTTP/1.1, in which it can be recognized as a health check, or rejected.
             bool prefersHttp2 = _services.ServesHttp2 && (isForClient || ConnectionLogin.Of(socket)?.MayStay() == true);
             tls = await acceptor.AcceptAsync(socket, buffer, prefersHttp2, deadline.Token).ConfigureAwait(false);
-            if (tls is { Certificate: not null, Refusal: null }) ConnectionLogin.Of(socket)?.Prove();
+            if (tls is { Certificate: not null, Rejection: null }) ConnectionLogin.Of(socket)?.Prove();
             bool isNative = !tls.IsHttp2 && tls.Received.Span is [Handshake.FirstByte, ..];
-            if (tls.Refusal is { } refusal)
+            if (tls.Rejection is { } refusal)
             {
                 _ = Handshake.Parse(tls.Received.Span, out ClientHello? hello, out _);
                 bool isPeer = hello is { Role: not ConnectionRole.Client };
-                RefuseTls(source, isPeer ? TlsFault.NoMember : TlsFault.Certificate, isPeer ? $"{Sender(hello)}: {refusal}" : refusal);
+                RejectTls(source, isPeer ? TlsFault.NoMember : TlsFault.Certificate, isPeer ? $"{Sender(hello)}: {refusal}" : refusal);
                 if (tls is { IsHttp2: true, OffersHttp1: true })
                 {
-                    await Http2Refusal.AnswerUnauthorizedAsync(tls.Stream, tls.Received, PlainHttp.BadCertificateBody(refusal), deadline.Token).ConfigureAwait(false);
+                    await Http2Rejection.AnswerUnauthorizedAsync(tls.Stream, tls.Received, PlainHttp.BadCertificateBody(refusal), deadline.Token).ConfigureAwait(false);
                 }
                 else
                 {
-                    byte[] answer = isNative ? TlsRefusal.Write(refusal) : tls.IsHttp2 ? Http2Refusal.GoAway(refusal) : PlainHttp.BadCertificate(refusal);
+                    byte[] answer = isNative ? TlsRejection.Write(refusal) : tls.IsHttp2 ? Http2Rejection.GoAway(refusal) : PlainHttp.BadCertificate(refusal);
                     await AnswerAsync(tls, answer, buffer, deadline.Token).ConfigureAwait(false);
                 }
             }
@@ -68,7 +68,7 @@ public sealed partial class TcpPort
         }
         catch (TlsException error)
         {
-            if (!_isStopping) RefuseTls(source, TlsFault.Handshake, error.Message);
+            if (!_isStopping) RejectTls(source, TlsFault.Handshake, error.Message);
         }
         finally
         {
@@ -85,8 +85,8 @@ public sealed partial class TcpPort
         if (http is not null && isForClient) return http(tls);
         if (http is not null && PlainHttp.IsHealthCheck(tls.Received.Span)) return await _places.OnHealthCheckAsync(tls.Socket).ConfigureAwait(false) && http(tls);
         if (http is not null && TryStay(tls.Socket)) return http(tls);
-        if (http is null) Refuse(source, "it sent an HTTP request, but this embedded node has no HTTP API");
-        ReadOnlyMemory<byte> answer = tls.IsHttp2 ? Http2Refusal.GoAway(http is null ? "the node has no HTTP API" : "the node has reached its connection limit")
+        if (http is null) Reject(source, "it sent an HTTP request, but this embedded node has no HTTP API");
+        ReadOnlyMemory<byte> answer = tls.IsHttp2 ? Http2Rejection.GoAway(http is null ? "the node has no HTTP API" : "the node has reached its connection limit")
             : http is null ? PlainHttp.NoApi
             : PlainHttp.NoPlace;
         await AnswerAsync(tls, answer, buffer, deadline).ConfigureAwait(false);
@@ -94,14 +94,14 @@ public sealed partial class TcpPort
     }
 
     /// <summary>Rejects an unencrypted connection, and explains why in the protocol that the other side uses.</summary>
-    private async Task RefuseClearTextAsync(Socket socket, IPAddress source, byte[] buffer, CancellationToken deadline)
+    private async Task RejectClearTextAsync(Socket socket, IPAddress source, byte[] buffer, CancellationToken deadline)
     {
         int count = await FirstBytes.ReceiveAsync(socket, buffer, SocketFlags.None, deadline).ConfigureAwait(false);
         _ = Handshake.Parse(buffer.AsSpan(0, count), out ClientHello? hello, out _);
-        RefuseTls(source, hello is null ? TlsFault.ClearHttp : TlsFault.ClearNative,
+        RejectTls(source, hello is null ? TlsFault.ClearHttp : TlsFault.ClearNative,
             $"{Sender(hello)} does not use TLS; enable TLS there, or set tls.allow_clear_text on this node while the cluster migrates to TLS");
-        ReadOnlyMemory<byte> answer = buffer[0] == Handshake.FirstByte ? TlsRefusal.Write(NeedsTls)
-            : buffer.AsSpan().StartsWith("PRI "u8) ? Http2Refusal.GoAway(NeedsTls)
+        ReadOnlyMemory<byte> answer = buffer[0] == Handshake.FirstByte ? TlsRejection.Write(NeedsTls)
+            : buffer.AsSpan().StartsWith("PRI "u8) ? Http2Rejection.GoAway(NeedsTls)
             : PlainHttp.NeedsTls;
         await PlainHttp.AnswerAsync(socket, answer, buffer, deadline).ConfigureAwait(false);
     }
@@ -114,8 +114,8 @@ public sealed partial class TcpPort
         await PlainHttp.AnswerAsync(tls.Socket, ReadOnlyMemory<byte>.Empty, buffer, deadline).ConfigureAwait(false);
     }
 
-    private void RefuseTls(IPAddress source, TlsFault fault, string reason)
+    private void RejectTls(IPAddress source, TlsFault fault, string reason)
     {
-        if (_tlsRefused.IsDue((source, fault), _clock.Now, out int more)) _services.Observer.OnConnectionRefused(source.ToString(), reason, more);
+        if (_tlsRejected.IsDue((source, fault), _clock.Now, out int more)) _services.Observer.OnConnectionRefused(source.ToString(), reason, more);
     }
 }

@@ -32,7 +32,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     private const int EmptyLineBytesMax = 16;
 
     /// <summary>The minimum interval between two log messages about the same source.</summary>
-    private static readonly TimeSpan RefusalInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RejectionInterval = TimeSpan.FromMinutes(1);
 
     private readonly Listeners _listeners;
     private readonly TcpPortServices _services;
@@ -43,9 +43,9 @@ public sealed partial class TcpPort : IAsyncDisposable
     private readonly ByteBudget _readMemory;
     private readonly AnswerRoom _room;
     private readonly MonotonicClock _clock = new();
-    private readonly Throttle<IPAddress> _refused = new(RefusalInterval);
+    private readonly Throttle<IPAddress> _rejected = new(RejectionInterval);
     private readonly ConcurrentDictionary<Socket, Task> _connections = new();
-    private readonly Throttle<NodeId> _twice = new(RefusalInterval);
+    private readonly Throttle<NodeId> _twice = new(RejectionInterval);
     private readonly PeerConnections<Socket> _peers = new();
     private readonly PeerConnections<Socket> _heartbeats = new();
     private readonly ConcurrentDictionary<Socket, HistoryId> _histories = new();
@@ -181,7 +181,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     {
         while (bytes > 0 && _places.TryEvictClient()) bytes -= TransportOptions.ConnectionBytes;
         _ = _services.Clients?.Loop?.Heap?.Set(HeapUse.Connections, (long)_places.Clients * TransportOptions.ConnectionBytes);
-        if (!_refused.IsDue(IPAddress.Broadcast, _clock.Now, out _)) return;
+        if (!_rejected.IsDue(IPAddress.Broadcast, _clock.Now, out _)) return;
         _services.Observer.OnListenerTrouble(
             $"client connections were closed, because the store has grown and leaves memory for only about {_places.Clients}. "
             + "Give the node more memory, delete data, or use fewer connections");
@@ -208,7 +208,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     private void OnNoPlace()
     {
         Interlocked.Increment(ref _beyondLimit);
-        if (!_refused.IsDue(IPAddress.Any, _clock.Now, out _)) return;
+        if (!_rejected.IsDue(IPAddress.Any, _clock.Now, out _)) return;
         int limit = ClientConnectionsMax;
         string cause = limit < _options.ConnectionsMax
             ? $"instead of the usual {_options.ConnectionsMax}, because the store's data and open calls leave no memory for more. "
@@ -261,7 +261,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         if (_services.Tls is { } tls && first == TlsHandshake) return await ServeTlsAsync(tls, socket, source, isForClient, buffer, deadline).ConfigureAwait(false);
         if (_services.Tls is { AllowsClearText: false })
         {
-            await RefuseClearTextAsync(socket, source, buffer, deadline.Token).ConfigureAwait(false);
+            await RejectClearTextAsync(socket, source, buffer, deadline.Token).ConfigureAwait(false);
             return false;
         }
 
@@ -272,7 +272,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         }
 
         if (char.IsAsciiLetterUpper((char)first)) return await ServeHttpAsync(socket, source, isForClient, deadline.Token).ConfigureAwait(false);
-        Refuse(source, first == TlsHandshake
+        Reject(source, first == TlsHandshake
             ? "it uses TLS, but TLS is not enabled on this node (tls.enable_tls)"
             : $"it uses an unknown protocol: its first byte is 0x{first:X2}, which is neither HTTP nor DEngine's native protocol");
         return false;
@@ -300,7 +300,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         byte[] head = new byte[PlainHttp.HeadBytesMax];
         if (http is null)
         {
-            Refuse(source, "it sent an HTTP request, but this embedded node has no HTTP API");
+            Reject(source, "it sent an HTTP request, but this embedded node has no HTTP API");
         }
         else if (await PlainHttp.PeekHeadAsync(socket, head, deadline).ConfigureAwait(false) is var count && PlainHttp.IsHealthCheck(head.AsSpan(0, count)))
         {
@@ -333,15 +333,15 @@ public sealed partial class TcpPort : IAsyncDisposable
 
         if (!_services.AdmitsPeers && hello is { Role: not ConnectionRole.Client })
         {
-            Refuse(source, $"it claims to be node {hello.Sender.Value}, but this node was started as a single member; start this node with `dengine start` to "
+            Reject(source, $"it claims to be node {hello.Sender.Value}, but this node was started as a single member; start this node with `dengine start` to "
                 + "add other members");
             return;
         }
 
         if (tls is not null && hello is { Role: not ConnectionRole.Client } && _services.Tls!.CheckPeer(hello.Sender, tls.Certificate) is { } problem)
         {
-            RefuseTls(source, TlsFault.NoMember, problem);
-            await AnswerAsync(tls, TlsRefusal.Write(problem), buffer, deadline.Token).ConfigureAwait(false);
+            RejectTls(source, TlsFault.NoMember, problem);
+            await AnswerAsync(tls, TlsRejection.Write(problem), buffer, deadline.Token).ConfigureAwait(false);
             return;
         }
 
@@ -358,7 +358,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         if (answer.Status == HandshakeStatus.OtherHistory) _services.Clients.Loop.PostGreeting(hello!.Sender, hello.Directory);
         if (answer.Status != HandshakeStatus.Ok)
         {
-            if (answer.Status is not (HandshakeStatus.Stopping or HandshakeStatus.Full)) Refuse(source, Describe(answer.Status, hello));
+            if (answer.Status is not (HandshakeStatus.Stopping or HandshakeStatus.Full)) Reject(source, Describe(answer.Status, hello));
             return;
         }
 
@@ -366,7 +366,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         await Task.Yield();
         using Stream stream = _services.Clients.Loop.Adopt(tls?.Stream ?? new NetworkStream(socket, ownsSocket: true), isPeer: hello!.Role != ConnectionRole.Client);
         string? fault = await RunAcceptedAsync(socket, stream, source, name, hello!, answer, buffer.AsMemory(length..received)).ConfigureAwait(false);
-        if (fault is not null) Refuse(source, fault);
+        if (fault is not null) Reject(source, fault);
     }
 
     private static bool TryStay(Socket socket) => ConnectionLogin.Of(socket)?.TryStay() == true;
@@ -380,7 +380,7 @@ public sealed partial class TcpPort : IAsyncDisposable
 
             // An older client can be rejected reliably only during the handshake.
             if (certificateName is not null) login?.OnRequest(Caller.From(login.Origin, certificateName: certificateName), mayLogIn: version >= Handshake.CausesVersion);
-            return login is not { IsRefused: true };
+            return login is not { IsRejected: true };
         }
 
         login?.Prove();
@@ -432,9 +432,9 @@ public sealed partial class TcpPort : IAsyncDisposable
         }
     }
 
-    private void Refuse(IPAddress source, string reason)
+    private void Reject(IPAddress source, string reason)
     {
-        if (_refused.IsDue(source, _clock.Now, out int more)) _services.Observer.OnConnectionRefused(source.ToString(), reason, more);
+        if (_rejected.IsDue(source, _clock.Now, out int more)) _services.Observer.OnConnectionRefused(source.ToString(), reason, more);
     }
 
     private string Describe(HandshakeStatus status, ClientHello? hello) => status switch

@@ -157,8 +157,8 @@ internal sealed partial class ClusterClient : IDisposable
                 // The node delays its rejection of a request that exceeds a rate limit. If the next attempt timed out during that delay, this rejection would
                 // turn into an unknown outcome.
                 TimeSpan answeredAt = Stopwatch.GetElapsedTime(start);
-                if (answered.Status == HttpStatusCode.TooManyRequests && (answeredAt - now).TotalMilliseconds >= RequestRates.RefusalPauseMsMin
-                    && (_timeout - answeredAt - (Pause * 2)).TotalMilliseconds < RequestRates.RefusalPauseMsMax)
+                if (answered.Status == HttpStatusCode.TooManyRequests && (answeredAt - now).TotalMilliseconds >= RequestRates.RejectionPauseMsMin
+                    && (_timeout - answeredAt - (Pause * 2)).TotalMilliseconds < RequestRates.RejectionPauseMsMax)
                 {
                     throw await FailureAsync(survey, $"the request timed out after {_timeout.TotalSeconds:0.###} s: {failure}").ConfigureAwait(false);
                 }

@@ -64,7 +64,7 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false, 
             ClusterReply reply = await AskAsync(cluster, parsed, cancellationToken).ConfigureAwait(false);
             isDone = reply.Status == HttpStatusCode.OK;
             if (!isDone)
-                return Refused(reply, _options.IsJson(parsed));
+                return Rejected(reply, _options.IsJson(parsed));
             return reply.IsPrinted ? ExitCode.Done : Print(parsed, reply.Body);
         }
         catch (CommandFailedException e)
@@ -89,7 +89,7 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false, 
             Report(exitCode, new ErrorAnswer(cluster.MayHaveChanged ? ErrorCodes.UnknownOutcome : code, message, null), _options.IsJson(parsed));
     }
 
-    private int Refused(ClusterReply reply, bool isJson)
+    private int Rejected(ClusterReply reply, bool isJson)
     {
         ErrorAnswer error = ClusterClient.ReadError(reply);
         int exitCode = (error.Error, reply.Status) switch

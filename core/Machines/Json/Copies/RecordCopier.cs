@@ -52,7 +52,7 @@ internal sealed class RecordCopier(JsonTypeInfo json, RecordCopier.Part[] parts,
                 if (property.IsRequired) return false;
                 place = parameter is null ? Unwritten : parameter.DefaultValue;
             }
-            else if ((member is null && StoredMembers.RefusesNull(property)) || !tryCopy(member, depth + 1, out place))
+            else if ((member is null && StoredMembers.RejectsNull(property)) || !tryCopy(member, depth + 1, out place))
             {
                 return false;
             }

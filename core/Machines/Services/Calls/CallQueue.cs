@@ -19,7 +19,7 @@ internal sealed class CallQueue
     private readonly int _concurrency;
     private readonly int _retrySlots;
     private readonly RetryBackoff _pauses;
-    private readonly RefusedOutcomes _refused;
+    private readonly RejectedOutcomes _rejected;
     private readonly RepeatLine _own;
     private readonly RepeatLine _inherited;
     private Dictionary<CallId, TriedCall> _tried = [];
@@ -42,10 +42,10 @@ internal sealed class CallQueue
         (_service, _type, _concurrency, _pauses, _restores) = (service, type, concurrency, pauses, service.Restores);
         _retrySlots = Math.Max(1, concurrency - Math.Max(1, concurrency / 4));
         int downFailures = limits.Of(StepLimit.DownFailures, DownFailures);
-        (_refused, _own, _inherited) = (new RefusedOutcomes(concurrency), new RepeatLine(downFailures), new RepeatLine(downFailures));
-        foreach (TriedCall kept in type.Queue?._refused.Waiting.Where(IsPending) ?? [])
+        (_rejected, _own, _inherited) = (new RejectedOutcomes(concurrency), new RepeatLine(downFailures), new RepeatLine(downFailures));
+        foreach (TriedCall kept in type.Queue?._rejected.Waiting.Where(IsPending) ?? [])
         {
-            _refused.Add(_tried[kept.Call.Id] = kept);
+            _rejected.Add(_tried[kept.Call.Id] = kept);
             Expiring.OnOutcome(kept.Call.Id);
         }
 
@@ -74,11 +74,11 @@ internal sealed class CallQueue
         }
     }
 
-    /// <inheritdoc cref="RefusedOutcomes.OfferAt"/>
-    public TimeSpan? OfferAt => _refused.OfferAt;
+    /// <inheritdoc cref="RejectedOutcomes.OfferAt"/>
+    public TimeSpan? OfferAt => _rejected.OfferAt;
 
     /// <summary>Whether the rejected outcomes use so much memory that no new attempt may begin.</summary>
-    public bool IsFull => _refused.IsFull;
+    public bool IsFull => _rejected.IsFull;
 
     private bool HasPlace => _running < _concurrency && !_service.IsCongested && !IsFull;
 
@@ -89,7 +89,7 @@ internal sealed class CallQueue
     public TriedCall? Find(CallId id) => _tried.GetValueOrDefault(id);
 
     /// <summary>Returns a pending call whose outcome the log has not accepted, or null if there is none.</summary>
-    public TriedCall? FindRefused() => _tried.Values.FirstOrDefault(tried => tried.IsRefused && IsPending(tried));
+    public TriedCall? FindRejected() => _tried.Values.FirstOrDefault(tried => tried.IsRejected && IsPending(tried));
 
     /// <summary>Returns a call whose attempt is in progress and began before the given time, or null if there is none.</summary>
     public TriedCall? FindHung(TimeSpan begunBefore) => _tried.Values.FirstOrDefault(tried => tried.Stage == CallStage.Asking && tried.Since < begunBefore);
@@ -115,9 +115,9 @@ internal sealed class CallQueue
     }
 
     /// <summary>
-    /// Returns a rejected outcome to propose to the log again, or null if none is due. The proposal ends with <see cref="OnEnded"/> or <see cref="OnRefused"/>.
+    /// Returns a rejected outcome to propose to the log again, or null if none is due. The proposal ends with <see cref="OnEnded"/> or <see cref="OnRejected"/>.
     /// </summary>
-    public TriedCall? NextOffer(TimeSpan now) => _refused.Next(now);
+    public TriedCall? NextOffer(TimeSpan now) => _rejected.Next(now);
 
     public void OnFailed(TriedCall tried, string error, TimeSpan now)
     {
@@ -140,7 +140,7 @@ internal sealed class CallQueue
 
     /// <summary>
     /// Records that the external system has responded, so the call is neither retried nor timed out. The caller must then call <see cref="OnEnded"/> or
-    /// <see cref="OnRefused"/>.
+    /// <see cref="OnRejected"/>.
     /// </summary>
     /// <param name="tried">The call, whose attempt is in progress.</param>
     /// <param name="outcome">The entry that ends the call, or null if the response cannot be stored.</param>
@@ -158,26 +158,26 @@ internal sealed class CallQueue
     public void OnEnded(TriedCall tried)
     {
         Invariant.Holds(tried.Stage is CallStage.Recording or CallStage.Offered, "only an outcome that is on its way ends a call (U12)");
-        if (tried.Stage == CallStage.Offered) _refused.OnTaken(tried);
+        if (tried.Stage == CallStage.Offered) _rejected.OnTaken(tried);
         else FreePlace(tried);
         Expiring.OnEnded(tried.Call.Id);
         _tried.Remove(tried.Call.Id);
     }
 
     /// <summary>Handles an outcome that the log has not accepted, or may not have accepted.</summary>
-    public void OnRefused(TriedCall tried, string reason, TimeSpan now)
+    public void OnRejected(TriedCall tried, string reason, TimeSpan now)
     {
         bool wasOffered = tried.Stage == CallStage.Offered;
         tried.Enter(CallStage.Refused, now);
         tried.Error = reason;
         if (wasOffered)
         {
-            _refused.OnRefusedAgain(tried, now);
+            _rejected.OnRejectedAgain(tried, now);
             return;
         }
 
         FreePlace(tried);
-        _refused.Add(tried);
+        _rejected.Add(tried);
     }
 
     /// <summary>Ends the tenure. No attempt may be in progress. Only the rejected outcomes are kept, for this node's next tenure.</summary>

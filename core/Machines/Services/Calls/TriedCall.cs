@@ -53,7 +53,7 @@ internal sealed class TriedCall(PendingCall call)
     /// <summary>Whether a proposal of the outcome has ended without a response, so that the log may contain the outcome.</summary>
     public bool MayBeRecorded { get; set; }
 
-    public bool IsRefused => Stage is CallStage.Refused or CallStage.Offered;
+    public bool IsRejected => Stage is CallStage.Refused or CallStage.Offered;
 
     public void Enter(CallStage next, TimeSpan since)
     {

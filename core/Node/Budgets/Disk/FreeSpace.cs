@@ -37,7 +37,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     private (long Term, long After, long Through, long Bytes) _uncommitted;
 
     /// <summary>The part of the leader's snapshot that did not fit. It is kept until a later part is stored, or the transfer ends.</summary>
-    private SnapshotResult.Stored? _refusedPart;
+    private SnapshotResult.Stored? _rejectedPart;
 
     /// <summary>
     /// Whether the log must leave space for the leader's state. That is the case if the next entry lacks a value, so that no save can drop the log, and if the
@@ -55,10 +55,10 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     public bool IsLogFull { get; set; }
 
     /// <summary>Whether the log, or the snapshot that the leader is sending, does not fit.</summary>
-    public bool HasRefusedData => IsLogFull || IsIncomingRefused;
+    public bool HasRejectedData => IsLogFull || IsIncomingRejected;
 
     /// <inheritdoc cref="DiskFloors.Low"/>
-    public bool IsLow => HasRefusedData || _freeBytes < Floors.Low;
+    public bool IsLow => HasRejectedData || _freeBytes < Floors.Low;
 
     /// <summary><see cref="IsLow"/> as of the end of the last pass. The node then keeps as little log and history as it can.</summary>
     public bool WasLow { get; private set; }
@@ -83,7 +83,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
         }
     }
 
-    private bool IsIncomingRefused => applier.AppliedIndex <= _refusedPart?.Snapshot.Last.Index;
+    private bool IsIncomingRejected => applier.AppliedIndex <= _rejectedPart?.Snapshot.Last.Index;
 
     public DiskFloors Floors => options.Snapshots.FloorsFor(new DiskUsage
     {
@@ -98,7 +98,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     });
 
     public DiskPressure Pressure(TimeSpan now) => IsUnwritable(now) ? DiskPressure.Full
-        : IsIncomingRefused ? DiskPressure.NoRoomForState
+        : IsIncomingRejected ? DiskPressure.NoRoomForState
         : BlocksGrowth(0) ? DiskPressure.RefusesGrowth : DiskPressure.None;
 
     /// <summary>Returns whether the given amount of new data is rejected, because of this node's disk or the disks that a commit needs.</summary>
@@ -137,7 +137,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     public bool IsSaveWorthwhile(long freedBytes)
     {
         DiskFloors floors = Floors;
-        bool freesNoticeably = HasRefusedData || freedBytes * FreedShareMin > _freeBytes - (floors.NewData - floors.ReserveBytes);
+        bool freesNoticeably = HasRejectedData || freedBytes * FreedShareMin > _freeBytes - (floors.NewData - floors.ReserveBytes);
         bool paysForItself = freedBytes * 4 > raft.Snapshot.Bytes;
         bool cannotWait = _freeBytes - freedBytes < floors.Urgent;
         return freesNoticeably && (paysForItself || cannotWait);
@@ -178,11 +178,11 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     /// </summary>
     public void OnPartStored(SnapshotResult.Stored part)
     {
-        if (part.IsFull) _refusedPart = part;
-        else if (part.NextOffset > _refusedPart?.NextOffset) _refusedPart = null;
+        if (part.IsFull) _rejectedPart = part;
+        else if (part.NextOffset > _rejectedPart?.NextOffset) _rejectedPart = null;
     }
 
-    public void OnTransferEnded() => _refusedPart = null;
+    public void OnTransferEnded() => _rejectedPart = null;
 
     private BacklogRule BacklogRuleOnLowDisk(TimeSpan now)
     {

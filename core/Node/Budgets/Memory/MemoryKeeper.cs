@@ -56,7 +56,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Pend
     public MemoryBudget? Configured => options.Memory;
 
     /// <summary>The number of commands that this node has rejected as the leader, because a voter had no memory for them.</summary>
-    public long Refusals { get; private set; }
+    public long Rejections { get; private set; }
 
     /// <summary>The voter that had no memory for the last rejected command.</summary>
     public NodeId FullNode { get; private set; }
@@ -72,7 +72,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Pend
     public long DataBytesMax => Budget is not { } budget ? 0 : budget.DataBytes * (raft.Membership.HasOtherDataMember(raft.Id) ? 1 : budget.DataFactorAlone);
 
     /// <summary>The value of <see cref="DataBytes"/> from which this node rejects new data. On a leader, it is lower if a voter has less free memory.</summary>
-    public long RefusedFromBytes
+    public long RejectionThresholdBytes
     {
         get
         {
@@ -206,15 +206,15 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Pend
         if (KeyValueCommand.TryRead(command, out KeyValueCommand simple) && simple.Operation != KeyValueOperation.Delete) return default;
 
         // A store from an earlier release, or from a larger budget, may have leases that were never charged for their end.
-        var cost = DeletionCost.Of(command, engine, room, areLeasesPaid: DataBytes <= RefusedFromBytes);
-        if (cost.HasRange && cost.Bytes > room) return new Refusal(CommandStatus.StorageFull, RefusalCause.LargeDeletion);
+        var cost = DeletionCost.Of(command, engine, room, areLeasesPaid: DataBytes <= RejectionThresholdBytes);
+        if (cost.HasRange && cost.Bytes > room) return new Rejection(CommandStatus.StorageFull, RejectionCause.LargeDeletion);
 
         // Earlier entries may put keys into the range that have not been counted. After a restart, that may be all keys. The client retries.
-        if (cost.HasRange && comingBytes > room) return _inherited.Growth != default ? Refusal.LeaderCatchingUp : Refusal.MemoryInUse;
+        if (cost.HasRange && comingBytes > room) return _inherited.Growth != default ? Rejection.LeaderCatchingUp : Rejection.MemoryInUse;
         if (cost.Bytes == 0) return default;
         long pendingBytes = ledger.DeletionBytes + cost.Bytes;
-        if (ledger.DeletionBytes > 0 && pendingBytes > room) return Refusal.MemoryInUse;
-        if (engine.Keys.DeletionBytes + pendingBytes > room && IsHistoryBursting(engine)) return Refusal.MemoryInUse;
+        if (ledger.DeletionBytes > 0 && pendingBytes > room) return Rejection.MemoryInUse;
+        if (engine.Keys.DeletionBytes + pendingBytes > room && IsHistoryBursting(engine)) return Rejection.MemoryInUse;
         return new Verdict(Cost: new WriteCost(DeletionBytes: cost.Bytes));
     }
 
@@ -227,15 +227,15 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Pend
         ReadOnlySpan<byte> command = unwrapped.Body;
         var taken = new Verdict(Cost: new WriteCost(StoreGrowth.Gross(command, engine)));
         if (taken.Cost.Growth == default) return default;
-        if (isBursting) return Refusal.MemoryInUse;
+        if (isBursting) return Rejection.MemoryInUse;
         if (FirstWithoutRoom(engine, taken.Cost.Growth).IsNone) return taken;
 
         // The entries of earlier leaders may delete a key that this command seems only to replace, and use the memory that this frees. The client retries
         // (new-leader-judges-room-by-an-old-state.scenario).
-        if (_inherited.Growth != default) return Refusal.LeaderCatchingUp;
+        if (_inherited.Growth != default) return Rejection.LeaderCatchingUp;
         if (FirstWithoutRoom(engine, StoreGrowth.Net(command, engine)) is not { IsNone: false } full) return taken;
-        (Refusals, FullNode) = (Refusals + 1, full);
-        return new Refusal(CommandStatus.StorageFull, RefusalCause.MemoryBudget) { Node = full };
+        (Rejections, FullNode) = (Rejections + 1, full);
+        return new Rejection(CommandStatus.StorageFull, RejectionCause.MemoryBudget) { Node = full };
     }
 
     private void CountInherited(StoreEngine engine, LogPosition applied)

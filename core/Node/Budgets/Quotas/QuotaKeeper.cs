@@ -43,11 +43,11 @@ internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper m
         if (QuotaCommand.IsIn(command))
         {
             _changeIndex = raft.Log.LastIndex + 1;
-            return raft.Membership.Level < FeatureLevel.Fifth ? Refusal.QuotasNeedUpgrade : null;
+            return raft.Membership.Level < FeatureLevel.Fifth ? Rejection.QuotasNeedUpgrade : null;
         }
 
-        Refusal? refusal = StoreCommand.IsGrant(command) ? RefusalOfGrant(write.Command.Caller, engine)
-            : !engine.Quotas.Table.Prefixes.IsEmpty || MayBeChanging ? RefusalOfPuts(command, engine)
+        Rejection? refusal = StoreCommand.IsGrant(command) ? RejectionOfGrant(write.Command.Caller, engine)
+            : !engine.Quotas.Table.Prefixes.IsEmpty || MayBeChanging ? RejectionOfPuts(command, engine)
             : null;
         return refusal is null || applier.HasApplied(write.Command.Envelope) ? null : refusal;
     }
@@ -62,7 +62,7 @@ internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper m
         if (_inFlight?.IsOf(engine, raft.Term) == false) _inFlight = null;
     }
 
-    private static Refusal Undecided(string name) => new(CommandStatus.Overloaded, RefusalCause.QuotaUndecided) { Subject = name };
+    private static Rejection Undecided(string name) => new(CommandStatus.Overloaded, RejectionCause.QuotaUndecided) { Subject = name };
 
     private WritesInFlight InFlight(StoreEngine engine)
     {
@@ -71,7 +71,7 @@ internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper m
         return _inFlight;
     }
 
-    private Refusal? RefusalOfPuts(ReadOnlySpan<byte> command, StoreEngine engine)
+    private Rejection? RejectionOfPuts(ReadOnlySpan<byte> command, StoreEngine engine)
     {
         if (MayBeChanging && new PrefixGrowth(InFlight(engine).Changing, engine).Add(command).ByPrefix.Keys.FirstOrDefault() is { } changing)
             return Undecided(changing.Quota.Name);
@@ -80,30 +80,30 @@ internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper m
             if (keys == 0 && bytes == 0) continue;
             (Quota quota, PrefixUsage use) = prefix;
             (long Keys, long Bytes) coming = InFlight(engine).GrowthOf(prefix);
-            Refusal? refusal = Judge(RefusalCause.KeysQuota, quota.Name, quota.Keys, use.Keys, coming.Keys, keys)
-                ?? Judge(RefusalCause.BytesQuota, quota.Name, quota.Bytes, use.Bytes, coming.Bytes, bytes);
+            Rejection? refusal = Judge(RejectionCause.KeysQuota, quota.Name, quota.Keys, use.Keys, coming.Keys, keys)
+                ?? Judge(RejectionCause.BytesQuota, quota.Name, quota.Bytes, use.Bytes, coming.Bytes, bytes);
             if (refusal is not null) return refusal;
         }
 
         return null;
     }
 
-    private Refusal? RefusalOfGrant(CallerMark caller, StoreEngine engine)
+    private Rejection? RejectionOfGrant(CallerMark caller, StoreEngine engine)
     {
         WritesInFlight inFlight = InFlight(engine);
         string owner = "";
         if (raft.Membership.Level >= FeatureLevel.Fifth)
         {
             // A caller's credentials are identified by the index of an entry, which the caller's node may have applied before this node has.
-            if (caller.Login > applier.AppliedIndex && caller.Login <= raft.Log.LastIndex) return Refusal.LeaderCatchingUp;
+            if (caller.Login > applier.AppliedIndex && caller.Login <= raft.Log.LastIndex) return Rejection.LeaderCatchingUp;
             owner = applier.Access.State.FindLogin(caller.Login)?.Name ?? "";
         }
 
         if (inFlight.Changing.Users.ContainsKey(owner)) return Undecided(owner);
         (long held, long coming) = (engine.Leases.CountsByOwner.GetValueOrDefault(owner), inFlight.GrantsOf(owner));
-        return Judge(RefusalCause.LeaseQuota, owner, engine.Quotas.Table.Users.GetValueOrDefault(owner)?.Leases, held, coming, more: 1)
+        return Judge(RejectionCause.LeaseQuota, owner, engine.Quotas.Table.Users.GetValueOrDefault(owner)?.Leases, held, coming, more: 1)
             ?? (!OwnerShare.IsUsedUp(held + coming, FreeLeases(owner, engine) - inFlight.GrantCount) ? null
-                : new Refusal(CommandStatus.StorageFull, RefusalCause.LeaseShare) { Subject = owner, Amount = held + coming });
+                : new Rejection(CommandStatus.StorageFull, RejectionCause.LeaseShare) { Subject = owner, Amount = held + coming });
     }
 
     /// <summary>
@@ -112,10 +112,10 @@ internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper m
     /// </summary>
     private long FreeLeases(string owner, StoreEngine engine) => Math.Min(
         owner.Length == 0 ? int.MaxValue : StoreLimits.LeasesMax - engine.Leases.GrantedCount,
-        memory.RefusedFromBytes is > 0 and var limit ? (limit - memory.DataBytes) / StoreSize.LeaseBytes : int.MaxValue);
+        memory.RejectionThresholdBytes is > 0 and var limit ? (limit - memory.DataBytes) / StoreSize.LeaseBytes : int.MaxValue);
 
-    private Refusal? Judge(RefusalCause cause, string name, long? limit, long used, long coming, long more) =>
+    private Rejection? Judge(RejectionCause cause, string name, long? limit, long used, long coming, long more) =>
         limit is not { } most || more == 0 || used + coming + more <= most ? null
-        : used + more > most && HasCaughtUp ? new Refusal(CommandStatus.StorageFull, cause) { Subject = name, Amount = used, Limit = most }
+        : used + more > most && HasCaughtUp ? new Rejection(CommandStatus.StorageFull, cause) { Subject = name, Amount = used, Limit = most }
         : Undecided(name);
 }

@@ -19,8 +19,8 @@ internal sealed class DiskCheck(RaftNode raft, FreeSpace space, FullDisks peers,
         long growthBytes = Math.Max(ledger.Bytes * (space.HasDeferredWrites ? 3 : 1), space.BytesReservedForTruncations() + write.Bytes);
         if (!space.BlocksGrowth(growthBytes)) return default;
         NodeId full = space.IsOwnDiskFull(growthBytes) ? raft.Id : peers.FullVoter;
-        if (space.BlocksDeletions(ledger.Bytes, now) || !hasStore) return new Refusal(CommandStatus.StorageFull, RefusalCause.DiskExhausted) { Node = full };
-        return AddsData(write.Command) ? new Refusal(CommandStatus.StorageFull, RefusalCause.DiskFull) { Node = full } : null;
+        if (space.BlocksDeletions(ledger.Bytes, now) || !hasStore) return new Rejection(CommandStatus.StorageFull, RejectionCause.DiskExhausted) { Node = full };
+        return AddsData(write.Command) ? new Rejection(CommandStatus.StorageFull, RejectionCause.DiskFull) { Node = full } : null;
     }
 
     /// <summary>

@@ -13,10 +13,10 @@ internal interface IWriteCheck
 }
 
 /// <summary>The result of a check: reject, wait, or accept the write at a cost. The default value accepts it at no cost.</summary>
-internal readonly record struct Verdict(Refusal? Refusal = null, GateWait Wait = GateWait.None, WriteCost Cost = default)
+internal readonly record struct Verdict(Rejection? Rejection = null, GateWait Wait = GateWait.None, WriteCost Cost = default)
 {
-    public bool IsAccepted => Refusal is null && Wait == GateWait.None;
+    public bool IsAccepted => Rejection is null && Wait == GateWait.None;
 
     /// <summary>Converts a rejection to a result. Null accepts the write at no cost.</summary>
-    public static implicit operator Verdict(Refusal? refusal) => new(refusal);
+    public static implicit operator Verdict(Rejection? refusal) => new(refusal);
 }

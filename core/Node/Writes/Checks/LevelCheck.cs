@@ -16,9 +16,9 @@ internal sealed class LevelCheck(RaftNode raft, StoreKeeper? store) : IWriteChec
         if (level >= FeatureLevel.Fifth || store is null) return default;
         ReadOnlySpan<byte> body = write.Command.Body;
         if (level >= FeatureLevel.Second && StoreCommand.IsTransaction(body) && TxnRules.NeedsFifthLevel(store.Engine.Parser.Read(body)))
-            return Refusal.NeedsLevel($"Transactions of more than {StoreLimits.OperationsMax} operations", FeatureLevel.Fifth);
-        if (level < FeatureLevel.Fourth && AccessCommand.IsOfService(body)) return Refusal.ServicePermissionsNeedUpgrade;
+            return Rejection.NeedsLevel($"Transactions of more than {StoreLimits.OperationsMax} operations", FeatureLevel.Fifth);
+        if (level < FeatureLevel.Fourth && AccessCommand.IsOfService(body)) return Rejection.ServicePermissionsNeedUpgrade;
         bool needsSecond = StoreCommand.IsIn(body) || AccessCommand.IsIn(body) || write.Command.Caller != default;
-        return level < FeatureLevel.Second && needsSecond ? Refusal.StoreNeedsUpgrade : null;
+        return level < FeatureLevel.Second && needsSecond ? Rejection.StoreNeedsUpgrade : null;
     }
 }

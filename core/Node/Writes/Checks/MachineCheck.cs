@@ -15,13 +15,13 @@ internal sealed class MachineCheck(NodeId id, Applier applier, MachineTimer time
     public Verdict Judge(in Write write, TimeSpan now)
     {
         if (!write.Command.HasEnvelope) return default;
-        if ((RefusalByGate(write.Command, now) ?? backlog.RefusalOf(write) ?? RefusalByCode(write)) is not { } refusal)
+        if ((RejectionByGate(write.Command, now) ?? backlog.RejectionOf(write) ?? RejectionByCode(write)) is not { } refusal)
             return new Verdict(Cost: new WriteCost(Machine: write.Machine, Commands: write.Command.Classified.Count));
         return machines is null ? refusal : NewerCode.Explain(refusal, write.Command.Classified, machines.Set.Registry, id);
     }
 
-    private Refusal? RefusalByGate(in UnwrappedCommand command, TimeSpan now) =>
-        machines?.RefusalOf(command.Classified, now, machines.Feeds.SenderOf(command.Payload), applier.Access.UserOf(command.Marked));
+    private Rejection? RejectionByGate(in UnwrappedCommand command, TimeSpan now) =>
+        machines?.RejectionOf(command.Classified, now, machines.Feeds.SenderOf(command.Payload), applier.Access.UserOf(command.Marked));
 
-    private Refusal? RefusalByCode(in Write write) => write.JsonCheck is { HasPassed: true } ? null : timer.RefusalOf(applier, write.Command, write.Machine);
+    private Rejection? RejectionByCode(in Write write) => write.JsonCheck is { HasPassed: true } ? null : timer.RejectionOf(applier, write.Command, write.Machine);
 }

@@ -20,7 +20,7 @@ internal sealed class MemoryCheck(Applier applier, MemoryKeeper memory, SaveSche
     {
         if (write.Command.Kind != EntryKind.Command) return default;
         bool isOutgrown = saves.IsOutgrown(memory.Budget);
-        if (isOutgrown && write.Machine is not null) return Refusal.MemoryInUse;
+        if (isOutgrown && write.Machine is not null) return Rejection.MemoryInUse;
         if (write.IsForNamedMachine) return default;
         return memory.Judge(write.Command, isOutgrown || IsHistoryInTheWay, applier.Applied);
     }

@@ -17,6 +17,6 @@ internal sealed class SessionCheck(RaftNode raft, AccessControl access) : IWrite
         if (write.Command.Kind != EntryKind.RegisterSession || raft.Membership.Level < FeatureLevel.Third) return default;
 
         // The client retries, and learns the cause as soon as its node has caught up.
-        return access.Published.PermissionsOf(write.Command.Caller) is null ? Refusal.NoLeader : null;
+        return access.Published.PermissionsOf(write.Command.Caller) is null ? Rejection.NoLeader : null;
     }
 }

@@ -26,7 +26,7 @@ internal sealed class ValueCheck(RaftNode raft, Applier applier, ServingConditio
     {
         if (write.Command.Kind != EntryKind.Command || Gate is not { } gate) return default;
         GateVerdict verdict = gate.Judge(write.Command.Payload.Span, IsStoreSettled);
-        return new Verdict(verdict.Refusal, verdict.Wait, new WriteCost(Values: verdict.Values));
+        return new Verdict(verdict.Rejection, verdict.Wait, new WriteCost(Values: verdict.Values));
     }
 
     /// <summary>Called when the first queued write has to wait. The values of the writes after it are read along with its own.</summary>

@@ -17,10 +17,10 @@ public abstract class DEngineException : Exception
     /// <summary>The outcome of a command that was rejected without a cause, as releases before 0.5 do. Null in all other cases.</summary>
     internal OperationOutcome? UnexplainedOutcome { get; set; }
 
-    /// <inheritdoc cref="Protocol.Messages.Refusal.IsQuotaOrShare"/>
+    /// <inheritdoc cref="Protocol.Messages.Rejection.IsQuotaOrShare"/>
     internal bool IsQuotaOrShare { get; init; }
 
-    /// <inheritdoc cref="Protocol.Messages.Refusal.IsOwnQuota"/>
+    /// <inheritdoc cref="Protocol.Messages.Rejection.IsOwnQuota"/>
     internal bool IsConfiguredQuota { get; init; }
 }
 

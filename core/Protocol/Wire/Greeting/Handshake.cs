@@ -130,7 +130,7 @@ public static class Handshake
             ClusterId = ClusterId(ref fields),
             Directory = Directory(ref fields),
         };
-        if (fields.Failed) return Refuse(out length);
+        if (fields.Failed) return Reject(out length);
         hello = parsed;
         return HelloStatus.Ok;
     }
@@ -151,7 +151,7 @@ public static class Handshake
             ClusterId = ClusterId(ref fields),
             Directory = Directory(ref fields),
         };
-        if (fields.Failed) return Refuse(out length);
+        if (fields.Failed) return Reject(out length);
         hello = parsed;
         return HelloStatus.Ok;
     }
@@ -245,7 +245,7 @@ public static class Handshake
         };
     }
 
-    private static HelloStatus Refuse(out int length)
+    private static HelloStatus Reject(out int length)
     {
         length = 0;
         return HelloStatus.Invalid;

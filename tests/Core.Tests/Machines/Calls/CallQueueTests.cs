@@ -230,7 +230,7 @@ public sealed class CallQueueTests
         CallQueue queue = QueueOf(concurrency: 1);
         Place(2);
         while (queue.Next(TimeSpan.Zero) is { } tried) Refuse(queue, tried);
-        queue.OnRefused(queue.NextOffer(Hour)!, "too long", Hour);
+        queue.OnRejected(queue.NextOffer(Hour)!, "too long", Hour);
         Assert.Equal("invoice/1", queue.NextOffer(queue.OfferAt!.Value)?.Call.Id.Key);
     }
 
@@ -262,7 +262,7 @@ public sealed class CallQueueTests
     private static void Refuse(CallQueue queue, TriedCall tried, int bytes = 0)
     {
         queue.OnOutcome(tried, tried.Call.EndAs(CallOutcome.Answered, new byte[bytes]), TimeSpan.Zero);
-        queue.OnRefused(tried, "not raised", TimeSpan.Zero);
+        queue.OnRejected(tried, "not raised", TimeSpan.Zero);
     }
 
     private CallQueue QueueOf(int concurrency)

@@ -20,7 +20,7 @@ internal sealed class LoneService(IStateMachine machine)
     public ServiceReply Send(string message, string json, string key = "")
     {
         var call = new ServiceCommand.Call(message, key, Encoding.UTF8.GetBytes(json.Replace('\'', '"')), IsRemote: false);
-        Assert.Null(Core.RefusalOfJson(call)?.Subject);
+        Assert.Null(Core.RejectionOfJson(call)?.Subject);
         return Apply(call);
     }
 

@@ -36,15 +36,15 @@ public sealed class AppliedStateTests : IDisposable
     [InlineData(1UL, "?", false)]
     [InlineData(SessionEnvelope.ClosingSequence, "?", false)]
     public void The_state_machine_decides_whether_a_command_may_enter_the_log(ulong sequence, string command, bool mayEnter) =>
-        Assert.Equal(mayEnter, Applier.RefusalOf(InSession(sequence, Parts.Bytes(command))) is null);
+        Assert.Equal(mayEnter, Applier.RejectionOf(InSession(sequence, Parts.Bytes(command))) is null);
 
     [Fact]
     public void What_never_reaches_the_state_machine_is_not_for_it_to_refuse()
     {
         using var refusesAll = new Core.StateMachine.Named.StateMachineSet(null);
         var applier = new Applier(refusesAll, new SessionOptions());
-        Assert.NotNull(applier.RefusalOf(InSession(1, [])));
-        Assert.Null(applier.RefusalOf(InSession(SessionEnvelope.ClosingSequence, [])));
+        Assert.NotNull(applier.RejectionOf(InSession(1, [])));
+        Assert.Null(applier.RejectionOf(InSession(SessionEnvelope.ClosingSequence, [])));
     }
 
     [Theory]

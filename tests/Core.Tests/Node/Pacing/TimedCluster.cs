@@ -85,12 +85,12 @@ internal sealed class TimedCluster
 
         public TimeSpan Took { get; private set; }
 
-        public Refusal? Refusal { get; private set; }
+        public Rejection? Refusal { get; private set; }
 
         public void Answer(OperationOutcome outcome, ReadOnlySpan<byte> reply, TimeSpan now)
         {
             Assert.Null(Outcome);
-            (Outcome, Refusal, Took) = (outcome, RefusalCodec.Read(outcome, reply), now - madeAt);
+            (Outcome, Refusal, Took) = (outcome, RejectionCodec.Read(outcome, reply), now - madeAt);
         }
     }
 

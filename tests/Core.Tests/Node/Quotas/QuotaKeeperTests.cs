@@ -32,14 +32,14 @@ public sealed class QuotaKeeperTests
     public void A_write_waits_while_those_in_flight_may_use_up_its_quota_and_is_refused_once_they_have()
     {
         Limit(keys: 1);
-        Assert.Equal(RefusalCause.QuotaUndecided, Put("a/1", sequence: 1));
+        Assert.Equal(RejectionCause.QuotaUndecided, Put("a/1", sequence: 1));
         Assert.Null(Put("b/1", sequence: 2));
         _leader.Acknowledge();
 
         Assert.Null(Put("a/1", sequence: 1));
-        Assert.Equal(RefusalCause.QuotaUndecided, Put("a/2", sequence: 3));
+        Assert.Equal(RejectionCause.QuotaUndecided, Put("a/2", sequence: 3));
         _leader.Acknowledge();
-        Assert.Equal(RefusalCause.KeysQuota, Put("a/2", sequence: 3));
+        Assert.Equal(RejectionCause.KeysQuota, Put("a/2", sequence: 3));
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class QuotaKeeperTests
         Limit(keys: 0);
         _leader.Acknowledge();
 
-        Assert.Equal(RefusalCause.KeysQuota, Put("a/1", sequence: 3));
+        Assert.Equal(RejectionCause.KeysQuota, Put("a/1", sequence: 3));
         Assert.Null(Put("a/1", sequence: 1));
         _leader.Acknowledge();
         Assert.Equal(_leader.Replies[1], _leader.Replies[_token]);
@@ -73,21 +73,21 @@ public sealed class QuotaKeeperTests
         _leader.Receive(2, new AppendAccepted(_leader.Raft.Term, _leader.Raft.Log[deletion].Position, _leader.Raft.Round));
         _leader.Pump();
 
-        Assert.Equal(RefusalCause.QuotaUndecided, Put("a/3", sequence: 5));
+        Assert.Equal(RejectionCause.QuotaUndecided, Put("a/3", sequence: 5));
         _leader.Acknowledge();
-        Assert.Equal(RefusalCause.KeysQuota, Put("a/3", sequence: 5));
+        Assert.Equal(RejectionCause.KeysQuota, Put("a/3", sequence: 5));
     }
 
     private void Limit(long keys) => Submit(QuotaCommand.Encode(new Quota(QuotaKind.Prefix, "a/") { Keys = keys }).Fill(0, 0, 0));
 
     private ReadOnlyMemory<byte> PayloadOf(string key, ulong sequence) => new StoreCommand.Transact(Txn.Do(Txn.Put(key, "v"))).Encode().Fill(_session, sequence, 0);
 
-    private RefusalCause? Put(string key, ulong sequence) => Submit(PayloadOf(key, sequence));
+    private RejectionCause? Put(string key, ulong sequence) => Submit(PayloadOf(key, sequence));
 
     /// <returns>Null: it has entered the log.</returns>
-    private RefusalCause? Submit(ReadOnlyMemory<byte> payload)
+    private RejectionCause? Submit(ReadOnlyMemory<byte> payload)
     {
         _leader.Node.SubmitCommand(++_token, EntryKind.Command, payload, _leader.Now);
-        return _leader.Commands[^1].Token == _token ? RefusalCodec.CauseIn(_leader.Commands[^1].Status, _leader.Replies[_token]) : null;
+        return _leader.Commands[^1].Token == _token ? RejectionCodec.CauseIn(_leader.Commands[^1].Status, _leader.Replies[_token]) : null;
     }
 }

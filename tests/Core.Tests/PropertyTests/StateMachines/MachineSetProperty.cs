@@ -79,10 +79,10 @@ internal sealed class MachineSetProperty(TestDice dice)
         byte[] command = [.. PrefixOf(name), .. dice.OneIn(8) ? [] : (byte[])[(byte)dice.Below(200)]];
         long index = replica.Applier.AppliedIndex + 1;
         byte[] payload = [.. replica.Session, .. BitConverter.GetBytes(index), .. new byte[8], .. command];
-        bool isTaken = replica.Applier.RefusalOf(new UnwrappedCommand(EntryKind.Command, payload)) is null;
+        bool isTaken = replica.Applier.RejectionOf(new UnwrappedCommand(EntryKind.Command, payload)) is null;
         if (isTaken != (machine is not null && (name == StoreName || command.Length > PrefixOf(name).Length)))
             throw Wrong($"a leader is wrong about {Convert.ToHexString(command)}");
-        if (replica.Applier.RefusalOf(new UnwrappedCommand(EntryKind.Command, new CommandBuffer(0).Fill(1, SessionEnvelope.ClosingSequence, 0))) is not null)
+        if (replica.Applier.RejectionOf(new UnwrappedCommand(EntryKind.Command, new CommandBuffer(0).Fill(1, SessionEnvelope.ClosingSequence, 0))) is not null)
             throw Wrong("a session cannot be closed");
         if (machine is null)
         {

@@ -73,9 +73,9 @@ public sealed class ServiceRightsTests
         Change(new(AccessAction.GrantPermission, Role: Guest) { Keys = KeyRange.All, Access = KeyAccess.Write });
         var command = new StoreCommand.Transact(Txn.Do(Enumerable.Range(0, 200).Select(key => Txn.Put($"{key}", ""))));
 
-        Assert.Equal(AccessVerdict.Denied, AccessRefusal.In(Send(_ada, command.Encode())));
+        Assert.Equal(AccessVerdict.Denied, AccessRejection.In(Send(_ada, command.Encode())));
         _level = FeatureLevel.Fifth;
-        Assert.Equal(AccessVerdict.Allowed, AccessRefusal.In(Send(_ada, command.Encode())));
+        Assert.Equal(AccessVerdict.Allowed, AccessRejection.In(Send(_ada, command.Encode())));
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public sealed class ServiceRightsTests
         foreach (CommandBuffer command in ofNodes.Select(command => command.Encode(NamePrefix.Of(Book))))
         {
             Assert.False(AdasRights.MayRun(command.Span, leases: null));
-            Assert.All([_ada, _root], user => Assert.Equal(AccessVerdict.Denied, AccessRefusal.In(Send(user, command))));
+            Assert.All([_ada, _root], user => Assert.Equal(AccessVerdict.Denied, AccessRejection.In(Send(user, command))));
             Assert.All([default, CallerMark.Trusted], node => Assert.Equal(ServiceStatus.Ok, ServiceReply.TryRead(Send(node, command))?.Status));
         }
     }
@@ -140,7 +140,7 @@ public sealed class ServiceRightsTests
 
         Assert.True(KeyValueReply.TryRead(Send(_root, grant), out KeyValueReply reply));
         Assert.Equal(KeyValueStatus.Invalid, reply.Status);
-        Assert.Equal(AccessVerdict.Denied, AccessRefusal.In(Send(_ada, grant)));
+        Assert.Equal(AccessVerdict.Denied, AccessRejection.In(Send(_ada, grant)));
         Assert.Same(before, State);
     }
 
@@ -209,7 +209,7 @@ public sealed class ServiceRightsTests
     private string Call(CallerMark caller, string message = nameof(Sign), string service = Book)
     {
         byte[] reply = Send(caller, new ServiceCommand.Call(message, "", "{}"u8.ToArray(), IsRemote: true).Encode(NamePrefix.Of(service)));
-        return ServiceReply.TryRead(reply) is { } answer ? JsonSerializer.Deserialize<string>(answer.Text)! : AccessRefusal.In(reply).ToString();
+        return ServiceReply.TryRead(reply) is { } answer ? JsonSerializer.Deserialize<string>(answer.Text)! : AccessRejection.In(reply).ToString();
     }
 
     /// <summary>The reply that all replicas give.</summary>

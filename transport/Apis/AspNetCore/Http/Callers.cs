@@ -54,8 +54,8 @@ internal static class Callers
     public static bool IsTurnedAway(HttpContext context, NodeLogins? etcdLogins)
     {
         if (context.Features.Get<ConnectionLogin>() is not { IsOnTrial: true } login) return false;
-        if (!login.IsRefused) _ = etcdLogins is null ? Of(context) : OfEtcd(context, etcdLogins);
-        if (!login.IsRefused) return false;
+        if (!login.IsRejected) _ = etcdLogins is null ? Of(context) : OfEtcd(context, etcdLogins);
+        if (!login.IsRejected) return false;
         if (!HttpProtocol.IsHttp2(context.Request.Protocol)) context.Response.Headers.Connection = "close";
         else context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
         return true;
@@ -64,7 +64,7 @@ internal static class Callers
     /// <summary>Throws if <see cref="IsTurnedAway"/> is true for the request.</summary>
     public static void DemandPlace(HttpContext context, NodeLogins? etcdLogins)
     {
-        if (IsTurnedAway(context, etcdLogins)) throw new OverloadedException($"The request was not executed. {ConnectionPlaces.Refusal}");
+        if (IsTurnedAway(context, etcdLogins)) throw new OverloadedException($"The request was not executed. {ConnectionPlaces.RejectionMessage}");
     }
 
     /// <summary>
@@ -137,7 +137,7 @@ internal static class Callers
         }
 
         if (!goesByCertificate) return DemandRootAsync(context, logins, path, isJudgedAgain: false, context.RequestAborted);
-        logins.Access.Audit.OnRefusal(OriginOf(context), name, path, ErrorCodes.PermissionDenied);
+        logins.Access.Audit.OnRejection(OriginOf(context), name, path, ErrorCodes.PermissionDenied);
         throw new PermissionDeniedException(
             $"Permission denied: a witness stores no users, so {path} requires the client certificate of a cluster member or of the root user. "
             + "The request was not executed. Pass the certificate with --cert and --key.");

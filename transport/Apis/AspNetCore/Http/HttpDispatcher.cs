@@ -23,7 +23,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
     /// <summary>Returns the context for a request. A context is stored with its connection, and reused for the next request.</summary>
     public DefaultHttpContext CreateContext(IFeatureCollection contextFeatures)
     {
-        contextFeatures.GetRequiredFeature<JsonRefusals>().IsHandled = true;
+        contextFeatures.GetRequiredFeature<JsonRejectionWriter>().IsHandled = true;
         contextFeatures.Get<ConnectionLogin>()?.Use.BeginRequest();
         if (contextFeatures is not IHostContextContainer<DefaultHttpContext> connection)
             return new DefaultHttpContext(contextFeatures);
@@ -37,7 +37,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
 
     public void DisposeContext(DefaultHttpContext context, Exception? exception)
     {
-        context.Features.GetRequiredFeature<JsonRefusals>().IsHandled = false;
+        context.Features.GetRequiredFeature<JsonRejectionWriter>().IsHandled = false;
         context.Features.Get<ConnectionLogin>()?.Use.EndRequest();
         context.Uninitialize();
     }

@@ -74,7 +74,7 @@ internal sealed class HttpServer : IAsyncDisposable
         {
             listen.Protocols = HttpProtocols.Http1;
             if (etcd is not null) listen.Use(http1 => Http2Preface.Choose(connection => etcd.ServeHttp2Async(connection, others), http1));
-            listen.Use(http1 => JsonRefusals.Around(http1, dispatcher.Counting));
+            listen.Use(http1 => JsonRejectionWriter.Around(http1, dispatcher.Counting));
             listen.Use(http1 => StrangerHeads.Around(http1, new ByteBudget(StrangerHeads.BytesMax)));
         });
 

@@ -16,14 +16,14 @@ internal sealed class StrangerHeads(ConnectionContext connection, ConnectionLogi
     public const long BytesMax = 1 << 20;
 
     private readonly PipeReader _input = connection.Transport.Input;
-    private readonly JsonRefusals _output = (JsonRefusals)connection.Transport;
+    private readonly JsonRejectionWriter _output = (JsonRejectionWriter)connection.Transport;
     private ReadOnlySequence<byte> _buffer;
     private long _requests;
     private long _headBytes;
     private long _share;
 
     /// <param name="next">
-    /// The next step of the connection pipeline. The connection's transport must be a <see cref="JsonRefusals"/>, which knows when a request's headers have
+    /// The next step of the connection pipeline. The connection's transport must be a <see cref="JsonRejectionWriter"/>, which knows when a request's headers have
     /// ended.
     /// </param>
     /// <param name="memory">The budget for the large headers of all connections.</param>

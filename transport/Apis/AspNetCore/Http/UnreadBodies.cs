@@ -32,7 +32,7 @@ internal sealed class UnreadBodies
             return;
 
         // Unlike an abort, completing the output lets the response be sent first. On HTTP/2, Kestrel ends only this stream.
-        if (context.Features.Get<JsonRefusals>() is { } output)
+        if (context.Features.Get<JsonRejectionWriter>() is { } output)
             await output.CompleteAsync().ConfigureAwait(false);
     }
 

@@ -60,11 +60,11 @@ internal sealed class JsonGateway
         HttpRequest request = context.Request;
         string path = request.Path.Value!;
         if (GatewayHealth.Find(path) is { } check)
-            return HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) ? check(context, _node) : RefuseMethodAsync(context, "GET, HEAD");
+            return HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) ? check(context, _node) : RejectMethodAsync(context, "GET, HEAD");
         Handler? method = _methods.GetValueOrDefault(path);
         RequestNotes.Of(context)?.Method = method?.Counted ?? UnknownMethod;
         if (method is null) throw EtcdErrors.Own(StatusCode.NotFound, $"path {path} not found in the etcd API");
-        if (!HttpMethods.IsPost(request.Method)) return RefuseMethodAsync(context, HttpMethods.Post);
+        if (!HttpMethods.IsPost(request.Method)) return RejectMethodAsync(context, HttpMethods.Post);
 
         foreach ((string name, var value) in request.Headers.Where(header => header.Key.StartsWith(MetadataPrefix, StringComparison.OrdinalIgnoreCase)).ToArray())
         {
@@ -82,7 +82,7 @@ internal sealed class JsonGateway
         _ => null,
     };
 
-    private static Task RefuseMethodAsync(HttpContext context, string allowed)
+    private static Task RejectMethodAsync(HttpContext context, string allowed)
     {
         context.Response.Headers.Allow = allowed;
         Status status = EtcdErrors.Own(StatusCode.Unimplemented, $"{context.Request.Path.Value} allows only {allowed}, not {context.Request.Method}").Status;

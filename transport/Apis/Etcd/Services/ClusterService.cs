@@ -41,7 +41,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         {
             _ = await call.Members.OrderAsync(
                 Callers.AdministratorOf(context.GetHttpContext()), MemberOrder.Change([new NodeId(id)], []), OrderPatience,
-                (_, reason) => Refused($"node {id} has joined as a learner, but its promotion was rejected; try 'member promote {id:x}' later. {reason}"),
+                (_, reason) => Rejected($"node {id} has joined as a learner, but its promotion was rejected; try 'member promote {id:x}' later. {reason}"),
                 context.CancellationToken).ConfigureAwait(false);
         }
 
@@ -89,7 +89,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
             (_, OrderStatus.NotMember or OrderStatus.NotJoined) => NotFound(),
             (_, OrderStatus.AddressTaken) => UrlTaken(),
             (_, OrderStatus.NoQuorum) => EtcdErrors.Of(StatusCode.FailedPrecondition, "re-configuration failed due to not enough started members"),
-            _ => Refused(reason),
+            _ => Rejected(reason),
         }, context.CancellationToken);
 
     public static RpcException BadTransferee() => EtcdErrors.Of(StatusCode.FailedPrecondition, "bad leader transferee");
@@ -98,7 +98,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
 
     private static RpcException UrlTaken() => EtcdErrors.Of(StatusCode.FailedPrecondition, "Peer URLs already exists");
 
-    private static RpcException Refused(string reason) => EtcdErrors.Own(StatusCode.FailedPrecondition, reason);
+    private static RpcException Rejected(string reason) => EtcdErrors.Own(StatusCode.FailedPrecondition, reason);
 
     private static async Task<(EngineMember Found, IEnumerable<EngineMember> Others)> FindAsync(EtcdCall call, ulong id, ServerCallContext context)
     {
@@ -108,7 +108,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
 
     private static async Task<uint> FindNewNodeAsync(EtcdCall call, NodeAddress address, IReadOnlyList<EngineMember> members, CancellationToken cancellationToken)
     {
-        uint id = await NodeProbe.IdAtAsync(call.View, address, cancellationToken).ConfigureAwait(false) ?? throw Refused(
+        uint id = await NodeProbe.IdAtAsync(call.View, address, cancellationToken).ConfigureAwait(false) ?? throw Rejected(
             $"no node is responding at {address}, so the membership was not changed. Unlike in etcd, a node must be running before it is added: "
             + "start it with an unused node_id, and list the current "
             + "members and the node itself (role = \"learner\") in its initial_cluster");

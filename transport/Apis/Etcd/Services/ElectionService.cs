@@ -27,7 +27,7 @@ internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
         EtcdCall call = node.Enter(context);
         Txn put = IfLeads(request.Leader).Then(Txn.Put(request.Leader.Key.Memory, request.Value.Memory, new PutOptions { Lease = request.Leader.Lease }));
         TxnResult result = await call.Store.CommitAsync(put, null, context.CancellationToken).ConfigureAwait(false);
-        return result.Succeeded ? new ProclaimResponse { Header = call.Header(result.StoreRevision) } : throw Refusal("election: not leader");
+        return result.Succeeded ? new ProclaimResponse { Header = call.Header(result.StoreRevision) } : throw Rejection("election: not leader");
     }
 
     public override async Task<ResignResponse> Resign(ResignRequest request, ServerCallContext context)
@@ -40,7 +40,7 @@ internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
     public override async Task<LeaderResponse> Leader(LeaderRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
-        KeyValueEntry leader = await ObserverOf(call, request).GetLeaderAsync(context.CancellationToken).ConfigureAwait(false) ?? throw Refusal("election: no leader");
+        KeyValueEntry leader = await ObserverOf(call, request).GetLeaderAsync(context.CancellationToken).ConfigureAwait(false) ?? throw Rejection("election: no leader");
         new AnswerMemory(node, context).Add(AnswerMemory.BytesOf(leader));
         return new LeaderResponse { Header = call.Header(), Kv = Answers.KeyValueOf(leader) };
     }
@@ -63,9 +63,9 @@ internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
     private static ElectionObserver ObserverOf(EtcdCall call, LeaderRequest request) => new(call.Client, new LockQueue(request.Name.Span));
 
     private static Txn IfLeads(LeaderKey? leader) => leader is null
-        ? throw Refusal("\"leader\" field must be provided")
+        ? throw Rejection("\"leader\" field must be provided")
         : Txn.If(Txn.CreateRevision(Requests.RangeOf(leader.Key, ByteString.Empty)).Is(leader.Rev));
 
     /// <summary>Creates an error with the status Unknown, because etcd passes on the errors of its client library, which have no code.</summary>
-    private static RpcException Refusal(string text) => new(new Status(StatusCode.Unknown, text));
+    private static RpcException Rejection(string text) => new(new Status(StatusCode.Unknown, text));
 }

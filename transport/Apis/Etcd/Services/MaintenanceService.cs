@@ -128,7 +128,7 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
 
     private static IEnumerable<AlarmMember> AlarmsOf(ClusterView view)
     {
-        if (view.Metrics.RefusesKeys) yield return new AlarmMember { MemberID = view.NodeId, Alarm = AlarmType.Nospace };
+        if (view.Metrics.RejectsKeys) yield return new AlarmMember { MemberID = view.NodeId, Alarm = AlarmType.Nospace };
         if (view.Metrics.DoubtIndex > 0) yield return new AlarmMember { MemberID = view.NodeId, Alarm = AlarmType.Corrupt };
     }
 

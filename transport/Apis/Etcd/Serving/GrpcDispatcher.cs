@@ -77,9 +77,9 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         context.IsFirstKeepAlive = http.Request.Path.Value == KeepAlivePath && context.Connection.TryBeginFirstKeepAlive();
         excess = Math.Max(excess, ChargeHeap(context));
         if (context.IsStranger && !context.Connection.TryBeginAsStranger(context.Weight, CallsMax)) return Task.CompletedTask;
-        if (method is not null && context.Connection.IsOnTrial && Callers.IsTurnedAway(http, node.Handle.Parts?.Logins)) return RefuseAsync(context, TooManyRequests);
+        if (method is not null && context.Connection.IsOnTrial && Callers.IsTurnedAway(http, node.Handle.Parts?.Logins)) return RejectAsync(context, TooManyRequests);
         if (excess > 0 && !MayExceed(context, isGrpc: method is not null, excess))
-            return IsGrpc(http) ? RefuseAsync(context, TooManyRequests) : ApiResponse.WriteErrorAsync(http, ApiError.NoRoom);
+            return IsGrpc(http) ? RejectAsync(context, TooManyRequests) : ApiResponse.WriteErrorAsync(http, ApiError.NoRoom);
         if (method is null) return ServeOtherAsync(context);
         if (method.Counted.Kind == MethodKind.Waiting && !context.IsFirstKeepAlive)
             context.Stream = _owners.AddStream(context.Holder, context.Connection, http);
@@ -214,12 +214,12 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
     private static Task ServeOtherAsync(Slot call)
     {
-        if (IsGrpc(call.Http)) return RefuseAsync(call, new Status(StatusCode.Unimplemented, "dengine: unknown service or method"));
+        if (IsGrpc(call.Http)) return RejectAsync(call, new Status(StatusCode.Unimplemented, "dengine: unknown service or method"));
         call.Method = null;
         return call.Http.Features.GetRequiredFeature<Http2Requests>().ServeAsync(call.Http);
     }
 
-    private static Task RefuseAsync(Slot call, Status status)
+    private static Task RejectAsync(Slot call, Status status)
     {
         HttpContext context = call.Http;
         call.Refusal = status;

@@ -16,7 +16,7 @@ internal sealed class MemoryShare(Func<HttpContext, ByteBudget> budgetOf, HttpCo
     private readonly Lock _gate = new();
     private ByteBudget? _budget;
     private long _held;
-    private long _refusalsSeen;
+    private long _rejectionsSeen;
     private Timer? _timer;
 
     /// <summary>Changes the call's reservation to <paramref name="bytes"/>. A reduction always succeeds.</summary>
@@ -29,7 +29,7 @@ internal sealed class MemoryShare(Func<HttpContext, ByteBudget> budgetOf, HttpCo
             bool isHeld = budget.TryHold(ref _held, bytes);
             if (_held > 0)
             {
-                if (_timer is null) (_refusalsSeen, _timer) = (budget.Refusals, new Timer(_ => ResetIfOthersLack(), null, Patience, Patience));
+                if (_timer is null) (_rejectionsSeen, _timer) = (budget.Rejections, new Timer(_ => ResetIfOthersLack(), null, Patience, Patience));
                 return isHeld;
             }
 
@@ -57,7 +57,7 @@ internal sealed class MemoryShare(Func<HttpContext, ByteBudget> budgetOf, HttpCo
     {
         lock (_gate)
         {
-            if (_held > 0 && _budget!.Refusals != _refusalsSeen) context.Abort();
+            if (_held > 0 && _budget!.Rejections != _rejectionsSeen) context.Abort();
         }
     }
 }

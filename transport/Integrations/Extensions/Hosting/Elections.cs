@@ -15,7 +15,7 @@ namespace DEngine.DependencyInjection;
 internal sealed partial class Elections(IServiceProvider root)
 {
     /// <summary>The pause after an error that is not transient. It is longer than a node makes an address wait after failed logins.</summary>
-    private static readonly TimeSpan PauseAfterRefusal = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan PauseAfterRejection = TimeSpan.FromSeconds(6);
 
     private readonly ConcurrentDictionary<string, bool> _hung = new();
 
@@ -49,7 +49,7 @@ internal sealed partial class Elections(IServiceProvider root)
                 string reason = error is KeyLockLostException ? "its candidacy in the election expired" : error.Message;
                 if (error.GetType() != last?.GetType()) LogNotCampaigning(service.Log, mayPass ? LogLevel.Warning : LogLevel.Error, service.Type.Name, election, reason);
                 last = error;
-                await Task.Delay(mayPass ? LeaderRuns.PauseAfterFailure : PauseAfterRefusal, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(mayPass ? LeaderRuns.PauseAfterFailure : PauseAfterRejection, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

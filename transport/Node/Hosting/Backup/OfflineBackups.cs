@@ -85,10 +85,10 @@ internal static partial class OfflineBackups
         {
             throw refused.Cause switch
             {
-                RestoreRefusal.Damaged => new InvalidDataException($"The backup is corrupted, and nothing was restored: {refused.Message}"),
-                RestoreRefusal.OfEtcd => new InvalidDataException($"The backup is an etcd snapshot, and nothing was restored. {EtcdAdvice}."),
-                RestoreRefusal.Unusable => new InvalidDataException(refused.Message),
-                RestoreRefusal.Bump => new ArgumentOutOfRangeException(nameof(bumpRevision), refused.Message),
+                RestoreRejection.Damaged => new InvalidDataException($"The backup is corrupted, and nothing was restored: {refused.Message}"),
+                RestoreRejection.OfEtcd => new InvalidDataException($"The backup is an etcd snapshot, and nothing was restored. {EtcdAdvice}."),
+                RestoreRejection.Unusable => new InvalidDataException(refused.Message),
+                RestoreRejection.Bump => new ArgumentOutOfRangeException(nameof(bumpRevision), refused.Message),
                 _ => (Exception)new InvariantViolationException($"unknown refusal {refused.Cause}"),
             };
         }
@@ -166,11 +166,11 @@ internal static partial class OfflineBackups
         SnapshotContent content = SnapshotContent.Read(file, onProgress is null ? null : position => onProgress(position / bytesToRead));
         if (content.Damage is [var flaw, ..] && (refusesUnusable || !content.Verifier.IsWhole))
         {
-            RestoreRefusal cause = content.IsOfEtcd ? RestoreRefusal.OfEtcd : content.Verifier.Damage.Count > 0 ? RestoreRefusal.Damaged : RestoreRefusal.Unusable;
+            RestoreRejection cause = content.IsOfEtcd ? RestoreRejection.OfEtcd : content.Verifier.Damage.Count > 0 ? RestoreRejection.Damaged : RestoreRejection.Unusable;
             throw new RestoreRefusedException(cause, file, flaw);
         }
 
-        if (RevisionBump.RefusalOf(bump, content.Verifier.Last.Index) is { } refusal) throw new RestoreRefusedException(RestoreRefusal.Bump, file, refusal);
+        if (RevisionBump.RejectionOf(bump, content.Verifier.Last.Index) is { } refusal) throw new RestoreRefusedException(RestoreRejection.Bump, file, refusal);
         SnapshotId id = content.Verifier.Id;
         using FileStream source = WatchedFile.Open(file, onProgress is null ? null : position => onProgress(0.5 + (position / bytesToRead)));
         if (bump != 0 || !BackupRestore.NeedsPages(source, id, disk.FreeBytes - id.Bytes, Pages))

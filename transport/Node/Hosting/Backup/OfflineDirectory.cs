@@ -27,7 +27,7 @@ internal sealed class OfflineDirectory : IDisposable
         FullPath = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
         _isNew = !Path.Exists(FullPath);
         MakeForOwnerOfParent(FullPath);
-        RefuseLinksOfOtherUser(FullPath);
+        RejectLinksOfOtherUser(FullPath);
         Disk = new RealDisk(FullPath);
         DeleteLeftovers(Disk);
     }
@@ -173,7 +173,7 @@ internal sealed class OfflineDirectory : IDisposable
     /// Throws if root is working on another user's directory that contains a symbolic link. Root would follow the link, and could overwrite or move files that
     /// the user has no access to.
     /// </summary>
-    private static void RefuseLinksOfOtherUser(string directory)
+    private static void RejectLinksOfOtherUser(string directory)
     {
         if (FileOwner.ToKeep(directory) is null || new DirectoryInfo(directory).EnumerateFileSystemInfos().FirstOrDefault(static entry => entry.LinkTarget is not null) is null) return;
         throw new IOException(

@@ -1,7 +1,7 @@
 namespace DEngine.Directories;
 
 /// <summary>The reason why a backup is rejected before anything is written.</summary>
-internal enum RestoreRefusal
+internal enum RestoreRejection
 {
     /// <summary>The file is corrupted, or is not a backup.</summary>
     Damaged,
@@ -20,9 +20,9 @@ internal enum RestoreRefusal
 /// The exception that is thrown when a backup is rejected, and nothing was restored. CLI commands turn the cause into an exit code, and applications get the
 /// exception that the public API specifies for that cause.
 /// </summary>
-internal sealed class RestoreRefusedException(RestoreRefusal cause, string file, string reason) : IOException(reason)
+internal sealed class RestoreRefusedException(RestoreRejection cause, string file, string reason) : IOException(reason)
 {
-    public RestoreRefusal Cause => cause;
+    public RestoreRejection Cause => cause;
 
     public string File => file;
 }

@@ -60,7 +60,7 @@ internal static class StartChecks
     /// release was run as root.
     /// </summary>
     /// <returns>An exception with the explanation, or null if file ownership does not explain the error.</returns>
-    public static UnusableDirectoryException? ExplainRefusal(string directory, UnauthorizedAccessException refusal)
+    public static UnusableDirectoryException? ExplainAccessDenied(string directory, UnauthorizedAccessException refusal)
     {
         if (FileOwner.OfProcess is not { } process) return null;
         string[] paths = [directory];

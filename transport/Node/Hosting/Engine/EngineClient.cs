@@ -40,7 +40,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
         }
         catch (DEngineException mistake)
         {
-            return Refuse<long>(StoreMethods.Embedded.Put, key, mistake);
+            return Reject<long>(StoreMethods.Embedded.Put, key, mistake);
         }
     }
 
@@ -52,7 +52,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
         }
         catch (DEngineException mistake)
         {
-            return Refuse<ConditionalResult>(StoreMethods.Embedded.Delete, key, mistake);
+            return Reject<ConditionalResult>(StoreMethods.Embedded.Delete, key, mistake);
         }
     }
 
@@ -65,7 +65,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
         }
         catch (DEngineException mistake)
         {
-            return Refuse<ConditionalResult>(StoreMethods.Embedded.Swap, key, mistake);
+            return Reject<ConditionalResult>(StoreMethods.Embedded.Swap, key, mistake);
         }
     }
 
@@ -111,7 +111,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
         }
         catch (DEngineException mistake)
         {
-            return Refuse<ScanPage>(StoreMethods.Embedded.Scan, prefix, mistake);
+            return Reject<ScanPage>(StoreMethods.Embedded.Scan, prefix, mistake);
         }
     }
 
@@ -132,7 +132,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
 
     private static ScanPage PageOf(RangeResult page) => new(page.Entries, page.Revision, page.More);
 
-    private ValueTask<T> Refuse<T>(RequestMethod method, ReadOnlyMemory<byte> key, DEngineException mistake)
+    private ValueTask<T> Reject<T>(RequestMethod method, ReadOnlyMemory<byte> key, DEngineException mistake)
     {
         service.Count(_context, method, mistake, service.Now, key);
         return ValueTask.FromException<T>(mistake);
@@ -147,7 +147,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
         }
         catch (DEngineException mistake)
         {
-            return Refuse<KeyValueEntry?>(StoreMethods.Embedded.Get, key, mistake);
+            return Reject<KeyValueEntry?>(StoreMethods.Embedded.Get, key, mistake);
         }
     }
 }

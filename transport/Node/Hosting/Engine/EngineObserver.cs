@@ -27,15 +27,15 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
     private readonly ILogger _transport = loggers.CreateLogger(EngineLog.TransportCategory);
     private readonly MonotonicClock _clock = new();
     private readonly Throttle<NodeId> _undecodable = new(TimeSpan.FromMinutes(1));
-    private readonly Throttle<(NodeId, ImpossibleWord)> _refused = new(TimeSpan.FromMinutes(1));
+    private readonly Throttle<(NodeId, ImpossibleWord)> _rejected = new(TimeSpan.FromMinutes(1));
     private readonly Throttle<Type> _unreadable = new(TimeSpan.FromMinutes(1));
-    private readonly ConcurrentDictionary<uint, string> _refusals = [];
+    private readonly ConcurrentDictionary<uint, string> _rejections = [];
     private volatile string? _missing;
     private volatile ValueWait _valueWait;
     private volatile LoneHalt? _loneHalt;
     private Role _shown = Role.Follower;
     private (NodeId Leader, long Term) _followed;
-    private bool _isSnapshotRefused;
+    private bool _isSnapshotRejected;
 
     /// <summary>The state machine halt that keeps this node from being ready, or null if there is none. Thread-safe.</summary>
     public LoneHalt? LoneHalt => _loneHalt;
@@ -69,7 +69,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
                 board.Set(committed.Membership);
                 break;
             case RefusedWord refused:
-                OnRefused(refused);
+                OnRejected(refused);
                 break;
             case UndecodableFrame { From: var from, Reason: var reason }:
                 if (_undecodable.IsDue(from, _clock.Now, out int more)) EngineLog.Undecodable(_transport, node, from.Value, reason.ToString(), more);
@@ -135,9 +135,9 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
         board.Set(change.Leader, change.Term);
     }
 
-    private void OnRefused(RefusedWord refused)
+    private void OnRejected(RefusedWord refused)
     {
-        if (!_refused.IsDue((refused.From, refused.Word), _clock.Now, out int more)) return;
+        if (!_rejected.IsDue((refused.From, refused.Word), _clock.Now, out int more)) return;
         string word = refused.Word switch
         {
             ImpossibleWord.SecondLeader => $"it claims to be the leader of term {refused.Said}, but node {refused.Known} is the leader of that term",
@@ -246,15 +246,15 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
                 EngineLog.SnapshotNotSent(_engine, node, damage);
                 break;
             case SnapshotResult.Received { Snapshot: var received }:
-                _isSnapshotRefused = false;
+                _isSnapshotRejected = false;
                 EngineLog.SnapshotReceived(_engine, node, received.Last.Index, received.Bytes);
                 break;
-            case SnapshotResult.Stored { Problem: { } problem, Snapshot: var useless } when !_isSnapshotRefused:
-                _isSnapshotRefused = true;
+            case SnapshotResult.Stored { Problem: { } problem, Snapshot: var useless } when !_isSnapshotRejected:
+                _isSnapshotRejected = true;
                 EngineLog.SnapshotUseless(_engine, node, useless.Last.Index, problem);
                 break;
-            case SnapshotResult.Stored { IsFull: true, Snapshot: var refused } when !_isSnapshotRefused:
-                _isSnapshotRefused = true;
+            case SnapshotResult.Stored { IsFull: true, Snapshot: var refused } when !_isSnapshotRejected:
+                _isSnapshotRejected = true;
                 EngineLog.SnapshotRefused(_engine, node, refused.Last.Index, refused.Bytes, dataDirectory);
                 break;
         }
@@ -267,11 +267,11 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
     public ValueWait ValueWait => _valueWait;
 
     /// <summary>Returns the reason why a peer rejects this node's connections, or null if no rejection is known. Thread-safe.</summary>
-    public string? RefusalOf(uint peer) => _refusals.GetValueOrDefault(peer);
+    public string? RejectionReasonOf(uint peer) => _rejections.GetValueOrDefault(peer);
 
     public void OnPeerConnected(NodeId peer, string address)
     {
-        _refusals.TryRemove(peer.Value, out _);
+        _rejections.TryRemove(peer.Value, out _);
         EngineLog.PeerConnected(_transport, node, peer.Value, address);
     }
 
@@ -312,7 +312,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
             HandshakeStatus.BadHello or HandshakeStatus.Ok => "it could not read this node's handshake",
             _ => answer.Status.ToString(),
         };
-        _refusals[peer.Value] = reason;
+        _rejections[peer.Value] = reason;
         EngineLog.PeerRefuses(_transport, node, peer.Value, address, reason);
     }
 

@@ -22,7 +22,7 @@ internal sealed class LoopCalls(NodeLoop loop, AccessGate access)
         try
         {
             DEngineException? refusal = null;
-            TResult? answer = await loop.CallAsync((node, now) => by is null || (refusal = access.RefusalOf(by, node)) is null ? ask(node, now) : default, cancellationToken)
+            TResult? answer = await loop.CallAsync((node, now) => by is null || (refusal = access.RejectionOf(by, node)) is null ? ask(node, now) : default, cancellationToken)
                 .ConfigureAwait(false);
             return refusal is null ? answer! : throw refusal;
         }

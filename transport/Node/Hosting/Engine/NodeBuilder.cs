@@ -113,7 +113,7 @@ internal sealed class NodeBuilder
         var members = new MemberOrders(_context, calls, service, view, observer, _leaderServices);
         var tenures = new LeaderTenures(_context, loop, view, members, _leaderServices);
         var reader = new MachineReader(_context, calls);
-        var released = new ReleasedRefusals(service, calls);
+        var released = new LegacyRejectionCauses(service, calls);
         var migrations = new MigrationWait(service, () => condition.ReachesMajority);
         var machineOrders = new MachineOrders(service, calls, _storage.Machines, migrations);
         var gateway = new ServiceGateway(_context, service, _storage.Machines, reader, machineOrders, released);
@@ -201,7 +201,7 @@ internal sealed class NodeBuilder
 
         // A peer that rejects this node may be the reason why this node knows no leader.
         string? RefusalByPeer() => Options.Cluster.InitialCluster
-            .Select(member => observer.RefusalOf(member.Id) is { } refusal ? $"Node {member.Id} rejects this node: {refusal}." : null)
+            .Select(member => observer.RejectionReasonOf(member.Id) is { } refusal ? $"Node {member.Id} rejects this node: {refusal}." : null)
             .FirstOrDefault(static text => text is not null) ?? membersLog.WhyNotJoined;
     }
 
@@ -215,7 +215,7 @@ internal sealed class NodeBuilder
 
     private StoreService BuildService(NodeCondition condition, WatchHub? watches, EngineObserver observer)
     {
-        var errors = new RequestErrors(Services.RequestTimeout, () => condition.WhyRefused, () => condition.WhyWaiting, () => _board.Current.Leader);
+        var errors = new RequestErrors(Services.RequestTimeout, () => condition.WhyRejected, () => condition.WhyWaiting, () => _board.Current.Leader);
         return new StoreService(_loop.Value, _storage.Reader, _context.Clock, errors, new AuditLog(_context.NodeId))
         {
             Node = _context.NodeId,

@@ -46,7 +46,7 @@ internal sealed class NodeCondition(
     /// The reason why all requests except eventual reads are rejected immediately, or null if requests are accepted. Waiting on this node would not help, and
     /// another node may be able to serve them.
     /// </summary>
-    public string? WhyRefused => Advised(WhatIsWrong(Health) ?? OfWitness);
+    public string? WhyRejected => Advised(WhatIsWrong(Health) ?? OfWitness);
 
     /// <summary>
     /// The reason why requests would be rejected or kept waiting, as far as this node can tell by itself. If it is null, the leader has to be asked.

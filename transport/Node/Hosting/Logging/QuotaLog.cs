@@ -12,14 +12,14 @@ internal sealed partial class QuotaLog(ILogger logger, uint node, long startInde
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
 
     private long _toldIndex = startIndex;
-    private long _toldRefusals;
+    private long _toldRejections;
     private TimeSpan _silentUntil = TimeSpan.MinValue;
 
     public void Check(LoopCounters counters, TimeSpan now)
     {
-        (long index, long refusals) = (counters[NodeNumber.StoreQuotaRefusalIndex], counters[NodeNumber.MemoryRefusals]);
-        (bool byQuota, bool byMemory) = (index > _toldIndex, refusals > _toldRefusals);
-        (_toldIndex, _toldRefusals) = (Math.Max(index, _toldIndex), refusals);
+        (long index, long refusals) = (counters[NodeNumber.StoreQuotaRejectionIndex], counters[NodeNumber.MemoryRejections]);
+        (bool byQuota, bool byMemory) = (index > _toldIndex, refusals > _toldRejections);
+        (_toldIndex, _toldRejections) = (Math.Max(index, _toldIndex), refusals);
         if (!(byQuota || byMemory) || now < _silentUntil) return;
         _silentUntil = now + Pause;
         if (byQuota) Refuses(logger, node, counters[NodeNumber.StoreQuotaBytes], counters[NodeNumber.StoreLiveBytes]);

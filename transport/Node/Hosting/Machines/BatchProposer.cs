@@ -41,7 +41,7 @@ internal sealed class BatchProposer(StoreService service, HostedMachine hosted, 
         if (ServiceReply.TryRead(kept) is { Status: ServiceStatus.Deferred } deferred) return new UnknownOutcomeException(deferred.Text);
 
         // A leader of release 0.3 or older accepts the entry as a command of the key-value store, which reports it as invalid on every node.
-        if (KeyValueReply.TryRead(kept, out _)) return Refusal.BatchesNeedUpgrade.ToException();
+        if (KeyValueReply.TryRead(kept, out _)) return Rejection.BatchesNeedUpgrade.ToException();
         return new UnknownOutcomeException(
             $"The batch was applied, but its replies were discarded because together they were larger than {NamedStateMachine.ReplyBytesMax} bytes, "
             + $"counting {BatchReplies.OverheadBytes} extra bytes for each. Send smaller batches, or return smaller replies and read the rest with a query.");

@@ -5,7 +5,7 @@ namespace DEngine.StateMachines;
 
 /// <summary>Creates the clients through which the application proposes commands to its state machines, and reads them. Thread-safe.</summary>
 internal sealed class MachineClients(
-    StoreService service, HostedMachines machines, MachineReader reader, ReleasedRefusals released, MigrationWait migrations, int commandBytesMax)
+    StoreService service, HostedMachines machines, MachineReader reader, LegacyRejectionCauses released, MigrationWait migrations, int commandBytesMax)
 {
     /// <param name="name">The state machine's name, or null for the only state machine of that type.</param>
     /// <param name="fence">See <see cref="RequestContext.Fence"/>.</param>

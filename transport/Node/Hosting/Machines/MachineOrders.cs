@@ -125,7 +125,7 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
         ControlReply reply = ControlReply.Read(migrationDeadline is { } deadline
             ? await migrations.ExecuteAsync(RequestContext.Internal, command, form, deadline, cancellationToken).ConfigureAwait(false)
             : await service.ExecuteAsync(RequestContext.Internal, command, form, cancellationToken).ConfigureAwait(false));
-        if (reply.Refusal.Length > 0) throw new InvalidRequestException(reply.Refusal);
+        if (reply.Rejection.Length > 0) throw new InvalidRequestException(reply.Rejection);
 
         // Catch up, so that the caller's next request to this node sees the effect.
         if (migrationDeadline is null) await ((Task)service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -8,7 +8,7 @@ using DEngine.Threads;
 namespace DEngine.StateMachines;
 
 /// <summary>Interprets the outcomes of the commands that are proposed to one state machine as bytes.</summary>
-internal sealed class MachineReplies(HostedMachine machine, ReleasedRefusals released) : IReplyInterpreter<ReadOnlyMemory<byte>>
+internal sealed class MachineReplies(HostedMachine machine, LegacyRejectionCauses released) : IReplyInterpreter<ReadOnlyMemory<byte>>
 {
     public ReplyForm<ReadOnlyMemory<byte>> Form => field ??= new(static reply => reply.ToArray()) { Machine = machine.Name, Interpreter = this };
 

@@ -10,7 +10,7 @@ using DEngine.Threads;
 namespace DEngine.StateMachines;
 
 internal sealed class Replicated<TMachine>(
-    StoreService service, MachineReader reader, ReleasedRefusals released, MigrationWait migrations, HostedMachine hosted, RequestContext context,
+    StoreService service, MachineReader reader, LegacyRejectionCauses released, MigrationWait migrations, HostedMachine hosted, RequestContext context,
     int commandBytesMax) : IReplicated<TMachine>, IBlockingReads<TMachine>
     where TMachine : class, IStateMachine
 {

@@ -24,7 +24,7 @@ namespace DEngine.StateMachines;
 /// </summary>
 [SuppressMessage("Design", "CA1031", Justification = "The application's handlers, constructors and converters may throw anything, and that harms only their caller.")]
 internal sealed class ServiceGateway(
-    NodeContext node, StoreService store, HostedMachines machines, MachineReader reader, MachineOrders orders, ReleasedRefusals released)
+    NodeContext node, StoreService store, HostedMachines machines, MachineReader reader, MachineOrders orders, LegacyRejectionCauses released)
 {
     private const int ThrownLengthMax = 1000;
 
@@ -129,7 +129,7 @@ internal sealed class ServiceGateway(
         {
             return new ServiceAnswer.Failure(ServiceAnswer.Failure.HandlerThrew, $"{thrown.ExceptionType}: {thrown.ExceptionMessage}");
         }
-        catch (StateMachineHaltedException halted) when (read is not ServiceRead.Refusal)
+        catch (StateMachineHaltedException halted) when (read is not ServiceRead.Rejection)
         {
             IReadOnlyList<StateMachineStatus> all = await orders.GetStateMachinesAsync(cancellationToken).ConfigureAwait(false);
             IReadOnlyList<StateMachineMember> members = all.First(status => status.Name == read.Service).Members;
@@ -157,7 +157,7 @@ internal sealed class ServiceGateway(
 
         // The rejection must not reveal that this query exists to a caller who has no access to the service.
         bool knowsService = Allows(context, service, ServiceAccess.Commands, "") || Allows(context, service, ServiceAccess.Queries, "");
-        throw Access.Refuse(context.Caller, admission, StoreRequest.OfService(service, knowsService ? access : ServiceAccess.Commands, message));
+        throw Access.Reject(context.Caller, admission, StoreRequest.OfService(service, knowsService ? access : ServiceAccess.Commands, message));
     }
 
     /// <summary>The JSON of an event in the plain form.</summary>
@@ -166,7 +166,7 @@ internal sealed class ServiceGateway(
     private static StoreRequest RequestOf(ServiceRead read) => read switch
     {
         ServiceRead.Query query => StoreRequest.OfService(read.Service, ServiceAccess.Queries, query.Message),
-        ServiceRead.Refusal refusal => StoreRequest.OfService(read.Service, ServiceAccess.Commands, refusal.Message),
+        ServiceRead.Rejection refusal => StoreRequest.OfService(read.Service, ServiceAccess.Commands, refusal.Message),
         _ => StoreRequest.OfService(read.Service, ServiceAccess.Events, ""),
     };
 
@@ -196,9 +196,9 @@ internal sealed class ServiceGateway(
     private HostedMachine Find(string service, in RequestContext context)
     {
         // A witness has no state, whichever application it runs.
-        if (node.Metrics.IsWitness && store.Errors.Refusal() is { } refusal) throw refusal;
+        if (node.Metrics.IsWitness && store.Errors.Rejection() is { } refusal) throw refusal;
         if (machines.TryFind(service) is { Service: { } core } machine && (!context.IsRemote || core.Messages.IsAnyExposed)) return machine;
-        if (context.IsRemote) throw Refusal.UnknownService(service).At(new(node.NodeId)).ToException();
+        if (context.IsRemote) throw Rejection.UnknownService(service).At(new(node.NodeId)).ToException();
         string message = $"This node has no service \"{service}\". "
             + $"Available: [{string.Join(", ", machines.All.Where(static known => known.Service is not null).Select(static known => known.Name))}].";
         throw new InvalidRequestException(message, ErrorCodes.NotFound) { IsConfidential = true };
@@ -212,7 +212,7 @@ internal sealed class ServiceGateway(
             answer = read switch
             {
                 ServiceRead.Query query => await QueryAsync(context, query, cancellationToken).ConfigureAwait(false),
-                ServiceRead.Refusal refusal => await ThrowCauseAsync(context, refusal, cancellationToken).ConfigureAwait(false),
+                ServiceRead.Rejection refusal => await ThrowCauseAsync(context, refusal, cancellationToken).ConfigureAwait(false),
                 _ => new ServiceAnswer.Events(await ReadEventsAsync(context, read, cancellationToken).ConfigureAwait(false)),
             };
         }
@@ -256,7 +256,7 @@ internal sealed class ServiceGateway(
 
     /// <summary>Throws an exception that explains why a command was rejected, for a leader or a client of a release before 0.5.</summary>
     /// <returns>An empty result if this node knows no cause.</returns>
-    public async Task<ServiceAnswer> ThrowCauseAsync(RequestContext context, ServiceRead.Refusal refused, CancellationToken cancellationToken)
+    public async Task<ServiceAnswer> ThrowCauseAsync(RequestContext context, ServiceRead.Rejection refused, CancellationToken cancellationToken)
     {
         if (refused.Outcome == OperationOutcome.Malformed && store.Loop.Counters.Members.Level < FeatureLevel.Fourth)
         {
@@ -270,7 +270,7 @@ internal sealed class ServiceGateway(
         if (refused.Outcome == OperationOutcome.Malformed)
         {
             ServiceErrors.CheckLength(call.Message, call.Json.Length, node.Options.Limits.MaxValueBytes);
-            if ((machine.Service!.RefusalOfName(call) ?? machine.Service.RefusalOfJson(call)) is { } mistake) throw mistake.ToException();
+            if ((machine.Service!.RejectionOfName(call) ?? machine.Service.RejectionOfJson(call)) is { } mistake) throw mistake.ToException();
         }
 
         DEngineException? cause = await released

@@ -41,12 +41,12 @@ internal static class QuotaOrders
     {
         if (change.Mistake is { } mistake) throw new InvalidRequestException(mistake);
         _ = await store.Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-        if (store.Service.Loop.Counters.Members.Level < FeatureLevel.Fifth) throw Refusal.QuotasNeedUpgrade.ToException();
+        if (store.Service.Loop.Counters.Members.Level < FeatureLevel.Fifth) throw Rejection.QuotasNeedUpgrade.ToException();
     }
 
     private static async Task<bool> ChangeAsync(NodeStore store, Caller caller, Quota change, CancellationToken cancellationToken)
     {
         byte[]? reply = await StoreCalls.ChannelOf(store.ClientFor(caller))!.ExecuteAsync(QuotaCommand.Encode(change), cancellationToken).ConfigureAwait(false);
-        return StoreReply.TryRead(reply)?.Succeeded ?? throw Refusal.QuotasNeedUpgrade.ToException();
+        return StoreReply.TryRead(reply)?.Succeeded ?? throw Rejection.QuotasNeedUpgrade.ToException();
     }
 }

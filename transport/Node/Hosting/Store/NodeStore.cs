@@ -60,7 +60,7 @@ internal sealed class NodeStore(StoreService service, WatchHub? watches, EngineM
             InsistsOnConsistency = followsEtcd,
             ReadsOwnWrites = followsEtcd,
             Connection = connection,
-            IsWithinRate = service.Rates.MayRefuse ? new(isWithinRate) : null,
+            IsWithinRate = service.Rates.MayReject ? new(isWithinRate) : null,
         });
     }
 

@@ -49,7 +49,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     public bool IsAdministrator(Caller caller) => caller.IsAdministratorIn(State);
 
     /// <summary>Returns the exception that a caller gets for a rejection.</summary>
-    public static DEngineException RefusalOf(Caller caller, AccessVerdict verdict, in StoreRequest request) => SummaryOf(request).ToRefusal(verdict, caller.ClaimedName);
+    public static DEngineException RejectionOf(Caller caller, AccessVerdict verdict, in StoreRequest request) => SummaryOf(request).ToAccessException(verdict, caller.ClaimedName);
 
     /// <summary>Waits for the node to catch up. Returns false if that was not possible in time, in which case the node's own state has to be used.</summary>
     public Call<bool> CatchUpAsync(CancellationToken cancellationToken) => IsBeforeUsers ? new(false) : ConfirmAsync(cancellationToken);
@@ -81,7 +81,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         bool hasCaughtUp = await CatchUpAsync(cancellationToken).ConfigureAwait(false);
         CallerMark mark = MarkOf(Authorize(State, caller, request, hasCaughtUp), caller, request);
         return mark != default ? mark
-            : throw Refuse(caller, MarkIfUnconfirmed(new Admission(verdict, default), caller, hasCaughtUp, hasUsers: false), request);
+            : throw Reject(caller, MarkIfUnconfirmed(new Admission(verdict, default), caller, hasCaughtUp, hasUsers: false), request);
     }
 
     /// <summary>Requires an authenticated caller, for information that any user may see, such as the members.</summary>
@@ -91,16 +91,16 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
 
     /// <summary>Writes a rejection to the audit log.</summary>
     /// <returns>The exception for the caller.</returns>
-    public DEngineException Refuse(Caller caller, AccessVerdict verdict, in StoreRequest request) => Refuse(caller, new Admission(verdict, default), request);
+    public DEngineException Reject(Caller caller, AccessVerdict verdict, in StoreRequest request) => Reject(caller, new Admission(verdict, default), request);
 
-    /// <inheritdoc cref="Refuse(Caller, AccessVerdict, in StoreRequest)"/>
-    public DEngineException Refuse(Caller caller, Admission admission, in StoreRequest request)
+    /// <inheritdoc cref="Reject(Caller, AccessVerdict, in StoreRequest)"/>
+    public DEngineException Reject(Caller caller, Admission admission, in StoreRequest request)
     {
         RequestSummary summary = SummaryOf(request);
         DEngineException refusal = admission.IsUnconfirmed
             ? UnconfirmedAuth.ForCaller(admission.Verdict)
-            : summary.ToRefusal(admission.Verdict, caller.ClaimedName);
-        audit.OnRefusal(caller.Origin, caller.UserIn(State)?.Name, summary.Operation, refusal.Code, summary.Service);
+            : summary.ToAccessException(admission.Verdict, caller.ClaimedName);
+        audit.OnRejection(caller.Origin, caller.UserIn(State)?.Name, summary.Operation, refusal.Code, summary.Service);
         return refusal;
     }
 
@@ -110,7 +110,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     {
         var by = new Administrator(caller, operation, isJudgedAgain, await CatchUpAsync(cancellationToken).ConfigureAwait(false));
         AccessState? rights = await DecidingAsync(by.HasCaughtUp, isJudgedAgain, cancellationToken).ConfigureAwait(false);
-        if (RefusalOf(by, rights) is { } refusal) throw refusal;
+        if (RejectionOf(by, rights) is { } refusal) throw refusal;
         if (rights!.IsEnabled) audit.OnAdministration(caller.Origin, caller.UserIn(rights)?.Name, operation);
         return by;
     }
@@ -119,7 +119,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     /// Repeats the check of <see cref="DemandRootAsync"/> on the event loop, in the same step as the action that it guards. Returns the rejection, or null if
     /// the action is allowed.
     /// </summary>
-    public DEngineException? RefusalOf(Administrator by, Node node) => RefusalOf(by, node.Logins.GetAuthoritativeUsers(by.HasCaughtUp, by.IsJudgedAgain));
+    public DEngineException? RejectionOf(Administrator by, Node node) => RejectionOf(by, node.Logins.GetAuthoritativeUsers(by.HasCaughtUp, by.IsJudgedAgain));
 
     /// <summary>
     /// Returns the mark that identifies an administrator to the leader. Call it on the event loop, right after the administrator has been authorized there.
@@ -192,9 +192,9 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         + "To save this node's data, stop it and run `dengine snapshot save FILE --data-dir DIR`.");
 
     private CallerMark MarkOf(Admission admission, Caller caller, in StoreRequest request) =>
-        admission.IsAllowed ? admission.Mark : throw Refuse(caller, admission, request);
+        admission.IsAllowed ? admission.Mark : throw Reject(caller, admission, request);
 
-    private DEngineException? RefusalOf(Administrator by, AccessState? rights)
+    private DEngineException? RejectionOf(Administrator by, AccessState? rights)
     {
         if (rights is null) return Lags();
         StoreRequest request = StoreRequest.OfRoot(by.Operation);
@@ -204,7 +204,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         bool hasUsers = !isPresumed || !RootAccount.IsPresumed(State);
         Admission admission = MarkIfUnconfirmed(Admission.Of(rights, by.Caller, request), by.Caller, by.HasCaughtUp, hasUsers);
         if (admission.IsAllowed) return null;
-        DEngineException refusal = Refuse(by.Caller, admission, request);
+        DEngineException refusal = Reject(by.Caller, admission, request);
         if (admission.Verdict != AccessVerdict.Unauthenticated || !isPresumed || by.HasCaughtUp) return refusal;
         string advice =
             $"This node cannot reach a leader, and authentication may be enabled, so {by.Operation} requires root's password (--user root) or certificate. "

@@ -40,7 +40,7 @@ internal sealed class AuditLog(uint node)
         if (IsWithinRate(outcome == "ok" ? outcome : "failed")) Add("login", user, outcome, json => json.WriteString("from", origin));
     }
 
-    public void OnRefusal(string origin, string? user, string operation, string code, ServicePermission? service = null)
+    public void OnRejection(string origin, string? user, string operation, string code, ServicePermission? service = null)
     {
         if (IsWithinRate("refusal")) AddRequest("refusal", origin, user, operation, code, service);
     }

@@ -16,7 +16,7 @@ internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate a
 
     private volatile bool _isProven;
     private volatile bool _isOnTrial;
-    private volatile bool _isRefused;
+    private volatile bool _isRejected;
     private volatile string? _user;
     private int _logins;
 
@@ -38,7 +38,7 @@ internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate a
     /// <summary>
     /// Whether the connection has identified its user, but no other connection could be evicted for it. The front end then reports that, and closes it.
     /// </summary>
-    public bool IsRefused => _isRefused;
+    public bool IsRejected => _isRejected;
 
     /// <summary>Whether a password is being verified, which may require a slow hash.</summary>
     public bool IsLoggingIn => Volatile.Read(ref _logins) > 0;
@@ -91,7 +91,7 @@ internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate a
         deletedUsers.Start();
         if (!_isOnTrial) return;
         bool hasPlace = TryFindPlace(caller, rights);
-        (_isRefused, _isOnTrial) = (!hasPlace && !mayLogIn, !hasPlace);
+        (_isRejected, _isOnTrial) = (!hasPlace && !mayLogIn, !hasPlace);
     }
 
     private bool TryFindPlace(Caller caller, AccessState rights)

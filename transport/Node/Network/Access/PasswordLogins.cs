@@ -14,7 +14,7 @@ namespace DEngine.Network.Access;
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle needs no disposal.")]
 internal sealed class PasswordLogins(NodeLoop loop)
 {
-    private const int WaitingMax = 1024, RefusedMax = 4096;
+    private const int WaitingMax = 1024, RejectedMax = 4096;
 
     /// <summary>The hash that is checked for an unknown user, so that this takes as long as a wrong password.</summary>
     private static readonly PasswordHash OfNoUser = new(PasswordHash.DefaultIterations, new byte[PasswordHash.SaltBytes], new byte[PasswordHash.HashBytes]);
@@ -34,8 +34,8 @@ internal sealed class PasswordLogins(NodeLoop loop)
     /// The attempts that were rejected. Retrying one is not a new guess, and is not counted, so an instance with an old password does not use up the attempts
     /// of the others at its address.
     /// </summary>
-    private readonly HashSet<Attempt> _refused = [];
-    private readonly Queue<Attempt> _refusedInOrder = new();
+    private readonly HashSet<Attempt> _rejected = [];
+    private readonly Queue<Attempt> _rejectedInOrder = new();
     private int _slowHashes;
 
     /// <summary>The number of slow hashes that this node has computed.</summary>
@@ -59,7 +59,7 @@ internal sealed class PasswordLogins(NodeLoop loop)
         lock (_gate)
         {
             if (WaitOf(attempt) is { Ticks: > 0 } wait) return Task.FromResult(new Outcome(IsRight: false, wait));
-            if (_refused.Contains(attempt)) return Task.FromResult(new Outcome(IsRight: false));
+            if (_rejected.Contains(attempt)) return Task.FromResult(new Outcome(IsRight: false));
             if (_waiting.TryGetValue(attempt, out Task<Outcome>? same)) return same;
             if (MayOvertake(attempt) && loop.LoginProofs.Knows(attempt.Proof)) return Task.FromResult(new Outcome(IsRight: true));
             if (_waiting.Count >= WaitingMax) throw new OverloadedException("Too many login attempts are pending on this node. Retry later.");
@@ -93,7 +93,7 @@ internal sealed class PasswordLogins(NodeLoop loop)
             Interlocked.Increment(ref _slowHashes);
             bool isRight = password is not null && hash.Verifies(password);
             if (isRight) await ShareAsync(attempt.Proof).ConfigureAwait(false);
-            else OnRefused(attempt);
+            else OnRejected(attempt);
             return new Outcome(isRight);
         }
         finally
@@ -118,13 +118,13 @@ internal sealed class PasswordLogins(NodeLoop loop)
         }
     }
 
-    private void OnRefused(Attempt attempt)
+    private void OnRejected(Attempt attempt)
     {
         lock (_gate)
         {
             _throttle.OnFailure(attempt.Origin, attempt.Name, _clock.Now);
-            if (_refusedInOrder.Count == RefusedMax) _refused.Remove(_refusedInOrder.Dequeue());
-            if (_refused.Add(attempt)) _refusedInOrder.Enqueue(attempt);
+            if (_rejectedInOrder.Count == RejectedMax) _rejected.Remove(_rejectedInOrder.Dequeue());
+            if (_rejected.Add(attempt)) _rejectedInOrder.Enqueue(attempt);
         }
     }
 

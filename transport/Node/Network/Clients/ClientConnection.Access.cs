@@ -48,7 +48,7 @@ internal sealed partial class ClientConnection
     private Task? _pause;
 
     /// <summary>The log has rejected a command of this connection, so authentication is enabled even if this node does not know that yet.</summary>
-    private volatile bool _wasRefusedByLog;
+    private volatile bool _wasRejectedByLog;
 
     /// <summary>The client's address, without a port.</summary>
     public string Origin { get; init; } = "";
@@ -89,7 +89,7 @@ internal sealed partial class ClientConnection
             else Caller = await _service.Access.LoginAsync(user, password, Origin, CancellationToken.None).ConfigureAwait(false);
             if (user.Length > 0) Login?.OnLogin(Caller);
         }
-        catch (DEngineException error) when (error is NotReadyException || (error.Code == ErrorCodes.AuthNotEnabled && _wasRefusedByLog))
+        catch (DEngineException error) when (error is NotReadyException || (error.Code == ErrorCodes.AuthNotEnabled && _wasRejectedByLog))
         {
             // A failure response would mean that the password is wrong. Without a response, the client tries another node.
             EndCommand(login, RequestOutcome.NotReady, _service.Now, replyBytes: 0);
@@ -108,7 +108,7 @@ internal sealed partial class ClientConnection
             Login?.EndLogin();
         }
 
-        if (Login is { IsRefused: true }) await TurnAwayAsync(login).ConfigureAwait(false);
+        if (Login is { IsRejected: true }) await TurnAwayAsync(login).ConfigureAwait(false);
         else AnswerHere(login, status, Encoding.UTF8.GetBytes(failure), outcome);
     }
 
@@ -120,7 +120,7 @@ internal sealed partial class ClientConnection
     {
         if (next is MessageKind.ClientLogin or MessageKind.ClientWatchMembers) return false;
         Login!.OnRequest(Caller);
-        if (!Login.IsRefused) return false;
+        if (!Login.IsRejected) return false;
         _answers.OnRequest();
         await TurnAwayAsync(BeginCommand(LoginId, StoreMethods.Native.Login)).ConfigureAwait(false);
         return true;
@@ -133,7 +133,7 @@ internal sealed partial class ClientConnection
     private async Task TurnAwayAsync(PendingCommand login)
     {
         while (_answers.InFlight > 1 && !_answers.IsClosed) await _answers.WaitForRoomAsync().ConfigureAwait(false);
-        AnswerHere(login, KnowsCauses ? CommandStatus.NoLeader : CommandStatus.Overloaded, Encoding.UTF8.GetBytes(ConnectionPlaces.Refusal), RequestOutcome.Overloaded);
+        AnswerHere(login, KnowsCauses ? CommandStatus.NoLeader : CommandStatus.Overloaded, Encoding.UTF8.GetBytes(ConnectionPlaces.RejectionMessage), RequestOutcome.Overloaded);
         while (_answers.InFlight > 0 && !_answers.IsClosed) await _answers.WaitForRoomAsync().ConfigureAwait(false);
         await Task.Delay(TurnAwayLinger).ConfigureAwait(false);
         _answers.Close();
@@ -163,8 +163,8 @@ internal sealed partial class ClientConnection
         bool mayBeRepeat = !request.Bytes.IsEmpty && _sequences.OnCommand(payload.Span);
         if (!request.Bytes.IsEmpty && _service.Rates.Count(Caller) is { } refusal && !await _service.Rates.IsExemptAsync(payload, refusal, mayBeRepeat).ConfigureAwait(false))
         {
-            _sequences.OnRefused();
-            Refuse(command, refusal);
+            _sequences.OnRejected();
+            Reject(command, refusal);
             return false;
         }
 
@@ -177,19 +177,19 @@ internal sealed partial class ClientConnection
         else if (closes) AnswerHere(command, CommandStatus.Applied);
         else if (kind == EntryKind.RegisterSession && !admission.IsUnconfirmed)
             AnswerHere(command, CommandStatus.Applied, BitConverter.GetBytes(NoSession), RequestOutcome.Unauthenticated);
-        else RefuseCommand(command, admission, request);
+        else RejectCommand(command, admission, request);
         return admission.IsAllowed;
     }
 
     /// <summary>
     /// Rejects a command. The status applies only to this attempt, because an earlier attempt may have been applied while the caller still had the permission.
     /// </summary>
-    private void RefuseCommand(PendingCommand command, Admission admission, in StoreRequest request)
+    private void RejectCommand(PendingCommand command, Admission admission, in StoreRequest request)
     {
-        _ = _service.Access.Refuse(Caller, admission, request);
+        _ = _service.Access.Reject(Caller, admission, request);
         if (admission.IsUnconfirmed)
         {
-            Refuse(command, Refusal.NoLeader);
+            Reject(command, Rejection.NoLeader);
             return;
         }
 
@@ -199,10 +199,10 @@ internal sealed partial class ClientConnection
     }
 
     /// <summary>Handles the log's rejection of a command. Called on the event loop.</summary>
-    private CommandStatus OnRefusedByLog(AccessVerdict verdict, CommandStatus status)
+    private CommandStatus OnRejectedByLog(AccessVerdict verdict, CommandStatus status)
     {
-        _wasRefusedByLog = true;
-        _ = _service.Access.Refuse(Caller, verdict, StoreRequest.Command(default));
+        _wasRejectedByLog = true;
+        _ = _service.Access.Reject(Caller, verdict, StoreRequest.Command(default));
         return SpeaksStore ? status : CommandStatus.Malformed;
     }
 }

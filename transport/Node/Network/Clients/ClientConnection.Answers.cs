@@ -42,7 +42,7 @@ internal sealed partial class ClientConnection
     private ClientRead RentRead(ulong id, int limit, ReadOnlySpan<byte> key, ReadOnlySpan<byte> after)
     {
         ClientRead read = _answers.TakeSpare() ?? new ClientRead(this);
-        (read.Id, read.ArrivedAt, read.Outcome, read.Refusal) = (id, _arrivedAt, RequestOutcome.Ok, null);
+        (read.Id, read.ArrivedAt, read.Outcome, read.Rejection) = (id, _arrivedAt, RequestOutcome.Ok, null);
         read.Method = limit == ClientRead.QueryLimit ? StoreMethods.Native.Other : limit > 0 ? StoreMethods.Native.Scan : StoreMethods.Native.Get;
         read.Span = Spans?.StartRead();
         read.Set(limit, key, after);
@@ -66,7 +66,7 @@ internal sealed partial class ClientConnection
     {
         read.Consistency = _service.Counted(_services.ConsistencyOf(asked));
         read.Span?.SetTag(EngineActivities.ConsistencyTag, read.Consistency.ToString());
-        if (isExempt || (read.Refusal = _service.Rates.Count(Caller)) is null) PauseFor(_service.BeginRead(read));
+        if (isExempt || (read.Rejection = _service.Rates.Count(Caller)) is null) PauseFor(_service.BeginRead(read));
         else DecideHere(read, ReadStatus.Overloaded);
     }
 
@@ -155,7 +155,7 @@ internal sealed partial class ClientConnection
             answers++;
             long bytes = read.Bytes.Length + (frames.Length - before) + (_longFrame?.PayloadBytes ?? 0);
             RequestOutcome outcome = status == ReadStatus.Ready ? read.Outcome
-                : read.Refusal is { IsConfiguredQuota: true } ? RequestOutcome.Quota : RequestOutcomes.Of(status);
+                : read.Rejection is { IsConfiguredQuota: true } ? RequestOutcome.Quota : RequestOutcomes.Of(status);
             _service.Requests.Record(read.Method, outcome, _service.Now - read.ArrivedAt, bytes, read);
             if (read.Span is { } span) ClientSpans.EndRead(span, status);
             TryHoldReads(-ReadBytes - read.Clear());
@@ -201,7 +201,7 @@ internal sealed partial class ClientConnection
     private void WriteFailure(FrameBuffer frames, ReadForm read, ReadStatus status)
     {
         if (!SpeaksStore && status is ReadStatus.Unauthenticated or ReadStatus.PermissionDenied) status = ReadStatus.NoStore;
-        if (KnowsCauses && read.Refusal?.Encode() is { } cause && cause.Length <= _frameBytesMax - ResultOverheadBytes)
+        if (KnowsCauses && read.Rejection?.Encode() is { } cause && cause.Length <= _frameBytesMax - ResultOverheadBytes)
             MessageEncoder.Write(frames, new ClientAnswer(read.Id, status), new(cause));
         else if (read.IsQuery) MessageEncoder.Write(frames, new ClientAnswer(read.Id, status));
         else if (read.IsScan) MessageEncoder.BeginScanResult(frames, read.Id).End(status, more: false, revision: 0);
@@ -267,7 +267,7 @@ internal sealed partial class ClientConnection
     private static int BytesOf(KeyValueEntry entry) => entry.Key.Length + entry.Value.Length;
 
     /// <summary>Determines the format of the response to a read.</summary>
-    private readonly record struct ReadForm(ulong Id, bool IsQuery, bool IsScan, Refusal? Refusal);
+    private readonly record struct ReadForm(ulong Id, bool IsQuery, bool IsScan, Rejection? Rejection);
 
     /// <summary>A read in progress. Its connection reuses the object.</summary>
     private sealed class ClientRead(ClientConnection connection) : IPendingRead, IRequestSubject
@@ -297,7 +297,7 @@ internal sealed partial class ClientConnection
         public ReadStatus Status { get; set; }
 
         /// <summary>The reason why the status is <see cref="ReadStatus.Overloaded"/>, if a quota has rejected the read.</summary>
-        public Refusal? Refusal { get; set; }
+        public Rejection? Rejection { get; set; }
 
         public ReadConsistency Consistency { get; set; }
 
@@ -308,7 +308,7 @@ internal sealed partial class ClientConnection
 
         public bool IsQuery => Limit == QueryLimit;
 
-        public ReadForm Form => new(Id, IsQuery, IsScan, Refusal);
+        public ReadForm Form => new(Id, IsQuery, IsScan, Rejection);
 
         /// <summary>Whether the query is a <see cref="ServiceRead"/>.</summary>
         public bool IsOfService => IsQuery && ServiceRead.IsIn(Bytes.Span);

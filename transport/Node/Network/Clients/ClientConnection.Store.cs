@@ -77,7 +77,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         ClientRead read = RentRead(message.Id, ClientRead.QueryLimit, mistake is null ? query : default, default);
         read.Method = StoreMethods.Native.Of(StoreRequest.Of(asked));
         if (!_services.HasStore || mistake is not null) DecideHere(read, _services.HasStore ? ReadStatus.TooLarge : ReadStatus.NoStore);
-        else Begin(read, message.Consistency, isExempt: _service.Rates.MayRefuse && RequestRates.IsExempt(asked));
+        else Begin(read, message.Consistency, isExempt: _service.Rates.MayReject && RequestRates.IsExempt(asked));
         return true;
     }
 
@@ -87,7 +87,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         RequestMistake? mistake = _service.Limits.Rules.MistakeOf(asked.Keys);
         _answers.OnRequest();
         var context = new RequestContext(Caller) { IsRemote = true, Connection = this, KeepsWatches = KeepsWatches, CountedAs = RequestFace.Native };
-        if (mistake is not null) CountRefusal(StoreMethods.Native.Watch, RequestOutcomes.Of(mistake.ToException()));
+        if (mistake is not null) CountRejection(StoreMethods.Native.Watch, RequestOutcomes.Of(mistake.ToException()));
         var handle = new WatchHandle();
         asked = asked with { Options = asked.Options with { LeavesLongUnread = true, Handle = handle } };
         return Watches.TryBegin(message.Id, handle, stopping => mistake is null ? _service.WatchAsync(context, asked, stopping) : throw mistake.ToException());

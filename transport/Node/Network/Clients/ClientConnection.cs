@@ -37,7 +37,7 @@ internal sealed partial class ClientConnection : IFlushable
     /// <summary>The size of a <see cref="ClientResult"/> frame without its reply.</summary>
     private const int ResultOverheadBytes = FrameFormat.OverheadBytes + sizeof(ulong) + sizeof(byte) + sizeof(uint);
 
-    private const int RefusedBytesKept = 512;
+    private const int RejectedBytesKept = 512;
 
     /// <summary>
     /// Calls on a busy socket complete synchronously. After this many iterations, the task yields its thread to the thread pool, which also serves the peers.
@@ -161,7 +161,7 @@ internal sealed partial class ClientConnection : IFlushable
             bool hasRoom = admission.IsAllowed && _memory.TryHold(ref _requestShare, reader.NeededBytes);
             bool isLong = hasRoom && _requestShare > 0;
             if (isLong != wasLong || (isLong && verified > 0)) slow.CancelAfter(isLong ? _options.LongFrameTimeout : Timeout.InfiniteTimeSpan);
-            if (!hasRoom && !await RefuseLongAsync(reader, admission).ConfigureAwait(false)) return null;
+            if (!hasRoom && !await RejectLongAsync(reader, admission).ConfigureAwait(false)) return null;
         }
         while (await reader.ReceiveAsync(slow.Token).ConfigureAwait(false));
         return null;
@@ -171,7 +171,7 @@ internal sealed partial class ClientConnection : IFlushable
     /// Skips and rejects a long request that has begun to arrive, because there is no memory for it or its caller is not authenticated. Every request that can
     /// be long begins with its ID. Returns false if the frame is not such a request, or could not be skipped.
     /// </summary>
-    private async ValueTask<bool> RefuseLongAsync(FrameReader reader, Admission admission)
+    private async ValueTask<bool> RejectLongAsync(FrameReader reader, Admission admission)
     {
         var kind = (MessageKind)reader.Buffer[FrameFormat.HeaderBytes];
         ulong id = BinaryPrimitives.ReadUInt64LittleEndian(reader.Buffer.AsSpan(FrameFormat.OverheadBytes));
@@ -182,7 +182,7 @@ internal sealed partial class ClientConnection : IFlushable
         if (!await reader.SkipAsync(slow.Token).ConfigureAwait(false)) return false;
         while (MustWait) await _answers.WaitForRoomAsync().ConfigureAwait(false);
         _answers.OnRequest();
-        if (!admission.IsAllowed && kind != MessageKind.ClientCommand) _ = _service.Access.Refuse(Caller, admission, LongRequest);
+        if (!admission.IsAllowed && kind != MessageKind.ClientCommand) _ = _service.Access.Reject(Caller, admission, LongRequest);
         (ReadStatus status, WatchEnd end, RequestOutcome outcome) = admission switch
         {
             { IsAllowed: true } => (ReadStatus.Overloaded, WatchEnd.Again, RequestOutcome.Overloaded),
@@ -190,27 +190,27 @@ internal sealed partial class ClientConnection : IFlushable
             _ => (ReadStatus.Unauthenticated, WatchEnd.Unauthenticated, RequestOutcome.Unauthenticated),
         };
         int limit = kind == MessageKind.ClientQuery ? ClientRead.QueryLimit : kind == MessageKind.ClientScan ? 1 : 0;
-        if (kind == MessageKind.ClientWatch) RefuseWatch(id, end, outcome);
+        if (kind == MessageKind.ClientWatch) RejectWatch(id, end, outcome);
         else if (kind != MessageKind.ClientCommand) DecideHere(RentRead(id, limit, default, default), status);
-        else if (!admission.IsAllowed) RefuseCommand(BeginCommand(id, StoreMethods.Native.Other), admission, LongRequest);
-        else Refuse(BeginCommand(id, StoreMethods.Native.Other), Refusal.TooManyWrites);
+        else if (!admission.IsAllowed) RejectCommand(BeginCommand(id, StoreMethods.Native.Other), admission, LongRequest);
+        else Reject(BeginCommand(id, StoreMethods.Native.Other), Rejection.TooManyWrites);
         _spans?.Next = default;
         return true;
     }
 
-    private void RefuseWatch(ulong id, WatchEnd end, RequestOutcome outcome)
+    private void RejectWatch(ulong id, WatchEnd end, RequestOutcome outcome)
     {
-        CountRefusal(StoreMethods.Native.Watch, outcome);
-        Watches.Refuse(id, end);
+        CountRejection(StoreMethods.Native.Watch, outcome);
+        Watches.Reject(id, end);
     }
 
     private string CountUnreadable(string reason)
     {
-        CountRefusal(StoreMethods.Native.Other, RequestOutcome.InvalidRequest);
+        CountRejection(StoreMethods.Native.Other, RequestOutcome.InvalidRequest);
         return reason;
     }
 
-    private void CountRefusal(RequestMethod method, RequestOutcome outcome) => _service.Requests.Record(method, outcome, TimeSpan.Zero, bytes: 0, new KnownSubject(Caller));
+    private void CountRejection(RequestMethod method, RequestOutcome outcome) => _service.Requests.Record(method, outcome, TimeSpan.Zero, bytes: 0, new KnownSubject(Caller));
 
     private DecodeError Handle(ReadOnlySpan<byte> frame)
     {
@@ -231,8 +231,8 @@ internal sealed partial class ClientConnection : IFlushable
         bool mayPropose = _services.MayPropose(kind, payload);
 
         // Only the key of a rejected command is needed, so only its beginning is copied.
-        (command.Bytes, command.Payload) = (payload.Length, (mayPropose ? payload : payload[..Math.Min(payload.Length, RefusedBytesKept)]).ToArray());
-        if (!mayPropose) Refuse(command, _service.Encoded.RefusalOf(kind, payload) ?? Refusal.Unreadable);
+        (command.Bytes, command.Payload) = (payload.Length, (mayPropose ? payload : payload[..Math.Min(payload.Length, RejectedBytesKept)]).ToArray());
+        if (!mayPropose) Reject(command, _service.Encoded.RejectionOf(kind, payload) ?? Rejection.Unreadable);
         else if (_service.Access.IsEnabled) PauseFor(AdmitAsync(command, kind));
         else Submit(command, kind, command.Payload);
     }
@@ -261,8 +261,8 @@ internal sealed partial class ClientConnection : IFlushable
 
         command.Payload = payload;
         PostResult result = _services.Loop.TrySubmitCommand(command, command.Id, kind, payload);
-        if (result == PostResult.Full) Refuse(command, Refusal.TooManyWrites);
-        else if (result == PostResult.Closed) Refuse(command, Refusal.NoLeader);
+        if (result == PostResult.Full) Reject(command, Rejection.TooManyWrites);
+        else if (result == PostResult.Closed) Reject(command, Rejection.NoLeader);
     }
 
     /// <summary>Responds to a command. Called on the event loop.</summary>
@@ -271,7 +271,7 @@ internal sealed partial class ClientConnection : IFlushable
         ulong id = command.Id;
         if (!_isDirty) _decidedAt = _service.Now;
         EndCommand(command, OutcomeOf(command, status, reply), _decidedAt, reply.Length);
-        if (AccessRefusal.In(reply) is not AccessVerdict.Allowed and var verdict) status = OnRefusedByLog(verdict, status);
+        if (AccessRejection.In(reply) is not AccessVerdict.Allowed and var verdict) status = OnRejectedByLog(verdict, status);
         _spans?.EndWrite(id, status, leader, reply);
         reply = ForClient(status, reply);
 
@@ -313,14 +313,14 @@ internal sealed partial class ClientConnection : IFlushable
         _answers.Wake();
     }
 
-    private void Refuse(PendingCommand command, Refusal refusal) => AnswerHere(command, refusal.Status, refusal.At(Node).Encode());
+    private void Reject(PendingCommand command, Rejection refusal) => AnswerHere(command, refusal.Status, refusal.At(Node).Encode());
 
     /// <summary>
     /// Returns the reply in a form that the client can read. A rejection is still definite without its cause, so a cause that exceeds the client's frame limit
     /// is omitted too.
     /// </summary>
     private ReadOnlySpan<byte> ForClient(CommandStatus status, ReadOnlySpan<byte> reply) =>
-        KnowsCauses && reply.Length <= _frameBytesMax - ResultOverheadBytes ? reply : RefusalCodec.ForLegacyRelease(status, reply);
+        KnowsCauses && reply.Length <= _frameBytesMax - ResultOverheadBytes ? reply : RejectionCodec.ForLegacyRelease(status, reply);
 
     private readonly struct RequestHandler(ClientConnection connection) : IClientRequestHandler
     {

@@ -62,7 +62,7 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
     }
 
     /// <summary>Responds to a request for a watch that is rejected. Only the reading task calls it.</summary>
-    public void Refuse(ulong id, WatchEnd reason)
+    public void Reject(ulong id, WatchEnd reason)
     {
         var watch = new Watch(id);
         Enqueue(new Output(watch));

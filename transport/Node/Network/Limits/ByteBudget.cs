@@ -15,7 +15,7 @@ public sealed class ByteBudget(long bytesMax)
     public const int FreeBytes = 8 << 10;
 
     private long _held;
-    private long _refusals;
+    private long _rejections;
 
     /// <summary>Gets the number of bytes that are currently held.</summary>
     public long Held => Volatile.Read(ref _held);
@@ -27,10 +27,10 @@ public sealed class ByteBudget(long bytesMax)
     internal long BytesMax => Heap is { } heap ? (long)(bytesMax * heap.BufferFactor) : bytesMax;
 
     /// <summary>The number of times that a request for memory was rejected.</summary>
-    internal long Refusals => Volatile.Read(ref _refusals);
+    internal long Rejections => Volatile.Read(ref _rejections);
 
     /// <summary>Returns whether a new holder would currently be granted this many bytes.</summary>
-    public bool HasRoomFor(long bytes) => bytes <= FreeBytes || Held is var held && (held == 0 || held + bytes <= BytesMax) || Refuse();
+    public bool HasRoomFor(long bytes) => bytes <= FreeBytes || Held is var held && (held == 0 || held + bytes <= BytesMax) || Reject();
 
     /// <summary>Changes the amount that one holder has. A reduction always succeeds.</summary>
     /// <param name="share">
@@ -44,7 +44,7 @@ public sealed class ByteBudget(long bytesMax)
         while (wanted != share)
         {
             long held = Held;
-            if (wanted > share && held != share && held - share + wanted > BytesMax) return Refuse();
+            if (wanted > share && held != share && held - share + wanted > BytesMax) return Reject();
             if (Interlocked.CompareExchange(ref _held, held - share + wanted, held) == held) share = wanted;
         }
 
@@ -54,9 +54,9 @@ public sealed class ByteBudget(long bytesMax)
     /// <summary>Releases everything that a holder has.</summary>
     public void Release(ref long share) => TryHold(ref share, 0);
 
-    private bool Refuse()
+    private bool Reject()
     {
-        Interlocked.Increment(ref _refusals);
+        Interlocked.Increment(ref _rejections);
         return false;
     }
 }

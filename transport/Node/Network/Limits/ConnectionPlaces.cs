@@ -23,7 +23,7 @@ internal sealed class ConnectionPlaces(
     Func<int, bool>? hasMemoryFor = null)
 {
     /// <summary>The message for a client that gets no slot.</summary>
-    public const string Refusal = "This node has reached its connection limit (raft.limits.max_connections, the memory budget, ulimit -n), "
+    public const string RejectionMessage = "This node has reached its connection limit (raft.limits.max_connections, the memory budget, ulimit -n), "
         + "and no other client has significantly more connections than this one. Close unused connections, or use another node.";
 
     /// <summary>The number of slots for each member: two each for the member, its previous incarnation, and a copy of it.</summary>

@@ -30,7 +30,7 @@ internal sealed class PeerLink
     private readonly FrameExchange<RealThreads> _frames;
     private readonly SilenceWatch _watch;
     private readonly SemaphoreSlim _nudge = new(0, 1);
-    private readonly HashSet<HandshakeStatus> _refusals = [];
+    private readonly HashSet<HandshakeStatus> _rejections = [];
     private readonly Dictionary<string, int> _tlsFailures = [];
     private volatile ClientHello _hello;
     private volatile ServerHello? _answer;
@@ -220,7 +220,7 @@ internal sealed class PeerLink
                 accepted = answer.Status == HandshakeStatus.Ok;
                 if (!accepted)
                 {
-                    ReportRefusal(answer);
+                    ReportRejection(answer);
                     return false;
                 }
 
@@ -257,7 +257,7 @@ internal sealed class PeerLink
         if (!_frames.TryOpen(greeting)) return;
         _observer?.OnPeerConnected(Peer, _address);
         _wasReported = _wasLookupReported = false;
-        _refusals.Clear();
+        _rejections.Clear();
         _tlsFailures.Clear();
         using CancellationTokenRegistration stop = cancellationToken.Register(static state => ((PeerLink)state!)._frames.Wake(), this);
         using var ticks = new PeriodicTimer(_options.PeerSilenceTimeout / SilenceWatch.TicksPerTimeout);
@@ -350,8 +350,8 @@ internal sealed class PeerLink
         if ((_tlsFailures[reason] = _tlsFailures.GetValueOrDefault(reason) + 1) == 2) _observer?.OnPeerLost(Peer, _address, reason);
     }
 
-    private void ReportRefusal(ServerHello answer)
+    private void ReportRejection(ServerHello answer)
     {
-        if (_refusals.Add(answer.Status)) _observer?.OnPeerRefuses(Peer, _address, answer);
+        if (_rejections.Add(answer.Status)) _observer?.OnPeerRefuses(Peer, _address, answer);
     }
 }

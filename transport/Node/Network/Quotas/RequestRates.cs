@@ -21,16 +21,16 @@ internal sealed class RequestRates(StoreService service)
     /// they did without a quota. The delay is random, or callers that were rejected together would keep retrying together. Native clients back off by
     /// themselves.
     /// </summary>
-    public const int RefusalPauseMsMin = 250, RefusalPauseMsMax = 750;
+    public const int RejectionPauseMsMin = 250, RejectionPauseMsMax = 750;
 
     private readonly ConcurrentDictionary<string, RateBucket> _buckets = new(StringComparer.Ordinal);
-    private readonly PausedRefusals _paused = new();
+    private readonly DelayedRejections _paused = new();
 
     /// <summary>The quotas for which unused buckets were last removed.</summary>
     private volatile QuotaTable _tidied = QuotaTable.Empty;
 
     /// <summary>Whether any rate quota may apply. If false, no request is counted.</summary>
-    public bool MayRefuse => service.Access.IsEnabled && !Quotas.Users.IsEmpty;
+    public bool MayReject => service.Access.IsEnabled && !Quotas.Users.IsEmpty;
 
     private QuotaTable Quotas => service.Store?.Newest.Quotas ?? QuotaTable.Empty;
 
@@ -46,23 +46,23 @@ internal sealed class RequestRates(StoreService service)
         query is StoreQuery.Ranges { Queries.Count: > 0 } ranges && ranges.Queries.All(static range => range.IsOfAppliedTransaction);
 
     /// <summary>Counts a request. Returns the rejection, or null if the caller is within its rate limit or has none.</summary>
-    public Refusal? Count(Caller caller)
+    public Rejection? Count(Caller caller)
     {
-        if (!MayRefuse || caller.ClaimedName is not { } user) return null;
+        if (!MayReject || caller.ClaimedName is not { } user) return null;
         QuotaTable quotas = Quotas;
         if (!ReferenceEquals(quotas, _tidied)) DropBucketsBeside(quotas);
 
         // A caller that only claims a name must not use up that user's rate limit.
         if (quotas.Users.GetValueOrDefault(user)?.RequestsPerSecond is not { } limit || caller.UserIn(service.Access.State) is null) return null;
         return _buckets.GetOrAdd(user, static _ => new RateBucket()).TryTake(limit, service.Now) ? null
-            : new Refusal(CommandStatus.Overloaded, RefusalCause.RateQuota) { Subject = user, Limit = limit, Node = new NodeId(service.Node) };
+            : new Rejection(CommandStatus.Overloaded, RejectionCause.RateQuota) { Subject = user, Limit = limit, Node = new NodeId(service.Node) };
     }
 
     /// <summary>Counts one step of a front end's request. Once a step has been allowed, the further steps of that request are not counted.</summary>
-    public Refusal? Count(in RequestContext context)
+    public Rejection? Count(in RequestContext context)
     {
         if (context.IsWithinRate is { Value: true }) return null;
-        Refusal? refusal = Count(context.Caller);
+        Rejection? refusal = Count(context.Caller);
         context.IsWithinRate?.Value = refusal is null;
         return refusal;
     }
@@ -74,7 +74,7 @@ internal sealed class RequestRates(StoreService service)
     /// <param name="payload">The command, preceded by its session header, which is all zeros if it has no session yet.</param>
     /// <param name="refusal">The rejection that the command would otherwise get.</param>
     /// <param name="mayBeRepeat">Whether the command may be a retry. If false, the event loop need not be asked.</param>
-    public async Call<bool> IsExemptAsync(ReadOnlyMemory<byte> payload, Refusal refusal, bool mayBeRepeat)
+    public async Call<bool> IsExemptAsync(ReadOnlyMemory<byte> payload, Rejection refusal, bool mayBeRepeat)
     {
         if (!DiskGrowth.IsCausedBy(new UnwrappedCommand(EntryKind.Command, payload)) && !ReadsRange(payload.Span)) return true;
         try
@@ -92,25 +92,25 @@ internal sealed class RequestRates(StoreService service)
     {
         if (Count(context) is not { } refusal) return true;
         if (!await IsExemptAsync(command.Fill(0, 0, 0), refusal, mayBeRepeat: ServiceCommand.TryFind(command.Span, out _)).ConfigureAwait(false))
-            return await RefuseAsync<bool>(refusal, command.Length, cancellationToken).ConfigureAwait(false);
+            return await RejectAsync<bool>(refusal, command.Length, cancellationToken).ConfigureAwait(false);
         context.IsWithinRate?.Value = true;
         return true;
     }
 
     /// <summary>Counts a read that holds <paramref name="bytes"/> bytes, and throws if it is rejected.</summary>
     public Call<bool> DemandAsync(in RequestContext context, long bytes, CancellationToken cancellationToken) =>
-        Count(context) is { } refusal ? RefuseAsync<bool>(refusal, bytes, cancellationToken) : new(true);
+        Count(context) is { } refusal ? RejectAsync<bool>(refusal, bytes, cancellationToken) : new(true);
 
     /// <summary>
     /// Throws the rejection's exception for a request that holds <paramref name="bytes"/> bytes, after a random delay unless too many of the user's requests
     /// are already delayed.
     /// </summary>
-    public async Call<T> RefuseAsync<T>(Refusal refusal, long bytes, CancellationToken cancellationToken)
+    public async Call<T> RejectAsync<T>(Rejection refusal, long bytes, CancellationToken cancellationToken)
     {
         if (!_paused.TryAdd(refusal.Subject, bytes)) throw refusal.ToException();
         try
         {
-            await Task.Delay(Random.Shared.Next(RefusalPauseMsMin, RefusalPauseMsMax), cancellationToken).ConfigureAwait(false);
+            await Task.Delay(Random.Shared.Next(RejectionPauseMsMin, RejectionPauseMsMax), cancellationToken).ConfigureAwait(false);
         }
         finally
         {

@@ -22,7 +22,7 @@ internal sealed class SentSequences
     /// <summary>
     /// The sequence numbers whose every attempt was rejected by a rate limit, indexed by the number modulo <see cref="Window"/>. Null if there are none.
     /// </summary>
-    private ulong[]? _refused;
+    private ulong[]? _rejected;
 
     /// <summary>The sequence number of the last command if this connection has never submitted it, or 0 otherwise.</summary>
     private ulong _unsubmitted;
@@ -30,18 +30,18 @@ internal sealed class SentSequences
     /// <summary>Records that the next session is opened over this connection, so all its commands arrive here first.</summary>
     public void OnOpenSession() => _hasOpenedSession = true;
 
-    /// <summary>Records a command, which counts as submitted unless <see cref="OnRefused"/> is called next.</summary>
+    /// <summary>Records a command, which counts as submitted unless <see cref="OnRejected"/> is called next.</summary>
     /// <returns>Whether the command may have been applied before.</returns>
     public bool OnCommand(ReadOnlySpan<byte> payload)
     {
         _unsubmitted = 0;
         if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) || envelope.SessionId == 0) return true;
         if (envelope.SessionId != _session)
-            (_session, _highest, _refused, _newFrom) = (envelope.SessionId, 0, null, _hasOpenedSession ? 0 : envelope.AcknowledgedBelow + Window);
+            (_session, _highest, _rejected, _newFrom) = (envelope.SessionId, 0, null, _hasOpenedSession ? 0 : envelope.AcknowledgedBelow + Window);
         ulong sequence = envelope.Sequence;
-        if (_refused?[sequence % Window] == sequence)
+        if (_rejected?[sequence % Window] == sequence)
         {
-            (_refused[sequence % Window], _unsubmitted) = (0, sequence);
+            (_rejected[sequence % Window], _unsubmitted) = (0, sequence);
             return false;
         }
 
@@ -53,8 +53,8 @@ internal sealed class SentSequences
     }
 
     /// <summary>Records that the last command was not a retry, and that a rate limit has rejected it.</summary>
-    public void OnRefused()
+    public void OnRejected()
     {
-        if (_unsubmitted != 0) (_refused ??= new ulong[Window])[_unsubmitted % Window] = _unsubmitted;
+        if (_unsubmitted != 0) (_rejected ??= new ulong[Window])[_unsubmitted % Window] = _unsubmitted;
     }
 }

@@ -93,11 +93,11 @@ internal static class RequestOutcomes
     public static RequestOutcome Of(CommandStatus status, ReadOnlySpan<byte> reply) => status switch
     {
         CommandStatus.Applied => OfReply(reply),
-        _ when Refusal.IsOwnQuota(RefusalCodec.CauseIn(status, reply)) => RequestOutcome.Quota,
+        _ when Rejection.IsOwnQuota(RejectionCodec.CauseIn(status, reply)) => RequestOutcome.Quota,
         CommandStatus.NoLeader => RequestOutcome.NoLeader,
         CommandStatus.Overloaded or CommandStatus.SessionWindowExceeded => RequestOutcome.Overloaded,
         CommandStatus.Unknown => RequestOutcome.UnknownOutcome,
-        CommandStatus.StorageFull => RefusalCodec.CauseIn(status, reply) == RefusalCause.LargeDeletion ? RequestOutcome.TooLarge : RequestOutcome.StorageFull,
+        CommandStatus.StorageFull => RejectionCodec.CauseIn(status, reply) == RejectionCause.LargeDeletion ? RequestOutcome.TooLarge : RequestOutcome.StorageFull,
 
         // A command that its caller may not send is reported as malformed, and the reply says why.
         _ => OfReply(reply) is not RequestOutcome.Ok and var refusal ? refusal : RequestOutcome.InvalidRequest,

@@ -89,8 +89,8 @@ internal sealed class PendingQuery<T>(
     {
         if (!service.Loop.Admits(Consistency))
         {
-            if (Consistency != ReadConsistency.Eventual && service.Errors.Refusal() is { } refusal) return Refuse(refusal);
-            if (CancellationToken.IsCancellationRequested) return Refuse(new OperationCanceledException(CancellationToken));
+            if (Consistency != ReadConsistency.Eventual && service.Errors.Rejection() is { } refusal) return Reject(refusal);
+            if (CancellationToken.IsCancellationRequested) return Reject(new OperationCanceledException(CancellationToken));
             Span = service.StartSpan(EngineActivities.Read)?.SetTag(EngineActivities.ConsistencyTag, Consistency.ToString());
         }
 
@@ -155,7 +155,7 @@ internal sealed class PendingQuery<T>(
         Complete(result);
     }
 
-    private Call<T> Refuse(Exception error)
+    private Call<T> Reject(Exception error)
     {
         Count(RequestOutcomes.Of(error), bytes: 0, KeyOfRequest);
         return Threads.Call.Failed<T>(error);
@@ -174,7 +174,7 @@ internal sealed class PendingQuery<T>(
 
     private bool WaitsForLeader(ReadStatus status)
     {
-        if (ReadRetry.After(status, isElsewhere: false, _deadline, service.Now) != ReadStep.Again || service.Errors.Refusal() is not null) return false;
+        if (ReadRetry.After(status, isElsewhere: false, _deadline, service.Now) != ReadStep.Again || service.Errors.Rejection() is not null) return false;
         _status = null;
         TimerThread.Shared.Once(RetryInterval, static query => ((PendingQuery<T>)query!).AskAgain(), this);
         return true;
@@ -184,8 +184,8 @@ internal sealed class PendingQuery<T>(
 
     private DEngineException ErrorOf(ReadStatus status) => status switch
     {
-        ReadStatus.Unauthenticated => AccessGate.RefusalOf(caller, AccessVerdict.Unauthenticated, request),
-        ReadStatus.PermissionDenied => AccessGate.RefusalOf(caller, AccessVerdict.Denied, request),
+        ReadStatus.Unauthenticated => AccessGate.RejectionOf(caller, AccessVerdict.Unauthenticated, request),
+        ReadStatus.PermissionDenied => AccessGate.RejectionOf(caller, AccessVerdict.Denied, request),
         _ => service.Errors.Of(status),
     };
 

@@ -54,7 +54,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
     private readonly ExecutionContext? _callerContext = form.Interpreter is null ? null : ExecutionContext.Capture();
     private OperationOutcome _outcome;
     private RequestOutcome _replied;
-    private Refusal? _refusal;
+    private Rejection? _rejection;
     private KeyValueReply _simple;
     private T _result = default!;
     private bool _isUnapplied;
@@ -75,7 +75,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
 
         if (form.Sender is { } sender) service.Loop.MarkAsHandlers(command, sender);
         Exception? error = CancellationToken.IsCancellationRequested ? new OperationCanceledException(CancellationToken)
-            : service.Errors.Refusal() ?? RequestErrors.Of(service.Loop.TrySubmitFenced(this, command, Deadline, context.Fence));
+            : service.Errors.Rejection() ?? RequestErrors.Of(service.Loop.TrySubmitFenced(this, command, Deadline, context.Fence));
         if (error is null)
         {
             Listen();
@@ -90,7 +90,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
     void IOperationReceiver.OnOperationResult(OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
         (_outcome, _result) = (outcome, form.Read(outcome == OperationOutcome.Applied ? reply : default));
-        _refusal = RefusalCodec.Read(outcome, reply);
+        _rejection = RejectionCodec.Read(outcome, reply);
         EngineActivities.End(Span?.SetTag(EngineActivities.LeaderTag, (long)service.Loop.Counters.Leader.Value), outcome, OperationOutcome.Applied);
         if (form.IsJudged) _ = KeyValueReply.TryRead(reply, out _simple);
         if (form.Machine is null) Span?.SetReply(reply);
@@ -112,12 +112,12 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
     void IDecidedAnswer.Run()
     {
         End();
-        bool isDone = form.IsRaw ? _outcome == OperationOutcome.Applied || _refusal is { Status: CommandStatus.Malformed, IsStated: false }
+        bool isDone = form.IsRaw ? _outcome == OperationOutcome.Applied || _rejection is { Status: CommandStatus.Malformed, IsStated: false }
             : _outcome == OperationOutcome.Applied && (form.Machine is not null || _simple.Status == KeyValueStatus.Ok);
         if (_isUnapplied) Finish(CancellationToken.IsCancellationRequested ? ErrorOf(refusal: null) : service.Errors.NotApplied());
-        else if (_outcome != OperationOutcome.Unknown && AccessRefusal.In(_simple) is not AccessVerdict.Allowed and var verdict) _ = RepeatAsync(verdict);
+        else if (_outcome != OperationOutcome.Unknown && AccessRejection.In(_simple) is not AccessVerdict.Allowed and var verdict) _ = RepeatAsync(verdict);
         else if (isDone) Finish(error: null);
-        else Finish(_simple.Status == KeyValueStatus.QuotaExceeded ? StoreErrors.QuotaExceeded() : ErrorOf(_outcome == OperationOutcome.Applied ? Refusal.Unreadable.At(new(service.Node)) : _refusal));
+        else Finish(_simple.Status == KeyValueStatus.QuotaExceeded ? StoreErrors.QuotaExceeded() : ErrorOf(_outcome == OperationOutcome.Applied ? Rejection.Unreadable.At(new(service.Node)) : _rejection));
     }
 
     protected override void OnCancelled()
@@ -198,7 +198,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
     }
 
     /// <param name="refusal">The rejection, or null if the outcome is unknown.</param>
-    private Exception ErrorOf(Refusal? refusal)
+    private Exception ErrorOf(Rejection? refusal)
     {
         if (refusal is null) return RequestErrors.UnknownOutcome(context.Fence, CancellationToken);
         Exception error = service.Errors.Of(form.Machine is { } machine ? refusal with { Machine = machine } : refusal, context.Fence, CancellationToken);

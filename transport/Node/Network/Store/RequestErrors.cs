@@ -31,7 +31,7 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
     /// Returns the error for a node that rejects requests, or null if it accepts them. The event loop would reject them too, but without the reason, and
     /// callers would retry until they time out.
     /// </summary>
-    public DEngineException? Refusal() => whyRefused() is { } reason ? new NotReadyException(reason) : null;
+    public DEngineException? Rejection() => whyRefused() is { } reason ? new NotReadyException(reason) : null;
 
     public DEngineException Of(ReadStatus status) => status switch
     {
@@ -43,7 +43,7 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
     /// <param name="refusal">The rejection of a write.</param>
     /// <param name="fence">See <see cref="RequestContext.Fence"/>.</param>
     /// <param name="cancellationToken">The caller's cancellation token.</param>
-    public Exception Of(Refusal refusal, long fence, CancellationToken cancellationToken)
+    public Exception Of(Rejection refusal, long fence, CancellationToken cancellationToken)
     {
         if (refusal.Status != CommandStatus.NoLeader) return refusal.ToException();
         if (cancellationToken.IsCancellationRequested)
@@ -58,10 +58,10 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
                 + "majority. A leader service may write only while its node is the leader. Let the service exit.", leader());
         }
 
-        return refusal.IsOfNoLeader() ? NotTaken("write") : Refusal() ?? refusal.ToException(leader());
+        return refusal.IsOfNoLeader() ? NotTaken("write") : Rejection() ?? refusal.ToException(leader());
     }
 
-    /// <inheritdoc cref="Of(Protocol.Messages.Refusal, long, CancellationToken)" path="/param"/>
+    /// <inheritdoc cref="Of(Protocol.Messages.Rejection, long, CancellationToken)" path="/param"/>
     public static UnknownOutcomeException UnknownOutcome(long fence, CancellationToken cancellationToken) =>
         cancellationToken.IsCancellationRequested
             ? new("The outcome is unknown, because the caller stopped waiting: "
@@ -77,7 +77,7 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
 
     private DEngineException NotTaken(string what)
     {
-        if (Refusal() is { } refusal) return refusal;
+        if (Rejection() is { } refusal) return refusal;
         LeaderInfo? known = leader();
         string reason = whyNotReady() ?? $"The last known leader, node {known?.NodeId}, did not respond: fewer than a majority of the voters may be up.";
         return new NoLeaderException($"No leader accepted the {what} within {timeout.TotalSeconds:0.###} s. {reason}", known);

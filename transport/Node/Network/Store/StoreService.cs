@@ -105,7 +105,7 @@ internal sealed class StoreService
     /// </summary>
     public async Call<T> ExecuteAgainAsync<T>(RequestContext context, CommandBuffer command, AccessVerdict verdict, ReplyForm<T> form, CancellationToken cancellationToken)
     {
-        if (CallerMark.IsIn(command.Span)) throw Access.Refuse(context.Caller, verdict, RequestOf(command));
+        if (CallerMark.IsIn(command.Span)) throw Access.Reject(context.Caller, verdict, RequestOf(command));
         if (context.Caller == Caller.Trusted) return await Submit(context, CallerMark.Trusted, command, form, cancellationToken).ConfigureAwait(false);
         CallerMark mark = await Access.DemandAgainAsync(context.Caller, verdict, RequestOf(command), cancellationToken).ConfigureAwait(false);
         return await Submit(context, mark, command, form, cancellationToken).ConfigureAwait(false);
@@ -123,7 +123,7 @@ internal sealed class StoreService
     /// <summary>Executes a get or a query for a front end that streams from the store whatever its scope does not hold in memory.</summary>
     public Call<T> QueryInAsync<T>(
         in RequestContext context, in StoreRequest request, AnswerScope? scope, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
-        Rates.Count(context) is { } refusal ? Rates.RefuseAsync<T>(refusal, PausedRefusals.BytesOf(request), cancellationToken)
+        Rates.Count(context) is { } refusal ? Rates.RejectAsync<T>(refusal, DelayedRejections.BytesOf(request), cancellationToken)
         : new PendingQuery<T>(
             this, context.Caller, request with { StaysLocal = context.ReadsOwnWrites && asked == ReadConsistency.Eventual },
             Counted(Reads.Of(asked, context.InsistsOnConsistency)), resultOf, cancellationToken)
@@ -232,7 +232,7 @@ internal sealed class StoreService
         Admission admission = Access.State is { IsEnabled: true } rights ? Admission.Of(rights, read.Caller, read.Request, result.Answer) : default;
         AfterRead next = admission.After(result.Answer, read.Consistency);
         if (next == AfterRead.ReadAgain && read.Request.StaysLocal && result.Answer!.Status == StoreStatus.FutureRevision) return ReadStatus.Ready;
-        if (next != AfterRead.ReadAgain) return next == AfterRead.Answer ? ReadStatus.Ready : Refuse(read, admission.Verdict);
+        if (next != AfterRead.ReadAgain) return next == AfterRead.Answer ? ReadStatus.Ready : Reject(read, admission.Verdict);
         read.Consistency = ReadConsistency.Linearizable;
         Confirm(read);
         return null;
@@ -267,7 +267,7 @@ internal sealed class StoreService
 
     private async Call<T> AdmitAndExecuteAsync<T>(RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken)
     {
-        if (Rates.MayRefuse) _ = await Rates.DemandAsync(context, command, cancellationToken).ConfigureAwait(false);
+        if (Rates.MayReject) _ = await Rates.DemandAsync(context, command, cancellationToken).ConfigureAwait(false);
         CallerMark mark = await Access.DemandAsync(context.Caller, RequestOf(command), cancellationToken).ConfigureAwait(false);
         return await Submit(context, mark, command, form, cancellationToken).ConfigureAwait(false);
     }
@@ -276,14 +276,14 @@ internal sealed class StoreService
     {
         Admission admission = await Access.AdmitAsync(read.Caller, read.Request, CancellationToken.None).ConfigureAwait(false);
         if (admission.IsAllowed) Confirm(read);
-        else if (admission.IsUnconfirmed) read.OnUnconfirmed(Access.Refuse(read.Caller, admission, read.Request));
-        else read.OnDecided(Refuse(read, admission.Verdict));
+        else if (admission.IsUnconfirmed) read.OnUnconfirmed(Access.Reject(read.Caller, admission, read.Request));
+        else read.OnDecided(Reject(read, admission.Verdict));
         return admission.IsAllowed;
     }
 
-    private ReadStatus Refuse(IPendingRead read, AccessVerdict verdict)
+    private ReadStatus Reject(IPendingRead read, AccessVerdict verdict)
     {
-        _ = Access.Refuse(read.Caller, verdict, read.Request);
+        _ = Access.Reject(read.Caller, verdict, read.Request);
         return verdict == AccessVerdict.Denied ? ReadStatus.PermissionDenied : ReadStatus.Unauthenticated;
     }
 }

@@ -33,7 +33,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
 
     /// <summary>
     /// Performs the handshake, and reads the first bytes into the buffer. A bad certificate does not fail the handshake. Instead, the result has a
-    /// <see cref="TlsConnection.Refusal"/>, so that the reason can be sent to the remote side.
+    /// <see cref="TlsConnection.Rejection"/>, so that the reason can be sent to the remote side.
     /// </summary>
     /// <param name="socket">The accepted socket, from which nothing has been read yet.</param>
     /// <param name="first">The buffer that receives the first bytes.</param>
@@ -109,7 +109,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
             _handshakes.GiveBack(socket);
         }
 
-        return new TlsConnection(socket, stream, isVerified ? stream.RemoteCertificate as X509Certificate2 : null) { Refusal = refusal };
+        return new TlsConnection(socket, stream, isVerified ? stream.RemoteCertificate as X509Certificate2 : null) { Rejection = refusal };
 
         bool Judge(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
         {

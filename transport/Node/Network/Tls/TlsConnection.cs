@@ -24,5 +24,5 @@ internal sealed record TlsConnection(Socket Socket, Stream Stream, X509Certifica
     public bool OffersHttp1 { get; init; }
 
     /// <summary>The reason why the remote side is rejected, or null if it is accepted. The reason is sent to it before the connection is closed.</summary>
-    public string? Refusal { get; init; }
+    public string? Rejection { get; init; }
 }

@@ -22,10 +22,10 @@ public sealed class LoopCounters
     private long _standing;
     private long _recovery;
     private long _proposals;
-    private long _refusedWrites;
+    private long _rejectedWrites;
     private volatile Membership _members = null!;
     private volatile string? _loneRepair;
-    private volatile bool _refusesKeys;
+    private volatile bool _rejectsKeys;
 
     /// <summary>Gets the most recently published value of a number.</summary>
     public long this[NodeNumber number] => Volatile.Read(ref _numbers[number.Position]);
@@ -51,7 +51,7 @@ public sealed class LoopCounters
     public Membership Members => _members;
 
     /// <inheritdoc cref="Node.RefusedWrites"/>
-    public long RefusedWrites => Volatile.Read(ref _refusedWrites);
+    public long RefusedWrites => Volatile.Read(ref _rejectedWrites);
 
     /// <summary>The number of commands and operations that this node has accepted from clients.</summary>
     public long Proposals => Volatile.Read(ref _proposals);
@@ -61,8 +61,8 @@ public sealed class LoopCounters
     /// <inheritdoc cref="Core.Nodes.Machines.MachineKeeper.LoneRepair"/>
     internal string? LoneRepair => _loneRepair;
 
-    /// <inheritdoc cref="Node.RefusesKeys"/>
-    internal bool RefusesKeys => _refusesKeys;
+    /// <inheritdoc cref="Node.RejectsKeys"/>
+    internal bool RejectsKeys => _rejectsKeys;
 
     /// <summary>Counts one proposal. Call it only on the event loop.</summary>
     internal void CountProposal() => Volatile.Write(ref _proposals, _proposals + 1);
@@ -84,10 +84,10 @@ public sealed class LoopCounters
         Volatile.Write(ref _digest, (long)node.Digest);
         Volatile.Write(ref _standing, (long)raft.Standing);
         Volatile.Write(ref _recovery, (long)raft.Recovery);
-        Volatile.Write(ref _refusedWrites, node.RefusedWrites);
+        Volatile.Write(ref _rejectedWrites, node.RefusedWrites);
         _members = raft.Membership;
         _loneRepair = node.Machines?.LoneRepair;
-        _refusesKeys = node.RefusesKeys;
+        _rejectsKeys = node.RejectsKeys;
         Lag.Update(node.Lag);
     }
 }

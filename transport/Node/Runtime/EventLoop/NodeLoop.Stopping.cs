@@ -22,7 +22,7 @@ public sealed partial class NodeLoop
     /// </summary>
     public async Task StopAsync()
     {
-        _refusing = true;
+        _rejecting = true;
         if (!_thread.ThreadState.HasFlag(ThreadState.Unstarted))
         {
             try

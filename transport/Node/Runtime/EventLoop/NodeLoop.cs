@@ -53,7 +53,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     private readonly StallWatcher _stalls;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Action<DirectoryStamp>? _onDirectory;
-    private volatile bool _refusing;
+    private volatile bool _rejecting;
     private volatile bool _endRequested;
     private int _failed;
 
@@ -122,7 +122,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     internal MachineCall? HangingCall => _stalls.Hanging;
 
     /// <summary>Whether the loop has permanently stopped accepting requests. Thread-safe.</summary>
-    internal bool IsClosed => _refusing;
+    internal bool IsClosed => _rejecting;
 
     /// <summary>
     /// Raised on the disk thread with the duration of a sync, before the sync is acknowledged. Handlers must not run application code. Subscribe before
@@ -191,7 +191,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     /// that term.
     /// </summary>
     internal PostResult TrySubmitFenced(IOperationReceiver receiver, CommandBuffer command, TimeSpan deadline, long fence) =>
-        _refusing ? PostResult.Closed : _inbox.TryPost(InboxItem.Operation(receiver, command, deadline, fence));
+        _rejecting ? PostResult.Closed : _inbox.TryPost(InboxItem.Operation(receiver, command, deadline, fence));
 
     /// <summary>
     /// Cancels an accepted operation, so that it gets its response in the next pass unless it already has one. Its receiver must not be reused. Thread-safe.
@@ -204,13 +204,13 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     /// <param name="kind">The kind of log entry that the command becomes.</param>
     /// <param name="payload">The payload. The loop keeps a reference to it, so it must not change afterwards.</param>
     public PostResult TrySubmitCommand(ICommandReceiver receiver, ulong id, EntryKind kind, ReadOnlyMemory<byte> payload) =>
-        _refusing ? PostResult.Closed : _inbox.TryPost(InboxItem.Command(receiver, id, kind, payload));
+        _rejecting ? PostResult.Closed : _inbox.TryPost(InboxItem.Command(receiver, id, kind, payload));
 
     /// <summary>Asks to be notified when a read may be served from the published state. Thread-safe.</summary>
     /// <param name="receiver">Receives exactly one response if the read is accepted, and none otherwise.</param>
     /// <param name="consistency">How recent the state has to be.</param>
     public PostResult TrySubmitRead(IReadReceiver receiver, ReadConsistency consistency) =>
-        _refusing ? PostResult.Closed : _inbox.TryPost(InboxItem.Read(receiver, consistency));
+        _rejecting ? PostResult.Closed : _inbox.TryPost(InboxItem.Read(receiver, consistency));
 
     /// <summary>Posts frames that were received from a peer. The array is returned to the pool after delivery. Thread-safe.</summary>
     internal PostResult TryPostFrames(NodeId from, in DirectoryStamp sender, byte[] frames, int length) =>
@@ -299,7 +299,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     void ILoopHost.OnEnding()
     {
         Counters.Close();
-        _refusing = true;
+        _rejecting = true;
     }
 
     private void OnLogScrubbed(ScrubStep step)

@@ -104,8 +104,8 @@ public sealed class NodeNumber
     internal static readonly NodeNumber StoreQuotaBytes = new(
         "store_quota_bytes", "The cluster's size quota for keys and values; 0 if there is none", static node => node.Store?.Header.QuotaBytes ?? 0, unit: "By");
 
-    internal static readonly NodeNumber StoreQuotaRefusalIndex = new(
-        "store_quota_refusal_index", "Index of the last entry that the quota rejected; 0 if none is known", static node => node.Store?.QuotaRefusalIndex ?? 0);
+    internal static readonly NodeNumber StoreQuotaRejectionIndex = new(
+        "store_quota_refusal_index", "Index of the last entry that the quota rejected; 0 if none is known", static node => node.Store?.QuotaRejectionIndex ?? 0);
 
     internal static readonly NodeNumber StoreLeases = new("store_leases", "Number of leases in the store", static node => node.Store?.Leases.Count ?? 0);
 
@@ -124,14 +124,14 @@ public sealed class NodeNumber
         "memory_data_bytes", "Memory used by keys, values and leases", static node => node.Memory.DataBytes, unit: "By");
 
     internal static readonly NodeNumber MemoryDataLimitBytes = new(
-        "memory_data_limit_bytes", "Data memory usage above which new data is rejected", static node => node.Memory.RefusedFromBytes, unit: "By");
+        "memory_data_limit_bytes", "Data memory usage above which new data is rejected", static node => node.Memory.RejectionThresholdBytes, unit: "By");
 
     internal static readonly NodeNumber LargestMachineBytes = new(
         "largest_state_machine_bytes", "Serialized size of the application's largest state machine",
         static node => node.Machines?.LargestBytes ?? 0, unit: "By");
 
-    internal static readonly NodeNumber MemoryRefusals = new(
-        "memory_refusals", "Writes that this node rejected as leader because a voter's memory was full", static node => node.Memory.Refusals,
+    internal static readonly NodeNumber MemoryRejections = new(
+        "memory_refusals", "Writes that this node rejected as leader because a voter's memory was full", static node => node.Memory.Rejections,
         metric: "memory_refusals_total", counterScale: 1);
 
     internal static readonly NodeNumber MemoryFullNode = new(
@@ -144,9 +144,9 @@ public sealed class NodeNumber
         "disk_pressure", "Disk space pressure: 0 if none, 1 if new data is rejected, 2 if all writes are rejected, 3 if the leader's state does not fit",
         static node => (long)node.DiskPressure);
 
-    internal static readonly NodeNumber RefusesGrowth = new(
+    internal static readonly NodeNumber RejectsGrowth = new(
         "refuses_growth", "1 while new data is rejected because a disk, the memory budget, the quota, or a service's heap or event queue is full",
-        static node => node.RefusesGrowth ? 1 : 0);
+        static node => node.RejectsGrowth ? 1 : 0);
 
     internal static readonly NodeNumber PageBytes = new("page_bytes", "Size of the store's pages on disk", static node => node.Pages?.DiskBytes ?? 0, unit: "By");
 

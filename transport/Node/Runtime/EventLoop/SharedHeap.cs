@@ -25,7 +25,7 @@ internal sealed class SharedHeap : IDisposable
     private readonly MemoryBudget _whole;
     private int _collections;
     private long _lastFull;
-    private long _refusals;
+    private long _rejections;
     private TimeSpan _forcedAt;
     private TimeSpan _pause = PauseMin;
 
@@ -57,7 +57,7 @@ internal sealed class SharedHeap : IDisposable
     {
         if (_collections != (_collections = GC.CollectionCount(Oldest))) _awaited = (_memory.DataBytes, now);
         if (_awaited is { } awaited && now >= awaited.LookAt) _awaited = TryMeasure(awaited.DataBytes) ? null : awaited with { LookAt = now + ResultInterval };
-        if (_refusals != (_refusals = _memory.Refusals) || !IsCrowdedOut) _pause = PauseMin;
+        if (_rejections != (_rejections = _memory.Rejections) || !IsCrowdedOut) _pause = PauseMin;
         if (now - _forcedAt < _pause || !IsCrowdedOut) return;
 
         // The application may have released memory, which only a collection reveals. While no writes are rejected, the interval between collections grows.

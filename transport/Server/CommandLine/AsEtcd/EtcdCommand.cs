@@ -48,11 +48,11 @@ internal sealed class EtcdCommand(Terminal terminal)
                 + string.Join(", ", given.UnknownVariables.Select(ScreenText.Quote)));
         }
 
-        if (given.Mistakes.Count > 0) return Refuse(given.Mistakes);
+        if (given.Mistakes.Count > 0) return Reject(given.Mistakes);
 
         // This creates the data directory, which may be where a socket is to be created.
         ConfigurationResult configuration = ConfigurationLoader.Check(settings.Options);
-        if (configuration.Options is not { } options) return Refuse(configuration.Mistakes.Select(Describe));
+        if (configuration.Options is not { } options) return Reject(configuration.Mistakes.Select(Describe));
         try
         {
             using EtcdSockets sockets = await EtcdSockets.OpenAsync(settings.ClientUrls, settings.MonitoringUrls).ConfigureAwait(false);
@@ -103,7 +103,7 @@ internal sealed class EtcdCommand(Terminal terminal)
             """;
     }
 
-    private int Refuse(IEnumerable<string> mistakes)
+    private int Reject(IEnumerable<string> mistakes)
     {
         foreach (string mistake in mistakes) terminal.Warn(mistake);
         return ExitCode.WrongUse;

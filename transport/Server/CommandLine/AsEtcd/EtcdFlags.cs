@@ -80,30 +80,30 @@ internal static class EtcdFlags
             "discovery-fallback=", "proxy-failure-wait=", "proxy-refresh-interval=", "proxy-dial-timeout=", "proxy-write-timeout=", "proxy-read-timeout=",
             "distributed-tracing-address=", "distributed-tracing-service-name=", "distributed-tracing-instance-id=", "distributed-tracing-sampling-rate="),
 
-        .. Refused("Specify the settings as flags or environment variables instead.", "config-file="),
-        .. Refused("The write-ahead log is always in the data directory. Put that directory on the disk that you want to use.", "wal-dir="),
-        .. Refused("Use `dengine recover` instead.", "force-new-cluster"),
-        .. Refused($"A single member accepts no peer connections, so remove the flag. {UseStart}",
+        .. Rejected("Specify the settings as flags or environment variables instead.", "config-file="),
+        .. Rejected("The write-ahead log is always in the data directory. Put that directory on the disk that you want to use.", "wal-dir="),
+        .. Rejected("Use `dengine recover` instead.", "force-new-cluster"),
+        .. Rejected($"A single member accepts no peer connections, so remove the flag. {UseStart}",
             "peer-auto-tls", "peer-crl-file=", "peer-cert-allowed-cn=", "peer-cert-allowed-hostname=", "peer-client-cert-file=", "peer-client-key-file=",
             "peer-skip-client-san-verification", "client-cert-file=", "client-key-file="),
-        .. Refused($"Only a single member is started. {UseStart}",
+        .. Rejected($"Only a single member is started. {UseStart}",
             "discovery=", "discovery-proxy=", "discovery-srv=", "discovery-srv-name=", "discovery-token=", "discovery-endpoints="),
-        .. Refused("Create certificates with `dengine certs init`, and specify those instead.", "auto-tls", "self-signed-cert-validity=1"),
-        .. Refused("Every certificate that the certificate authority (CA) has issued is accepted. "
+        .. Rejected("Create certificates with `dengine certs init`, and specify those instead.", "auto-tls", "self-signed-cert-validity=1"),
+        .. Rejected("Every certificate that the certificate authority (CA) has issued is accepted. "
             + "Use a dedicated CA for this store, and replace the CA to revoke certificates.",
             "client-crl-file=", "client-cert-allowed-hostname="),
-        .. Refused("DEngine uses the system's cipher suites and TLS versions. Restrict them in the OpenSSL configuration.",
+        .. Rejected("DEngine uses the system's cipher suites and TLS versions. Restrict them in the OpenSSL configuration.",
             "cipher-suites=", "tls-max-version=TLS1.3"),
-        .. Refused("Cross-origin writes from browsers are rejected, and the `Host` header is not checked. To change either behavior, use a reverse proxy.",
+        .. Rejected("Cross-origin writes from browsers are rejected, and the `Host` header is not checked. To change either behavior, use a reverse proxy.",
             "cors=", "host-whitelist=*"),
-        .. Refused("DEngine uses its own token and password hash formats, so remove the flag.", "auth-token=simple", "bcrypt-cost=10"),
-        .. Refused("The memory budget limits the number of concurrent calls. Remove the flag.", "max-concurrent-streams="),
-        .. Refused("gRPC and HTTP share the URLs of `--listen-client-urls`, and no other process can listen on them. Remove the flag.",
+        .. Rejected("DEngine uses its own token and password hash formats, so remove the flag.", "auth-token=simple", "bcrypt-cost=10"),
+        .. Rejected("The memory budget limits the number of concurrent calls. Remove the flag.", "max-concurrent-streams="),
+        .. Rejected("gRPC and HTTP share the URLs of `--listen-client-urls`, and no other process can listen on them. Remove the flag.",
             "listen-client-http-urls=", "socket-reuse-port"),
-        .. Refused("Only the v3 API is served, and there is no proxy mode. If you need these features, keep using etcd.",
+        .. Rejected("Only the v3 API is served, and there is no proxy mode. If you need these features, keep using etcd.",
             "enable-v2", "enable-v2v3=", "proxy=off"),
-        .. Refused("Set `OTEL_EXPORTER_OTLP_ENDPOINT` instead.", "enable-distributed-tracing"),
-        .. Refused("Disable swap instead.", "memory-mlock"),
+        .. Rejected("Set `OTEL_EXPORTER_OTLP_ENDPOINT` instead.", "enable-distributed-tracing"),
+        .. Rejected("Disable swap instead.", "memory-mlock"),
     ];
 
     public static EtcdFlag? Find(string name)
@@ -116,7 +116,7 @@ internal static class EtcdFlags
 
     private static IEnumerable<EtcdFlag> Ignored(string note, params string[] flags) => Row(FlagTreatment.Ignored, note, flags);
 
-    private static IEnumerable<EtcdFlag> Refused(string note, params string[] flags) => Row(FlagTreatment.Refused, note, flags);
+    private static IEnumerable<EtcdFlag> Rejected(string note, params string[] flags) => Row(FlagTreatment.Refused, note, flags);
 
     private static IEnumerable<EtcdFlag> Row(FlagTreatment treatment, string note, string[] flags) => flags.Select(text => text.Split('=') is [var name, var neutral]
         ? new EtcdFlag(name, IsSwitch: false, treatment, note, neutral)

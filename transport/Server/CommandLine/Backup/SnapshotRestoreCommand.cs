@@ -106,10 +106,10 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         {
             return refused.Cause switch
             {
-                RestoreRefusal.Bump => terminal.Fail(ExitCode.WrongUse, $"--bump-revision: {refused.Message}"),
-                RestoreRefusal.OfEtcd => terminal.Fail(
+                RestoreRejection.Bump => terminal.Fail(ExitCode.WrongUse, $"--bump-revision: {refused.Message}"),
+                RestoreRejection.OfEtcd => terminal.Fail(
                     ExitCode.No, $"{refused.File} is an etcd snapshot, so nothing was restored. {OfflineBackups.EtcdAdvice}"),
-                RestoreRefusal.Damaged or RestoreRefusal.Unusable => terminal.Fail(
+                RestoreRejection.Damaged or RestoreRejection.Unusable => terminal.Fail(
                     ExitCode.No, $"{refused.File} is corrupted or unusable, so nothing was restored: {refused.Message}. "
                         + "Run 'dengine snapshot inspect' for details"),
                 _ => throw new InvariantViolationException($"unknown refusal {refused.Cause}"),

@@ -57,7 +57,7 @@ internal sealed partial class NodeArchive : IDisposable
     public required FirstStartCheck FirstStartCheck { get; init; }
 
     /// <summary>The reason why a restore would not work as planned, or null if it would.</summary>
-    public string? Problem => _health?.FindProblem(Obstacle) ?? (_loop?.Counters.Role == Role.Leader ? _guard.Refusal : null);
+    public string? Problem => _health?.FindProblem(Obstacle) ?? (_loop?.Counters.Role == Role.Leader ? _guard.RejectionReason : null);
 
     /// <summary>The reason why nothing can be written to the archive yet, or null if it can be written.</summary>
     public string? Obstacle => NeedsUpgrade ? $"The archive needs feature level {_levelMin}: run 'dengine upgrade'." : null;

@@ -13,7 +13,7 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
     private readonly MonotonicClock _clock = new();
     private TimeSpan _warnAt;
     private TimeSpan _alarmAt;
-    private TimeSpan _refusalAt;
+    private TimeSpan _rejectionAt;
     private long _failures;
     private long _late;
 
@@ -41,9 +41,9 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
     /// <param name="tried">The call whose outcome cannot be written to the log.</param>
     /// <param name="reason">The reason why the outcome cannot be written.</param>
     /// <param name="isFull">See <see cref="CallQueue.IsFull"/>.</param>
-    public string ProblemOfRefused(TriedCall tried, string reason, bool isFull)
+    public string ProblemOfRejected(TriedCall tried, string reason, bool isFull)
     {
-        if (isFull) reason += $" No new {message} attempts start in the meantime, because the waiting responses use {RefusedOutcomes.BytesMax >> 20} MiB.";
+        if (isFull) reason += $" No new {message} attempts start in the meantime, because the waiting responses use {RejectedOutcomes.BytesMax >> 20} MiB.";
         string call = $"The external call {message} {Show(tried.Call.Id.Key)} of \"{machine}\"";
         const string Waits = "The call stays pending: while this node leads, it is not retried, and does not time out.";
         const string Later = "After a restart or a leader change, the call is retried with the same key, unless its GiveUpAfter and grace period have "
@@ -62,11 +62,11 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
         else Failed(log, failure, node, message, key, machine, attempt);
     }
 
-    /// <inheritdoc cref="ProblemOfRefused"/>
-    public void OnRefused(TriedCall tried, string reason, bool isFull)
+    /// <inheritdoc cref="ProblemOfRejected"/>
+    public void OnRejected(TriedCall tried, string reason, bool isFull)
     {
-        if (!MayLog(ref _refusalAt)) return;
-        string problem = ProblemOfRefused(tried, reason, isFull);
+        if (!MayLog(ref _rejectionAt)) return;
+        string problem = ProblemOfRejected(tried, reason, isFull);
         Stuck(log, failure: null, node, problem);
     }
 

@@ -54,7 +54,7 @@ internal sealed class CallRunner : IHandlerRunner
             lock (_gate)
             {
                 if (_type.Queue is not { } queue) return null;
-                if (queue.FindRefused() is { } refused) return Monitor.ProblemOfRefused(refused, refused.Error!, queue.IsFull);
+                if (queue.FindRejected() is { } refused) return Monitor.ProblemOfRejected(refused, refused.Error!, queue.IsFull);
                 if (AttemptTimeout is { } timeout && queue.FindHung(_clock.Now - (2 * timeout) - LookPause) is { } hung)
                     return Monitor.ProblemOfHung(hung.Call, _handler.Options.Concurrency);
                 return queue.FindFailing() is { } failing ? Monitor.ProblemOfFailing(failing.Call, failing.Error!.Split(':')[0]) : null;
@@ -67,7 +67,7 @@ internal sealed class CallRunner : IHandlerRunner
     /// <summary>Adds what this node knows of its own attempts at a call.</summary>
     public StateMachineCall Describe(CallId id, StateMachineCall call)
     {
-        lock (_gate) return _type.Queue?.Find(id) is { } tried ? call with { Failures = tried.Failures, LastFailure = tried.Error, HasOutcome = tried.IsRefused } : call;
+        lock (_gate) return _type.Queue?.Find(id) is { } tried ? call with { Failures = tried.Failures, LastFailure = tried.Error, HasOutcome = tried.IsRejected } : call;
     }
 
     public async Task RunAsync(HandlerRun run)
@@ -197,8 +197,8 @@ internal sealed class CallRunner : IHandlerRunner
         }
 
         // A first rejection may be due to a brief overload, which needs no operator, so it is not logged.
-        if (tried.IsRefused && !run.Tenure.IsCancellationRequested) Monitor.OnRefused(tried, refusal, queue.IsFull);
-        lock (_gate) queue.OnRefused(tried, refusal, _clock.Now);
+        if (tried.IsRejected && !run.Tenure.IsCancellationRequested) Monitor.OnRejected(tried, refusal, queue.IsFull);
+        lock (_gate) queue.OnRejected(tried, refusal, _clock.Now);
     }
 
     private async Task<(bool IsLate, string? Refusal)> SendAsync(TriedCall tried, ServiceCommand.EndCall outcome, HandlerRun run, CancellationToken giveUp)

@@ -31,7 +31,7 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
     public bool IsHidden => !loop.Admits(ReadConsistency.Eventual);
 
     /// <summary>Whether <see cref="ThrowIfEnded"/> ends every watch.</summary>
-    public bool EndsAll => WhyRefused is not null || IsHidden;
+    public bool EndsAll => WhyRejected is not null || IsHidden;
 
     /// <summary>Whether <see cref="ThrowIfEnded"/> ends the remote watches that are old enough.</summary>
     public bool IsBehind => _lag.IsBehind;
@@ -44,13 +44,13 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
 
     public AccessState Rights => loop.Access.Published;
 
-    private string? WhyRefused => _isStopped ? NodeCondition.Stopped : condition.WhyRefused;
+    private string? WhyRejected => _isStopped ? NodeCondition.Stopped : condition.WhyRejected;
 
     public void Stop() => _isStopped = true;
 
-    public void ThrowIfRefused()
+    public void ThrowIfRejected()
     {
-        if (WhyRefused is { } reason) throw new NotReadyException(reason);
+        if (WhyRejected is { } reason) throw new NotReadyException(reason);
     }
 
     /// <summary>Throws if the watch must end. Called before each read of a watch, on its reader's task.</summary>
@@ -58,7 +58,7 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
     {
         if (watch.Branch == 0) watch.Branch = Branch;
         else if (watch.Branch != Branch || loop.Counters.Standing == DirectoryStanding.Abandoned) throw StoreErrors.HistoryChanged();
-        ThrowIfRefused();
+        ThrowIfRejected();
         if (IsHidden)
             throw new NotReadyException(
                 "This node cannot serve watches until a leader has confirmed that its data is correct and current. Watch on another node, or retry.");

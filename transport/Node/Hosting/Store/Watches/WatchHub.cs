@@ -58,7 +58,7 @@ internal sealed class WatchHub : IDisposable
     /// </exception>
     public OpenWatch Open(WatchRequest request, in RequestContext context)
     {
-        Guard.ThrowIfRefused();
+        Guard.ThrowIfRejected();
         if (Count >= _countMax && _limitLog.IsDue(Guard.Now)) _limitLog.Write(List());
         var watch = new OpenWatch(request, context.IsRemote, Guard.Now)
         {

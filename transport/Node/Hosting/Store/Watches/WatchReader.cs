@@ -138,7 +138,7 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
         // so.
         while (hub.Guard.IsHidden && (isFromNow || !watch.IsRemote))
         {
-            hub.Guard.ThrowIfRefused();
+            hub.Guard.ThrowIfRejected();
             _ = await service.ConfirmAsync(ReadConsistency.Eventual, cancellationToken).ConfigureAwait(false);
         }
 

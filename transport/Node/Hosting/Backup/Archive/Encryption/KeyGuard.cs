@@ -12,7 +12,7 @@ namespace DEngine.Archive;
 /// </summary>
 internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILogger log)
 {
-    private volatile string? _refusal;
+    private volatile string? _rejection;
 
     /// <summary>The last term in which this node, as the leader, checked the keys of its lineage.</summary>
     private long _lookedTerm;
@@ -28,7 +28,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
     /// The reason why this node must not write to the archive, or null if it may. Once set, it never clears, because changing the key or the location requires
     /// a restart.
     /// </summary>
-    public string? Refusal => _refusal;
+    public string? RejectionReason => _rejection;
 
     /// <summary>Checks that this node may run a job. Call it before each job that modifies the archive.</summary>
     /// <exception cref="IOException">This node must not run the job, or the archive is unreachable.</exception>
@@ -37,8 +37,8 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
         // Merges and deletions need no key check, because they follow a listing of the same term, which has been reviewed.
         ArchiveHistory? history = (job as ArchiveJob.Advance)?.History ?? (job as ArchiveJob.Full)?.History;
         bool hasLooked = job.IsByLeader ? job.Begun.Term == Volatile.Read(ref _lookedTerm) : job is ArchiveJob.Advance && _hasLookedForLastRuns;
-        if (_refusal is null && history is { } target && !hasLooked) Look(job, target);
-        if (_refusal is { } refusal) throw new IOException(refusal);
+        if (_rejection is null && history is { } target && !hasLooked) Look(job, target);
+        if (_rejection is { } refusal) throw new IOException(refusal);
     }
 
     /// <summary>Marks the lineages in a leader's listing whose latest state this node cannot decrypt.</summary>
@@ -58,7 +58,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
             // Skip retention, which decides by file names, and could delete the last backup that this node's keys can decrypt (B4).
             survey.Expired = null;
             if (archive.HasKeys) NeedsOtherKey(log, node, archive.Location, missing, FieldPaths.BackupKey);
-            else Refuse(missing);
+            else Reject(missing);
         }
 
         survey.Histories = histories;
@@ -82,7 +82,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
         {
             if (!archive.HasKeys)
             {
-                Refuse(missing);
+                Reject(missing);
             }
             else if (!job.IsByLeader)
             {
@@ -107,13 +107,13 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
         return null;
     }
 
-    private void Refuse(string missing)
+    private void Reject(string missing)
     {
         string refusal =
             $"The archive {archive.Location} is encrypted with the key {missing}, which this node does not have. The node does not write to the archive, "
             + $"because its files would be unencrypted. Set {FieldPaths.BackupKey} on this node, and restart it. "
             + $"To stop encrypting, set a new {FieldPaths.BackupTo}.";
-        if (Interlocked.Exchange(ref _refusal, refusal) is null) Refuses(log, node, refusal);
+        if (Interlocked.Exchange(ref _rejection, refusal) is null) Refuses(log, node, refusal);
     }
 
     [LoggerMessage(864, LogLevel.Error, "[Node {Node}] {Problem}")]

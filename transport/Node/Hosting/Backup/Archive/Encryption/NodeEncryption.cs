@@ -36,7 +36,7 @@ internal static partial class NodeEncryption
     public static void ThrowIfTooEarly(BackupOptions options, Membership? members)
     {
         if (options is not { To: not null, EncryptionKeyPath: not null } || members is not { IsInitial: false } || members.Level >= LevelOf(options)) return;
-        throw Refusal(
+        throw Rejection(
             $"a key, while this node's cluster is at feature level {members.Level}",
             $"a key at feature level {LevelOf(options)} or later. "
             + "Start the node without this setting, update every node, run 'dengine upgrade', and then set it again");
@@ -54,7 +54,7 @@ internal static partial class NodeEncryption
         catch (IOException unusable)
         {
             archive.Dispose();
-            throw Refusal(Found(unusable), KeyFile.Allowed);
+            throw Rejection(Found(unusable), KeyFile.Allowed);
         }
     }
 
@@ -72,7 +72,7 @@ internal static partial class NodeEncryption
 
     private static string Found(IOException unusable) => $"a file that cannot be used ({unusable.Message.TrimEnd('.')})";
 
-    private static ConfigurationException Refusal(string found, string allowed) => new([new ConfigurationMistake("start", null, FieldPaths.BackupKey, found, allowed)]);
+    private static ConfigurationException Rejection(string found, string allowed) => new([new ConfigurationMistake("start", null, FieldPaths.BackupKey, found, allowed)]);
 
     [LoggerMessage(870, LogLevel.Information, "[Node {Node}] Files written to the archive {Location} are encrypted with the key {KeyId} from {KeyFile}")]
     private static partial void Encrypts(ILogger logger, uint node, string location, string keyId, string keyFile);

@@ -6,7 +6,7 @@ using DEngine.Tls;
 namespace DEngine;
 
 /// <summary>Converts a rejection to the exception that the caller gets, whose message says what happened and what to do. Every front end uses it.</summary>
-internal static class RefusalErrors
+internal static class RejectionErrors
 {
     private const string NothingWritten = "Nothing was written";
     private const string RaiseQuota = "An administrator can raise the quota with `dengine quota set`.";
@@ -14,29 +14,29 @@ internal static class RefusalErrors
     /// <summary>
     /// Returns whether the rejection says only that no leader accepted the command. In that case, the caller's own node or connection has more details.
     /// </summary>
-    public static bool IsOfNoLeader(this Refusal refusal) => refusal is { Status: CommandStatus.NoLeader, Cause: RefusalCause.NoLeader or RefusalCause.Unstated };
+    public static bool IsOfNoLeader(this Rejection refusal) => refusal is { Status: CommandStatus.NoLeader, Cause: RejectionCause.NoLeader or RejectionCause.Unstated };
 
     /// <param name="refusal">The command's most recent rejection.</param>
     /// <param name="leader">The leader, as far as the caller's node knows.</param>
-    public static DEngineException ToException(this Refusal refusal, LeaderInfo? leader = null)
+    public static DEngineException ToException(this Rejection refusal, LeaderInfo? leader = null)
     {
         string text = TextOf(refusal);
         return (refusal.Cause, refusal.Status) switch
         {
-            (RefusalCause.Halted, _) => new StateMachineHaltedException(text),
+            (RejectionCause.Halted, _) => new StateMachineHaltedException(text),
             (_, CommandStatus.NoLeader) => new NoLeaderException($"No leader accepted the write in time, and nothing was written. {text}", leader),
-            (RefusalCause.LevelTooLow, _) => new InvalidRequestException(text, ErrorCodes.UpgradeRequired),
-            (RefusalCause.LargeDeletion, _) => new InvalidRequestException(text, ErrorCodes.TooLarge),
-            (RefusalCause.BeyondLimits, _) => new InvalidRequestException(text, refusal.Machine is "" ? ErrorCodes.InvalidRequest : ErrorCodes.TooLarge),
-            (RefusalCause.UnfitJson, _) => new InvalidRequestException(text),
-            (RefusalCause.UnknownService or RefusalCause.UnknownMessage, _) => new InvalidRequestException(text, ErrorCodes.NotFound) { IsConfidential = true },
+            (RejectionCause.LevelTooLow, _) => new InvalidRequestException(text, ErrorCodes.UpgradeRequired),
+            (RejectionCause.LargeDeletion, _) => new InvalidRequestException(text, ErrorCodes.TooLarge),
+            (RejectionCause.BeyondLimits, _) => new InvalidRequestException(text, refusal.Machine is "" ? ErrorCodes.InvalidRequest : ErrorCodes.TooLarge),
+            (RejectionCause.UnfitJson, _) => new InvalidRequestException(text),
+            (RejectionCause.UnknownService or RejectionCause.UnknownMessage, _) => new InvalidRequestException(text, ErrorCodes.NotFound) { IsConfidential = true },
             (_, CommandStatus.Overloaded) => new OverloadedException(text) { IsQuotaOrShare = refusal.IsQuotaOrShare, IsConfiguredQuota = refusal.IsConfiguredQuota },
             (_, CommandStatus.StorageFull) => new StorageFullException(text) { IsQuotaOrShare = refusal.IsQuotaOrShare, IsConfiguredQuota = refusal.IsConfiguredQuota },
             _ => new InvalidRequestException(text) { IsConfidential = true },
         };
     }
 
-    private static string TextOf(Refusal refusal)
+    private static string TextOf(Rejection refusal)
     {
         (uint node, string machine, string subject) = (refusal.Node.Value, refusal.Machine, refusal.Subject);
         string target = machine is "" ? "the key-value store" : $"the state machine \"{machine}\"";
@@ -45,91 +45,91 @@ internal static class RefusalErrors
         string lacksWord = $"The command uses \"{subject}\", which version {refusal.Limit} of {target} does not have.";
         return refusal.Cause switch
         {
-            RefusalCause.LeaderCatchingUp => $"Node {node} is a new leader, and has not yet applied the entries of earlier leaders. Try again.",
-            RefusalCause.LostValue =>
+            RejectionCause.LeaderCatchingUp => $"Node {node} is a new leader, and has not yet applied the entries of earlier leaders. Try again.",
+            RejectionCause.LostValue =>
                 $"The value of the key {subject} is corrupted or unreadable in the page files of node {node}, and the write needs to compare or keep it. "
                 + "Check that node's disk, or overwrite or delete the key.",
-            RefusalCause.TooManyWrites when node == 0 =>
+            RejectionCause.TooManyWrites when node == 0 =>
                 $"Too many writes are pending in this client or node. {NothingWritten}. Send fewer concurrent writes, and try again.",
-            RefusalCause.TooManyWrites =>
+            RejectionCause.TooManyWrites =>
                 $"Too many writes are pending on node {node}: more than raft.backpressure allows. {NothingWritten}. Send fewer concurrent writes, and try "
                 + "again.",
-            RefusalCause.SlowMachine =>
+            RejectionCause.SlowMachine =>
                 $"Too many writes are pending: more than {target} can apply in time. {NothingWritten}. Send fewer concurrent writes, or make its commands "
                 + "faster, and try again.",
-            RefusalCause.MemoryInUse =>
+            RejectionCause.MemoryInUse =>
                 $"Too many writes are waiting for memory, which a snapshot, a compaction or a deletion is about to free. {NothingWritten}; try again.",
-            RefusalCause.MemoryBudget when refusal.IsStated =>
+            RejectionCause.MemoryBudget when refusal.IsStated =>
                 $"The memory budget of node {node} is exhausted: nothing was written. Reads, deletions and lease renewals still work. The leader's log "
                 + "shows whether keys or a state machine use the memory. Free some of it, or give the node more memory.",
-            RefusalCause.MemoryBudget =>
+            RejectionCause.MemoryBudget =>
                 "A voter's memory budget is exhausted: nothing was written. Reads, deletions and lease renewals still work. The leader's log names the "
                 + "node, and shows whether keys or a state machine use its memory. Free some of it, or give the node more memory.",
-            RefusalCause.LargeDeletion =>
+            RejectionCause.LargeDeletion =>
                 "The request deletes too many keys: one request can delete only as many keys as fit in one eighth of each voter's memory budget, and at "
                 + $"most {StoreLimits.KeysPerRevisionMax}. Nothing was done. Delete in batches: read keys with a limit, and delete up to the last key "
                 + "returned. DeleteAllAsync, 'dengine delete --prefix --in-pieces' and POST /delete with a limit do this for you.",
-            RefusalCause.DiskFull =>
+            RejectionCause.DiskFull =>
                 $"The disk of node {node} is full: nothing was written. Reads and deletions still work. Free space on the volume of its data directory, "
                 + $"{(machine is "" ? "or delete keys" : "delete keys, or send commands that are declared to shrink the state (Shrinks)")}. No restart is "
                 + "needed.",
-            RefusalCause.DiskExhausted =>
+            RejectionCause.DiskExhausted =>
                 $"The disk of node {node} is full, and has no space even for deletions: nothing was written. Reads still work. Free space on the volume "
                 + "of its data directory, or enlarge the volume. If the volume shows free space, check its inodes (df -i) and quotas. No restart is "
                 + "needed.",
-            RefusalCause.LevelTooLow =>
+            RejectionCause.LevelTooLow =>
                 $"{subject} need feature level {FeatureLevel.From((ushort)refusal.Amount)}. Update every node, then run `dengine upgrade` (UpgradeAsync).",
-            RefusalCause.Unreadable when subject is not "" => $"Node {node} cannot decode a command for {target}. {subject}",
-            RefusalCause.Unreadable => $"Node {node} cannot decode this command for {target}. Run the same version of the application on every node.",
-            RefusalCause.NoStore => $"Node {node} has no key-value store: storage.state_machine is \"none\". Enable the store on every node.",
-            RefusalCause.MachineMissing => $"Node {node} does not have {target}. Update that node first.",
-            RefusalCause.MachinesUnannounced => $"Node {node} has not announced its state machines yet. Try again.",
-            RefusalCause.VersionNotRaised when subject is "" =>
+            RejectionCause.Unreadable when subject is not "" => $"Node {node} cannot decode a command for {target}. {subject}",
+            RejectionCause.Unreadable => $"Node {node} cannot decode this command for {target}. Run the same version of the application on every node.",
+            RejectionCause.NoStore => $"Node {node} has no key-value store: storage.state_machine is \"none\". Enable the store on every node.",
+            RejectionCause.MachineMissing => $"Node {node} does not have {target}. Update that node first.",
+            RejectionCause.MachinesUnannounced => $"Node {node} has not announced its state machines yet. Try again.",
+            RejectionCause.VersionNotRaised when subject is "" =>
                 $"The command needs version {refusal.Amount} of {target}, and the cluster is at version {refusal.Limit}. {raise}",
-            RefusalCause.VersionNotRaised => $"{lacksWord} {raise}",
-            RefusalCause.VersionNotDeclared => $"{lacksWord} Declare version {refusal.Limit + 1} in its constructor. {raise}",
-            RefusalCause.MemberOutdated => $"The command uses \"{subject}\", which {target} on node {node} cannot read. Update that node first.",
-            RefusalCause.LeaderOutdated =>
+            RejectionCause.VersionNotRaised => $"{lacksWord} {raise}",
+            RejectionCause.VersionNotDeclared => $"{lacksWord} Declare version {refusal.Limit + 1} in its constructor. {raise}",
+            RejectionCause.MemberOutdated => $"The command uses \"{subject}\", which {target} on node {node} cannot read. Update that node first.",
+            RejectionCause.LeaderOutdated =>
                 $"The leader cannot read this command for {target}, and node {node} runs newer code. The command may use something new. {raise} {subject}".TrimEnd(),
-            RefusalCause.HeapBeingMeasured => $"The heap of node {node} is nearly full, and the node is measuring the state size of \"{machine}\". Try again.",
-            RefusalCause.HeapFull =>
+            RejectionCause.HeapBeingMeasured => $"The heap of node {node} is nearly full, and the node is measuring the state size of \"{machine}\". Try again.",
+            RejectionCause.HeapFull =>
                 $"The state machine \"{machine}\" has no room to grow on node {node}, whose heap of {refusal.Limit >> 20} MiB is nearly full. {NothingWritten}. "
                 + "Send commands that are declared to shrink the state (Shrinks), or give that node more memory. Reads and timers still work.",
-            RefusalCause.HandlersUnregistered =>
+            RejectionCause.HandlersUnregistered =>
                 $"The event handlers of \"{machine}\" are not registered in the Raft log yet, and would miss the command's events. Try again.",
-            RefusalCause.EventBound =>
+            RejectionCause.EventBound =>
                 $"The stored events of \"{machine}\" have reached their limit of {refusal.Limit} bytes, because the handler {subject} has not handled "
                 + $"{refusal.Amount} of them. {NothingWritten}. Run `dengine machine show {machine}` for the next steps.",
-            RefusalCause.FedMachineFull =>
+            RejectionCause.FedMachineFull =>
                 $"The handlers of \"{machine}\" send commands to \"{subject}\", which has reached its event limit or memory limit. {NothingWritten}. Run "
                 + $"`dengine machine show {subject}` for the next steps.",
-            RefusalCause.IdempotencyKeys when subject is not "" =>
+            RejectionCause.IdempotencyKeys when subject is not "" =>
                 $"Too many idempotency keys: the keys that the user {owner} sent in the last minute have used up that user's share of the {refusal.Limit} "
                 + $"bytes that \"{machine}\" reserves for them. Try again later.",
-            RefusalCause.IdempotencyKeys =>
+            RejectionCause.IdempotencyKeys =>
                 $"Too many idempotency keys: the keys sent in the last minute have used up the {refusal.Limit} bytes that \"{machine}\" reserves for "
                 + "them. Try again later.",
-            RefusalCause.LeaseShare when subject is "" =>
+            RejectionCause.LeaseShare when subject is "" =>
                 $"No lease was granted: {refusal.Amount} leases without an owner have used up their share of the data memory, and the rest is reserved "
                 + "for keys. Revoke leases that are not needed (`dengine lease list`), or give the nodes more memory.",
-            RefusalCause.LeaseShare =>
+            RejectionCause.LeaseShare =>
                 $"No lease was granted: the user {owner} has {refusal.Amount} leases, which is that user's full share of the lease capacity. The rest is "
                 + "reserved for other users. Revoke leases that are not needed; `dengine lease revoke --owner` revokes all leases of a user.",
-            RefusalCause.RateQuota =>
+            RejectionCause.RateQuota =>
                 $"Rate limit exceeded: the user {owner} has reached its quota of {refusal.Limit} requests per second on node {node}. Nothing was done. "
                 + $"Reduce the request rate, and try again. {RaiseQuota}",
-            RefusalCause.LeaseQuota =>
+            RejectionCause.LeaseQuota =>
                 $"No lease was granted: the user {owner} has {refusal.Amount} leases, and its quota is {refusal.Limit} leases. Revoke some. {RaiseQuota}",
-            RefusalCause.BytesQuota =>
+            RejectionCause.BytesQuota =>
                 $"{NothingWritten}: the prefix {owner} would exceed its quota of {refusal.Limit} bytes, of which {refusal.Amount} are used. Write less, or delete keys there. {RaiseQuota}",
-            RefusalCause.KeysQuota =>
+            RejectionCause.KeysQuota =>
                 $"{NothingWritten}: the prefix {owner} would exceed its quota of {refusal.Limit} keys, of which {refusal.Amount} are used. Delete keys there. {RaiseQuota}",
-            RefusalCause.QuotaUndecided => $"{NothingWritten}: writes in progress may use up the quota of {owner}, or are changing it. Try again.",
-            RefusalCause.UnknownService =>
+            RejectionCause.QuotaUndecided => $"{NothingWritten}: writes in progress may use up the quota of {owner}, or are changing it. Try again.",
+            RejectionCause.UnknownService =>
                 $"Node {node} does not expose a service named \"{machine}\". On the nodes, register it with AddDEngineService, and expose its messages "
                 + "with .Expose().",
-            RefusalCause.BeyondLimits or RefusalCause.Halted or RefusalCause.UnknownMessage or RefusalCause.UnfitJson => subject,
-            RefusalCause.Unstated or RefusalCause.NoLeader => TextOf(refusal.Status, target),
+            RejectionCause.BeyondLimits or RejectionCause.Halted or RejectionCause.UnknownMessage or RejectionCause.UnfitJson => subject,
+            RejectionCause.Unstated or RejectionCause.NoLeader => TextOf(refusal.Status, target),
             _ =>
                 $"Node {node} rejected the command for a reason that this client does not recognize ({refusal.Cause:D}). {NothingWritten}. Update DEngine "
                 + "in this application.",

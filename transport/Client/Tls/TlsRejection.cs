@@ -5,7 +5,7 @@ namespace DEngine.Tls;
 /// <summary>
 /// The line of text that a node sends instead of its handshake when it rejects a certificate or a clear-text connection. A TLS alert could not give the reason.
 /// </summary>
-internal static class TlsRefusal
+internal static class TlsRejection
 {
     /// <summary>The first byte of the line. No handshake begins with it.</summary>
     public const byte FirstByte = (byte)'!';
@@ -28,7 +28,7 @@ internal static class TlsRefusal
         string reason = Encoding.UTF8.GetString(line, 0, length).TrimStart((char)FirstByte).Split('\n')[0];
         return new TlsException($"it rejected the connection: {string.Concat(reason.Select(c => c is >= ' ' and <= '~' || char.IsLetter(c) ? c : '?'))}")
         {
-            IsRefusal = true,
+            IsRejection = true,
         };
     }
 }

@@ -4,18 +4,18 @@ using System.Text;
 namespace DEngine.Network;
 
 /// <summary>The minimal subset of HTTP/2 (RFC 9113) that a port needs to reject a connection without the HTTP server.</summary>
-internal static class Http2Refusal
+internal static class Http2Rejection
 {
     private const int PrefaceBytes = 24;
     private const int FrameHeadBytes = 9;
     private const byte Data = 0, Headers = 1, ResetStream = 3, Settings = 4, GoAwayFrame = 7;
     private const byte EndStream = 1, Acknowledge = 1, EndHeaders = 4;
-    private const byte NoError = 0, RefusedStream = 7;
+    private const byte NoError = 0, RejectedStream = 7;
 
     /// <summary>
     /// Returns the rejection for a gRPC client, which then tries another node: an empty SETTINGS frame, followed by GOAWAY with the reason (section 6.8).
     /// </summary>
-    public static byte[] GoAway(string reason) => [.. Frame(Settings, 0, 0, []), .. GoAwayAfter(0, RefusedStream, Encoding.UTF8.GetBytes(reason))];
+    public static byte[] GoAway(string reason) => [.. Frame(Settings, 0, 0, []), .. GoAwayAfter(0, RejectedStream, Encoding.UTF8.GetBytes(reason))];
 
     /// <summary>
     /// Waits for the first request, and responds to it with 401. This is for curl and browsers, which do not show the reason in a GOAWAY frame.

@@ -1,10 +1,10 @@
 namespace DEngine.Protocol.Messages;
 
 /// <summary>
-/// The reason why a command is not appended to the log. Each member's comment says which properties of <see cref="Refusal"/> go with it. The values are sent on
+/// The reason why a command is not appended to the log. Each member's comment says which properties of <see cref="Rejection"/> go with it. The values are sent on
 /// the wire, and must never change.
 /// </summary>
-internal enum RefusalCause : byte
+internal enum RejectionCause : byte
 {
     /// <summary>The rejection came from a release before 0.5, so only the status is known.</summary>
     Unstated = 0,

@@ -7,10 +7,10 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>
-/// Encodes a <see cref="Refusal"/> as the reply that accompanies a rejection status: <c>[FE][u8 cause]</c> followed by <see cref="TaggedFields"/>. Releases
+/// Encodes a <see cref="Rejection"/> as the reply that accompanies a rejection status: <c>[FE][u8 cause]</c> followed by <see cref="TaggedFields"/>. Releases
 /// before 0.5 know only two causes, each encoded as a word. Decoding never throws.
 /// </summary>
-internal static class RefusalCodec
+internal static class RejectionCodec
 {
     /// <summary>The maximum length of a text field, in characters. A subject may quote the caller's input, and the rejection must stay small.</summary>
     private const int TextLengthMax = 4096;
@@ -24,7 +24,7 @@ internal static class RefusalCodec
 
     private static ReadOnlySpan<byte> DeletionWord => "deletion"u8;
 
-    public static byte[] Encode(this Refusal refusal)
+    public static byte[] Encode(this Rejection refusal)
     {
         (byte[] machine, byte[] subject) = (BytesOf(refusal.Machine), BytesOf(refusal.Subject));
         Span<byte> bytes = stackalloc byte[2 + (5 * TaggedFields.HeaderBytes) + (3 * sizeof(long)) + machine.Length + subject.Length];
@@ -39,7 +39,7 @@ internal static class RefusalCodec
     }
 
     /// <summary>Decodes the rejection for an outcome, or returns null if the operation was or may have been applied.</summary>
-    public static Refusal? Read(OperationOutcome outcome, ReadOnlySpan<byte> reply) => StatusOf(outcome) is { } status ? Read(status, reply) : null;
+    public static Rejection? Read(OperationOutcome outcome, ReadOnlySpan<byte> reply) => StatusOf(outcome) is { } status ? Read(status, reply) : null;
 
     /// <summary>Returns the rejection status that corresponds to an outcome, or null if the outcome is not a rejection.</summary>
     public static CommandStatus? StatusOf(OperationOutcome outcome) => outcome switch
@@ -52,35 +52,35 @@ internal static class RefusalCodec
     };
 
     /// <summary>Returns only the cause, without allocating. The reply to an applied command has no cause, whatever its bytes are.</summary>
-    public static RefusalCause CauseIn(CommandStatus status, ReadOnlySpan<byte> reply) => status switch
+    public static RejectionCause CauseIn(CommandStatus status, ReadOnlySpan<byte> reply) => status switch
     {
-        _ when IsStated(status, reply) => (RefusalCause)reply[1],
-        CommandStatus.Overloaded when reply.SequenceEqual(MemoryWord) => RefusalCause.MemoryInUse,
-        CommandStatus.StorageFull when reply.SequenceEqual(MemoryWord) => RefusalCause.MemoryBudget,
-        CommandStatus.StorageFull when reply.SequenceEqual(DeletionWord) => RefusalCause.LargeDeletion,
-        _ => RefusalCause.Unstated,
+        _ when IsStated(status, reply) => (RejectionCause)reply[1],
+        CommandStatus.Overloaded when reply.SequenceEqual(MemoryWord) => RejectionCause.MemoryInUse,
+        CommandStatus.StorageFull when reply.SequenceEqual(MemoryWord) => RejectionCause.MemoryBudget,
+        CommandStatus.StorageFull when reply.SequenceEqual(DeletionWord) => RejectionCause.LargeDeletion,
+        _ => RejectionCause.Unstated,
     };
 
     /// <summary>
     /// Converts a reply for a node or a client of a release before 0.5. Only a rejection with an explicit cause is converted, and any other reply is returned
     /// unchanged.
     /// </summary>
-    public static ReadOnlySpan<byte> ForLegacyRelease(CommandStatus status, ReadOnlySpan<byte> reply) => !IsStated(status, reply) ? reply : (RefusalCause)reply[1] switch
+    public static ReadOnlySpan<byte> ForLegacyRelease(CommandStatus status, ReadOnlySpan<byte> reply) => !IsStated(status, reply) ? reply : (RejectionCause)reply[1] switch
     {
-        RefusalCause.MemoryInUse or RefusalCause.MemoryBudget or RefusalCause.HeapFull or RefusalCause.EventBound or RefusalCause.FedMachineFull => MemoryWord,
-        RefusalCause.LargeDeletion => DeletionWord,
+        RejectionCause.MemoryInUse or RejectionCause.MemoryBudget or RejectionCause.HeapFull or RejectionCause.EventBound or RejectionCause.FedMachineFull => MemoryWord,
+        RejectionCause.LargeDeletion => DeletionWord,
 
         // This word makes an earlier release's session back off after "overloaded", and keeps it from blaming the disk after "storage full".
-        >= RefusalCause.LeaseShare and <= RefusalCause.QuotaUndecided => MemoryWord,
+        >= RejectionCause.LeaseShare and <= RejectionCause.QuotaUndecided => MemoryWord,
         _ => default,
     };
 
     private static bool IsStated(CommandStatus status, ReadOnlySpan<byte> reply) =>
         status is CommandStatus.NoLeader or CommandStatus.Overloaded or CommandStatus.Malformed or CommandStatus.StorageFull && reply is [Mark, _, ..];
 
-    private static Refusal Read(CommandStatus status, ReadOnlySpan<byte> reply)
+    private static Rejection Read(CommandStatus status, ReadOnlySpan<byte> reply)
     {
-        var refusal = new Refusal(status, CauseIn(status, reply)) { IsStated = IsStated(status, reply) };
+        var refusal = new Rejection(status, CauseIn(status, reply)) { IsStated = IsStated(status, reply) };
         for (var fields = new TaggedFields(refusal.IsStated ? reply[2..] : default); fields.TryNext(out byte tag, out ReadOnlySpan<byte> value);)
         {
             refusal = tag switch

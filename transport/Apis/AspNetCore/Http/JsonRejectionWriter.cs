@@ -11,12 +11,12 @@ namespace DEngine.Server.Http;
 /// Wraps the output of one connection, to add a JSON body to Kestrel's own rejections. Kestrel rejects malformed HTTP with an empty body, and has no way to
 /// supply one. Anything that it writes while no handler is running is such a rejection.
 /// </summary>
-internal sealed class JsonRefusals(IDuplexPipe transport, RequestNotes notes, Action<int> onRefusal) : PipeWriter, IDuplexPipe
+internal sealed class JsonRejectionWriter(IDuplexPipe transport, RequestNotes notes, Action<int> onRefusal) : PipeWriter, IDuplexPipe
 {
     private const string NoBody = "Content-Length: 0\r\n";
 
     private readonly PipeWriter _output = transport.Output;
-    private ArrayBufferWriter<byte>? _refusal;
+    private ArrayBufferWriter<byte>? _rejection;
 
     /// <summary>True from the moment a request is passed to its handler until its response has been written.</summary>
     public bool IsHandled
@@ -40,20 +40,20 @@ internal sealed class JsonRefusals(IDuplexPipe transport, RequestNotes notes, Ac
 
     public override long UnflushedBytes => _output.UnflushedBytes;
 
-    private ArrayBufferWriter<byte> Refusal => _refusal ??= new ArrayBufferWriter<byte>();
+    private ArrayBufferWriter<byte> Rejection => _rejection ??= new ArrayBufferWriter<byte>();
 
     public static ConnectionDelegate Around(ConnectionDelegate next, HttpCounting counting) => async connection =>
     {
         RequestNotes notes = new();
-        JsonRefusals refusals = new(connection.Transport, notes, status => counting.OnMalformed(Callers.OriginOf((connection.RemoteEndPoint as IPEndPoint)?.Address), status));
+        JsonRejectionWriter refusals = new(connection.Transport, notes, status => counting.OnMalformed(Callers.OriginOf((connection.RemoteEndPoint as IPEndPoint)?.Address), status));
         connection.Features.Set(notes);
         connection.Transport = refusals;
         connection.Features.Set(refusals);
         await next(connection).ConfigureAwait(false);
-        refusals.WriteRefusal();
+        refusals.WriteRejection();
     };
 
-    public override Memory<byte> GetMemory(int sizeHint = 0) => IsHandled ? _output.GetMemory(sizeHint) : Refusal.GetMemory(sizeHint);
+    public override Memory<byte> GetMemory(int sizeHint = 0) => IsHandled ? _output.GetMemory(sizeHint) : Rejection.GetMemory(sizeHint);
 
     public override Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
 
@@ -63,12 +63,12 @@ internal sealed class JsonRefusals(IDuplexPipe transport, RequestNotes notes, Ac
         if (IsHandled)
             _output.Advance(bytes);
         else
-            Refusal.Advance(bytes);
+            Rejection.Advance(bytes);
     }
 
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
-        WriteRefusal();
+        WriteRejection();
         return _output.FlushAsync(cancellationToken);
     }
 
@@ -76,16 +76,16 @@ internal sealed class JsonRefusals(IDuplexPipe transport, RequestNotes notes, Ac
 
     public override void Complete(Exception? exception = null)
     {
-        WriteRefusal();
+        WriteRejection();
         _output.Complete(exception);
     }
 
-    private void WriteRefusal()
+    private void WriteRejection()
     {
-        if (_refusal is null)
+        if (_rejection is null)
             return;
-        string head = Encoding.Latin1.GetString(_refusal.WrittenSpan);
-        _refusal = null;
+        string head = Encoding.Latin1.GetString(_rejection.WrittenSpan);
+        _rejection = null;
         if (head.Split(' ', 3) is ["HTTP/1.1", var status, _] && head.Contains(NoBody, StringComparison.Ordinal))
         {
             (string code, string message) = status switch

@@ -6,7 +6,7 @@ namespace DEngine.Core.StateMachine.Services;
 /// Holds the outcomes that the log has not accepted. They are proposed again in turn, so an outcome that is permanently rejected does not block the others.
 /// </summary>
 /// <param name="offersMax">The maximum number of proposals in progress.</param>
-internal sealed class RefusedOutcomes(int offersMax)
+internal sealed class RejectedOutcomes(int offersMax)
 {
     /// <summary>The total size at which no further attempt begins, because its outcome could not be kept.</summary>
     public const long BytesMax = 16 << 20;
@@ -18,7 +18,7 @@ internal sealed class RefusedOutcomes(int offersMax)
     /// <summary>
     /// The delay that each rejection adds before all further proposals. It limits rejections to a hundred per second, however many outcomes are waiting.
     /// </summary>
-    private static readonly TimeSpan PausePerRefusal = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan PausePerRejection = TimeSpan.FromMilliseconds(10);
 
     private readonly Queue<TriedCall> _waiting = new();
     private int _offers;
@@ -41,7 +41,7 @@ internal sealed class RefusedOutcomes(int offersMax)
     }
 
     /// <summary>
-    /// Begins proposing an outcome again, until <see cref="OnRefusedAgain"/> or <see cref="OnTaken"/> is called. Returns null if no proposal can begin now.
+    /// Begins proposing an outcome again, until <see cref="OnRejectedAgain"/> or <see cref="OnTaken"/> is called. Returns null if no proposal can begin now.
     /// </summary>
     public TriedCall? Next(TimeSpan now)
     {
@@ -52,10 +52,10 @@ internal sealed class RefusedOutcomes(int offersMax)
         return next;
     }
 
-    public void OnRefusedAgain(TriedCall tried, TimeSpan now)
+    public void OnRejectedAgain(TriedCall tried, TimeSpan now)
     {
         _offers--;
-        _pausedUntil = Later(_pausedUntil, now) + PausePerRefusal;
+        _pausedUntil = Later(_pausedUntil, now) + PausePerRejection;
         _waiting.Enqueue(tried);
     }
 

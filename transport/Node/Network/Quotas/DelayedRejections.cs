@@ -6,7 +6,7 @@ namespace DEngine.Network.Quotas;
 /// <summary>
 /// Limits the rejected requests whose responses are being delayed for each user. No other memory budget counts these requests anymore. Thread-safe.
 /// </summary>
-internal sealed class PausedRefusals
+internal sealed class DelayedRejections
 {
     public const int CountMax = 512, BytesMax = 1 << 20;
 

@@ -12,17 +12,17 @@ namespace DEngine.StateMachines;
 /// Finds the cause of a rejection after the fact, by checking the command again on this node. This is needed only with releases before 0.5, whose leaders
 /// report no cause, and whose clients ask for it.
 /// </summary>
-internal sealed class ReleasedRefusals(StoreService service, LoopCalls loop)
+internal sealed class LegacyRejectionCauses(StoreService service, LoopCalls loop)
 {
     /// <summary>Returns an exception with the cause, or null if the state machine is not the cause as far as this node can tell.</summary>
     public async Task<DEngineException?> FindCauseAsync(HostedMachine machine, byte[] command, OperationOutcome outcome, CancellationToken cancellationToken)
     {
-        Refusal? obstacle;
+        Rejection? obstacle;
         try
         {
             // The leader may have applied more than this node.
             if (outcome is OperationOutcome.Malformed or OperationOutcome.StorageFull) _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-            obstacle = await loop.AskAsync((node, now) => node.Machines!.RefusalOf(ClassifiedCommand.Of(command), now)?.At(node.Id), cancellationToken)
+            obstacle = await loop.AskAsync((node, now) => node.Machines!.RejectionOf(ClassifiedCommand.Of(command), now)?.At(node.Id), cancellationToken)
                 .ConfigureAwait(false);
         }
         catch (DEngineException)
@@ -32,9 +32,9 @@ internal sealed class ReleasedRefusals(StoreService service, LoopCalls loop)
 
         return (outcome, obstacle) switch
         {
-            (_, { Cause: RefusalCause.UnknownService or RefusalCause.UnknownMessage }) => obstacle.ToException(),
+            (_, { Cause: RejectionCause.UnknownService or RejectionCause.UnknownMessage }) => obstacle.ToException(),
             (OperationOutcome.Malformed, { Status: CommandStatus.Malformed or CommandStatus.NoLeader }) => (obstacle with { Status = CommandStatus.Malformed }).ToException(),
-            (OperationOutcome.NoLeader, { Cause: RefusalCause.Halted })
+            (OperationOutcome.NoLeader, { Cause: RejectionCause.Halted })
                 or (OperationOutcome.StorageFull, { Status: CommandStatus.StorageFull })
                 or (OperationOutcome.Overloaded, { Status: CommandStatus.Overloaded }) => obstacle.ToException(),
             (OperationOutcome.StorageFull, _) => OfPassedBound(machine),

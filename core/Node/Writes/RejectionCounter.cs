@@ -5,7 +5,7 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Core.Writes;
 
 /// <summary>Counts the rejected attempts at commands, and reports at most one of them per interval.</summary>
-internal sealed class RefusalCount(PendingWriteTracker ledger, INodeObserver observer, TimeSpan interval)
+internal sealed class RejectionCounter(PendingWriteTracker ledger, INodeObserver observer, TimeSpan interval)
 {
     private TimeSpan _nextReportAt;
 
