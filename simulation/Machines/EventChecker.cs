@@ -16,7 +16,7 @@ internal sealed class EventChecker(NodeId node)
 
     public void Expect(IEnumerable<StateMachineEvent> events) => _expected.AddRange(events);
 
-    public void OnTold(StateMachineEvent emitted) => _told.Add(emitted);
+    public void OnDelivered(StateMachineEvent emitted) => _told.Add(emitted);
 
     /// <summary>Forgets the pending events. When a node's state is replaced, the events that it held back are never delivered.</summary>
     public void Clear()

@@ -111,7 +111,7 @@ internal sealed class WatchedReplica : IStateMachineObserver
         if (emitted.Index > _published || emitted.Index < _lastEvent)
             throw new ViolationException($"OWN {_node} tells an event of entry {emitted.Index} after one of {_lastEvent}, and has published {_published}");
         _lastEvent = emitted.Index;
-        _events?.OnTold(emitted);
+        _events?.OnDelivered(emitted);
         if (!_hasChanged) return;
 
         // A watcher must be able to read the effect of an event.

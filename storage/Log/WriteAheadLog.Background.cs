@@ -36,7 +36,7 @@ public sealed partial class WriteAheadLog : IBackgroundSync
             segment.WaitForSync();
             _syncedThrough = end;
             TellWhole();
-            TellReach(mustSync: false, committed);
+            RecordDurableEnd(mustSync: false, committed);
         }
         catch (IOException)
         {

@@ -93,7 +93,7 @@ public sealed partial class WriteAheadLog
         Sync();
 
         // Without this incarnation's record, nothing would show that entries may be acknowledged before they are synced.
-        if (_life.AcknowledgesUnsynced) TellReach(mustSync: true);
+        if (_life.AcknowledgesUnsynced) RecordDurableEnd(mustSync: true);
         if (isCopyOutdated) _hardStates.WriteBoth(_syncedThrough);
     }
 

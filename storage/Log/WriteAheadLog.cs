@@ -170,7 +170,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         {
             if (_syncedThrough != segment.End || _background is not null) SyncSegment(segment);
             TellWhole();
-            TellReach(mustSync: false);
+            RecordDurableEnd(mustSync: false);
         }
         catch (IOException)
         {
@@ -293,7 +293,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         // This record also proves that everything before it had been synced, including the last group.
         Begin(_life with { BootId = 0 }, _hardState);
         Sync();
-        TellReach(mustSync: true);
+        RecordDurableEnd(mustSync: true);
     }
 
     /// <summary>Closes the log's files without flushing them to disk.</summary>
@@ -366,7 +366,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     /// committed (D11). Call it only after the log's own sync, because a copy that is ahead of the log proves that the log has lost data. A new term or vote is
     /// durable in the copy too before it is acted on (D4).
     /// </summary>
-    private void TellReach(bool mustSync, long committedMax = long.MaxValue)
+    private void RecordDurableEnd(bool mustSync, long committedMax = long.MaxValue)
     {
         if (_isReachWithheld) return;
         bool isVoteNews = _hardStates.Written != _hardState;
@@ -460,7 +460,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         _syncedThrough = next.End;
 
         // Nothing in the earlier segments shows that the new one exists, so the copy must record it.
-        TellReach(mustSync: true);
+        RecordDurableEnd(mustSync: true);
         return next;
     }
 

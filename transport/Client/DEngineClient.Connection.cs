@@ -107,7 +107,7 @@ public sealed partial class DEngineClient
             using (Enter())
             {
                 _lastWords[endpoint.Address] = TcpSockets.ReasonOf(error);
-                _changes?.Tell(ConnectionChangeKind.Unreachable, endpoint.Address, _lastWords[endpoint.Address]);
+                _changes?.Notify(ConnectionChangeKind.Unreachable, endpoint.Address, _lastWords[endpoint.Address]);
                 OnDialFailed(endpoint.Address, error);
             }
         }
@@ -116,7 +116,7 @@ public sealed partial class DEngineClient
         {
             _wires.Remove(wire.Id);
             if (wire.WasUsed)
-                _changes?.Tell(ConnectionChangeKind.Disconnected, endpoint.Address, wire.EndReason ?? "the node is unresponsive or has no leader");
+                _changes?.Notify(ConnectionChangeKind.Disconnected, endpoint.Address, wire.EndReason ?? "the node is unresponsive or has no leader");
             _router.OnClosed(wire.Id, _clock.Now);
             EndStreams(wire.Connection);
         }
@@ -138,10 +138,10 @@ public sealed partial class DEngineClient
         _lastWords[address] = isOwn
             ? $"node {connection.Node.Value} accepted the connection"
             : $"node {connection.Node.Value} does not belong to the cluster that this client was using, and may have lost its data directory";
-        if (!isOwn) _changes?.Tell(ConnectionChangeKind.Unreachable, address, _lastWords[address]);
+        if (!isOwn) _changes?.Notify(ConnectionChangeKind.Unreachable, address, _lastWords[address]);
         if (!_router.Uses(wire.Id)) return;
         (_history, wire.WasUsed) = (connection.History, true);
-        _changes?.Tell(ConnectionChangeKind.Connected, address, _lastWords[address]);
+        _changes?.Notify(ConnectionChangeKind.Connected, address, _lastWords[address]);
         SendStreams(connection);
     }
 

@@ -128,9 +128,9 @@ public sealed partial class DEngineClient
         private void OnLoginResult(CommandStatus status, ReadOnlySpan<byte> failure)
         {
             _pendingLogins = Math.Max(0, _pendingLogins - 1);
-            if (failure.IsEmpty && LoginFailure is not null) client._changes?.Tell(ConnectionChangeKind.Connected, address, "authentication succeeded");
+            if (failure.IsEmpty && LoginFailure is not null) client._changes?.Notify(ConnectionChangeKind.Connected, address, "authentication succeeded");
             (LoginFailure, WasLoginOverloaded) = (failure.IsEmpty ? null : Encoding.UTF8.GetString(failure), status is CommandStatus.Overloaded or CommandStatus.NoLeader);
-            if (LoginFailure is not null) client._changes?.Tell(ConnectionChangeKind.LoginFailed, address, LoginFailure);
+            if (LoginFailure is not null) client._changes?.Notify(ConnectionChangeKind.LoginFailed, address, LoginFailure);
             if (WasLoginOverloaded && LoginFailure is not null) client._lastWords[address] = LoginFailure;
             if (failure.IsEmpty) client._loginBackoff.OnAccepted();
             else if (WasLoginOverloaded) client._loginBackoff.OnOverloaded(client._clock.Now);

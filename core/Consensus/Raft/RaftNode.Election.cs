@@ -50,7 +50,7 @@ public sealed partial class RaftNode
         Effects.Outbox.Send(from, new PreVoteResponse(granted ? request.Term : Term, granted, request.Candidate) { Clocks = _time.ClocksFor(from) });
         if (isShorter && IsWitness) RespondToShorterCandidate(from, request.LastLog);
         if (granted) GiveWayIfSuspecting(from, request.LastLog);
-        else TellIfNoMember(from, request.Candidate);
+        else NotifyIfNotMember(from, request.Candidate);
     }
 
     public void OnPreVoteResponse(NodeId from, in PreVoteResponse response, TimeSpan now)

@@ -158,7 +158,7 @@ public sealed partial class RaftNode
         else if (verdict == SenderVerdict.OtherDirectory)
         {
             _leadership?.Standing.OnOtherDirectory(from);
-            TellIfNoMember(from, sender.Directory);
+            NotifyIfNotMember(from, sender.Directory);
         }
     }
 
@@ -303,7 +303,7 @@ public sealed partial class RaftNode
     /// <summary>
     /// Notifies a node if the committed configuration does not include its data directory. Otherwise that node would campaign or wait forever.
     /// </summary>
-    internal void TellIfNoMember(NodeId node, NodeIdentity directory)
+    internal void NotifyIfNotMember(NodeId node, NodeIdentity directory)
     {
         Membership committed = _state.Memberships.At(CommitIndex);
         if (committed.IsInitial || directory.IsNone) return;

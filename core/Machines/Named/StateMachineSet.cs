@@ -195,9 +195,9 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
 
     internal Replica? Find(string name) => Array.Find(_replicas, replica => replica.Name == name);
 
-    internal void Tell(NodeEvent happened) => _events.Add(happened);
+    internal void QueueEvent(NodeEvent happened) => _events.Add(happened);
 
-    internal void TellEvents(Action<NodeEvent> observer)
+    internal void DeliverEvents(Action<NodeEvent> observer)
     {
         _events.ForEach(observer);
         _events.Clear();
@@ -240,8 +240,8 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         if (control is MachineControl.Raise) _ = replica.HaltsForChangedDefault(context.Index);
         foreach (MachineStep step in _steps) replica.Take(step);
         if (wasDisputed == replica.Record.Comparison.DisputedIndex > 0 || !replica.IsRunning) return;
-        Tell(wasDisputed ? new MachineResumed(replica.Name, context.Index) : new MachineHalted(replica.Name, replica.Outage!, null));
-        replica.TellOutage();
+        QueueEvent(wasDisputed ? new MachineResumed(replica.Name, context.Index) : new MachineHalted(replica.Name, replica.Outage!, null));
+        replica.ReportOutage();
     }
 
     private void OnAnnounce(MachineControl.Announce announce, long index)

@@ -230,7 +230,7 @@ internal sealed class Replica
     }
 
     /// <summary>Notifies the host whether reads may be served, if that has changed.</summary>
-    public void TellOutage()
+    public void ReportOutage()
     {
         string? outage = Outage;
         if (outage is not null || _hasReportedOutage) Code?.OnOutage(outage);
@@ -346,11 +346,11 @@ internal sealed class Replica
     {
         _recovery = null;
         Code?.OnReplaced();
-        if (Fault is not null) _set.Tell(new MachineResumed(Name, index));
+        if (Fault is not null) _set.QueueEvent(new MachineResumed(Name, index));
         Fault = null;
         _captures?.OnResumed();
         _set.NeedsAttention = true;
-        TellOutage();
+        ReportOutage();
     }
 
     /// <summary>Halts without waiting for the next command if hot reload has changed a type, so that no query or snapshot uses the outdated one.</summary>
@@ -414,7 +414,7 @@ internal sealed class Replica
         if (isCodeFault && !History.StepsAfter(fault.Index).Any(IsOperatorDecision)) CodeFault ??= fault;
         Stop();
         _recovery.TransientFailure = transientFailure;
-        if (isNews) _set.Tell(new MachineHalted(Name, Outage!, failure));
+        if (isNews) _set.QueueEvent(new MachineHalted(Name, Outage!, failure));
     }
 
     /// <summary>Takes the replica out of service, or abandons its catch-up or replay, without recording a fault.</summary>
@@ -426,7 +426,7 @@ internal sealed class Replica
         _checks?.Clear();
         DropOffer();
         _set.NeedsAttention = true;
-        TellOutage();
+        ReportOutage();
     }
 
     /// <summary>Returns the name of a database's command after a space, or an empty string for any other step.</summary>

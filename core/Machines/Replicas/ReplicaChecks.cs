@@ -147,7 +147,7 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
     private void ReportUnchecked(long index)
     {
         replica.IsUnchecked = true;
-        set.Tell(new MachineUnchecked(replica.Name, index));
+        set.QueueEvent(new MachineUnchecked(replica.Name, index));
     }
 
     private sealed class OwnCheck(long index, ArchivedCommands? archive)

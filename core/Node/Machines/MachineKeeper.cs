@@ -351,13 +351,13 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         }
 
         TellLoneHalt(now);
-        set.TellEvents(_observer);
+        set.DeliverEvents(_observer);
     }
 
     public void OnJobDone(MachineJob job, TimeSpan now)
     {
         _scratch.OnJobDone(job);
-        if (job is DirectoryDeletion { Warning: { } warning }) set.Tell(warning);
+        if (job is DirectoryDeletion { Warning: { } warning }) set.QueueEvent(warning);
         using (job)
         {
             foreach (Replica replica in set.Replicas) OnJobDone(replica, CareOf(replica), job, now);
@@ -448,7 +448,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
             MachineJob.Build => "build",
             _ => null,
         };
-        if (work is not null) set.Tell(MachineWarning.OfFailedRepair(replica.Name, work, failure));
+        if (work is not null) set.QueueEvent(MachineWarning.OfFailedRepair(replica.Name, work, failure));
     }
 
     /// <summary>
@@ -459,7 +459,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         _halts.IsAnnounced = _halts.IsAnnounced || set.Registry.Announcements.GetValueOrDefault(raft.Id.Value)?.IsSameAs(_program) == true;
         LoneHalt? found = _halts.Judge(raft.Membership, !raft.Leader.IsNone, _isConnected, now);
         LoneRepair = found is null ? null : RepairOf(set.Find(found.Name)!);
-        if (found != _loneHalt) set.Tell(new LoneHaltChanged(_loneHalt = found));
+        if (found != _loneHalt) set.QueueEvent(new LoneHaltChanged(_loneHalt = found));
     }
 
     /// <summary>

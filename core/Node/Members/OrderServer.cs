@@ -84,7 +84,7 @@ internal sealed class OrderServer(RaftNode raft, AddressBook addresses, LeaderSe
         else if (order.Kind == OrderKind.JoinSelf && answer.Status > OrderStatus.Done && order.Node != raft.Id)
         {
             raft.Effects.Events.Add(new JoinFailed(order, answer));
-            if (answer.Status == OrderStatus.WasRemoved) raft.TellIfNoMember(order.Node, raft.StampOf(order.Node).Directory);
+            if (answer.Status == OrderStatus.WasRemoved) raft.NotifyIfNotMember(order.Node, raft.StampOf(order.Node).Directory);
         }
 
         return answer;

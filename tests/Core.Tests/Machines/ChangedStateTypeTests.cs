@@ -281,7 +281,7 @@ public sealed partial class ChangedStateTypeTests
         public int CountWarnings()
         {
             int count = 0;
-            _set.TellEvents(happened => count += happened is MachineUnchecked ? 1 : 0);
+            _set.DeliverEvents(happened => count += happened is MachineUnchecked ? 1 : 0);
             return count;
         }
 

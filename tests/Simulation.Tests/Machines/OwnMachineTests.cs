@@ -78,7 +78,7 @@ public sealed class OwnMachineTests
         var checker = new EventChecker(N1);
         checker.Expect([new StateMachineEvent(1, Command)]);
         Red("OWN", "emitted no event, but", checker.OnPublished);
-        checker.OnTold(new StateMachineEvent(1, "b"u8.ToArray()));
+        checker.OnDelivered(new StateMachineEvent(1, "b"u8.ToArray()));
         Red("OWN", "emitted the event b at log entry 1, but", checker.OnPublished);
     }
 

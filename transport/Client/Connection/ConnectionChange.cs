@@ -39,7 +39,7 @@ internal sealed class ConnectionChanges
     public ConnectionChanges(Action<ConnectionChange> handler) =>
         ThreadPool.UnsafeQueueUserWorkItem(changes => _ = changes.DeliverAsync(handler), this, preferLocal: false);
 
-    public void Tell(ConnectionChangeKind kind, string address, string reason)
+    public void Notify(ConnectionChangeKind kind, string address, string reason)
     {
         var change = new ConnectionChange(kind, address, reason);
         if (_last.GetValueOrDefault(address) != change) _waiting.Writer.TryWrite(_last[address] = change);

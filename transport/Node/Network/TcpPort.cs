@@ -402,7 +402,7 @@ public sealed partial class TcpPort : IAsyncDisposable
                 Node = _identity.Node,
                 Origin = source.ToString(),
                 History = () => _identity.Directory.History,
-                ToldHistory = answer.Directory.History,
+                ReportedHistory = answer.Directory.History,
                 CertificateName = certificateName,
                 Login = ConnectionLogin.Of(socket),
             }.RunAsync(received);

@@ -210,7 +210,7 @@ public sealed class PeerDirectoryTests
     public void A_directory_is_told_that_it_is_no_member_only_if_the_committed_members_say_so(string members, ulong directory, int? known)
     {
         var n1 = new ScriptedRaft(members, log: [Naming(1, 1, "1 3 4")]);
-        n1.Raft.TellIfNoMember(N2, new NodeIdentity(directory));
+        n1.Raft.NotifyIfNotMember(N2, new NodeIdentity(directory));
         (NodeId, IdentityNotice)[] expected = known is { } value ? [(N2, new IdentityNotice(1, new NodeIdentity((ulong)value), default, default))] : [];
         Assert.Equal(expected, Notices(n1));
     }

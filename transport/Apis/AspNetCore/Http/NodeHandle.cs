@@ -57,7 +57,7 @@ internal sealed class NodeHandle : IDisposable
     /// Adds a header with the node's membership state if the node does not count as a member. Such a node still serves eventual reads, so that data can be
     /// rescued from it.
     /// </summary>
-    public void TellStanding(HttpContext context)
+    public void AddMembershipHeader(HttpContext context)
     {
         if (Parts is { View.Standing: not EngineStatus.MemberStanding and var standing }) context.Response.Headers[StandingHeader] = standing;
     }

@@ -63,7 +63,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         RequestNotes.Of(context)?.Key = StoreMethods.KeyOf(request.Transaction);
         AnswerScope scope = LongResponse.ScopeOf(context, Service, limits);
         TxnResult result = await StoreCalls.Of(client).CommitAsync(request.Transaction, consistency, scope, context.RequestAborted).ConfigureAwait(false);
-        node.TellStanding(context);
+        node.AddMembershipHeader(context);
         await new TxnResponseWriter(result, scope, limits).WriteAsync(context, request).ConfigureAwait(false);
     }
 
@@ -97,7 +97,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         bool wantsBase64 = query.IsBase64() ?? false;
         AnswerScope scope = LongResponse.ScopeOf(context, Service, limits);
         (KeyValueEntry? found, UnreadPage? unread) = await ReadKeyAsync(client, key, query, scope, context.RequestAborted).ConfigureAwait(false);
-        node.TellStanding(context);
+        node.AddMembershipHeader(context);
         await (StoredPage.Of(scope, unread) is { } stored ? EntriesResponse.WriteAsync(context, stored, wantsBase64, limits)
             : found is { } entry ? EntriesResponse.WriteAsync(context, entry, wantsBase64, limits)
             : throw new ApiException(ApiError.KeyNotFound())).ConfigureAwait(false);
@@ -112,7 +112,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         bool wantsBase64 = query.IsBase64() ?? false;
         AnswerScope scope = LongResponse.ScopeOf(context, Service, limits);
         RangeResult page = await ReadPageAsync(client, query, options, scope, context.RequestAborted).ConfigureAwait(false);
-        node.TellStanding(context);
+        node.AddMembershipHeader(context);
         await EntriesResponse.WriteAsync(context, page, scope, withValues: !options.KeysOnly, wantsBase64, limits).ConfigureAwait(false);
     }
 

@@ -35,7 +35,7 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
         string key = KeyOf(context.Request);
         PlainMessage admitted = await gateway.AdmitAsync(request, service, message, context.RequestAborted).ConfigureAwait(false);
         byte[] json = await RequestReader.ReadAsync(context, limits, limits.ValueBytesMax, 0, static (body, _, _) => BodyOf(body)).ConfigureAwait(false);
-        node.TellStanding(context);
+        node.AddMembershipHeader(context);
         if (admitted.IsQuery) await WriteReadAsync(context, await admitted.QueryAsync(json, consistency, context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
         else await WriteAsync(context, await admitted.SendAsync(json, key, context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
     });

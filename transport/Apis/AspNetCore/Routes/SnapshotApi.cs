@@ -37,7 +37,7 @@ internal sealed class SnapshotApi(NodeHandle node, RequestLimits limits)
         response.ContentType = "application/octet-stream";
         response.Headers.ContentDisposition = "attachment; filename=\"dengine.snap\"";
         if (consistency == ReadConsistency.Eventual)
-            node.TellStanding(context);
+            node.AddMembershipHeader(context);
         if (HttpMethods.IsHead(context.Request.Method))
             return;
         try

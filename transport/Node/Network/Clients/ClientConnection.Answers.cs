@@ -138,7 +138,7 @@ internal sealed partial class ClientConnection
             MessageEncoder.Write(frames, new ClientMembers(_toldMembers = members));
 
         // An accepted data loss closes no connection, so notify the client, whose leases must not outlive the loss.
-        if (SpeaksStore && History() is var history && history != ToldHistory) MessageEncoder.Write(frames, new ClientWatchHistory(Id: 0, ToldHistory = history));
+        if (SpeaksStore && History() is var history && history != ReportedHistory) MessageEncoder.Write(frames, new ClientWatchHistory(Id: 0, ReportedHistory = history));
 
         // Reads are not served on the event loop. A read that has only just been queued is followed by another wake-up.
         if (Poller.IsOnLoop) return frames;

@@ -61,7 +61,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     public Func<HistoryId> History { get; init; } = static () => HistoryId.None;
 
     /// <summary>The lineage that was last reported to the client. Only the writing task uses it.</summary>
-    public HistoryId ToldHistory { get; set; }
+    public HistoryId ReportedHistory { get; set; }
 
     private bool CanSendFromStore => Room is not null && _service.Store is not null;
 

@@ -66,7 +66,7 @@ internal sealed class ChangeLog(BackupArchive archive, ArchivedChangeFilter filt
         scratch.Replay.ApplyThrough(lastIndex, (entry, status) =>
         {
             long dateMs = scratch.Replay.Applier.DateMs;
-            if (Overlaps(entry.Index, entry.Index, dateMs, dateMs)) changes.Tell(entry, status);
+            if (Overlaps(entry.Index, entry.Index, dateMs, dateMs)) changes.Report(entry, status);
         });
         scratch.Replay.ConfirmRestOfRun();
     }

@@ -37,7 +37,7 @@ internal sealed class EntryChanges
         applier.Access.OnChange = change => _lastAccessChange = change;
     }
 
-    public void Tell(in Entry entry, ApplyStatus status)
+    public void Report(in Entry entry, ApplyStatus status)
     {
         if (status != ApplyStatus.Applied || entry.Kind != EntryKind.Command || !SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)) return;
         ReadOnlySpan<byte> command = envelope.Command;

@@ -60,7 +60,7 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     }
 
     /// <summary>The revision of the last batch that a watch with progress notifications has delivered. Its caller would resume from there.</summary>
-    public long ToldRevision
+    public long ReportedRevision
     {
         get => Volatile.Read(ref _toldRevision);
         set => Volatile.Write(ref _toldRevision, value);

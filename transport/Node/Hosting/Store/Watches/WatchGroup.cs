@@ -13,7 +13,7 @@ internal sealed class WatchGroup(KeyRange keys)
 
     public HashSet<OpenWatch> Watches { get; } = [];
 
-    /// <returns>Whether it is the first change since <see cref="Tell"/>.</returns>
+    /// <returns>Whether it is the first change since <see cref="Notify"/>.</returns>
     public bool Note(long revision, bool isDelete)
     {
         bool isFirst = _puts.IsEmpty && _deletes.IsEmpty;
@@ -22,7 +22,7 @@ internal sealed class WatchGroup(KeyRange keys)
         return isFirst;
     }
 
-    public void Tell()
+    public void Notify()
     {
         foreach (OpenWatch watch in Watches)
         {

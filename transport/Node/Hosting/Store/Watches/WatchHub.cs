@@ -156,7 +156,7 @@ internal sealed class WatchHub : IDisposable
         int left = EarlyProgressMax;
         foreach (OpenWatch watch in watches)
         {
-            if (!watch.IsRemote || watch.ToldRevision >= middle || watch.ProgressAt == TimeSpan.Zero) continue;
+            if (!watch.IsRemote || watch.ReportedRevision >= middle || watch.ProgressAt == TimeSpan.Zero) continue;
             if (left-- == 0) return;
             watch.ProgressAt = TimeSpan.Zero;
             watch.Wake();

@@ -61,7 +61,7 @@ internal sealed class WatchIndex
             _matching.Clear();
         }
 
-        foreach (WatchGroup group in _noted) group.Tell();
+        foreach (WatchGroup group in _noted) group.Notify();
         _noted.Clear();
     }
 

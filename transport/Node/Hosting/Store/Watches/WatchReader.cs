@@ -61,7 +61,7 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
                     yield return batch;
                 }
 
-                if (batches.Count > 0 && request.Options.WithProgress) (watch.ProgressAt, watch.ToldRevision) = (hub.Guard.Now + hub.ProgressInterval, batches[^1].Revision);
+                if (batches.Count > 0 && request.Options.WithProgress) (watch.ProgressAt, watch.ReportedRevision) = (hub.Guard.Now + hub.ProgressInterval, batches[^1].Revision);
                 batches.Clear();
                 loan?.Repay();
                 if (request.Options.Probe?.NeedsProgress(cursor.NextRevision - 1) == true)

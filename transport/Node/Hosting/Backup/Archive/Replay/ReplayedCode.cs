@@ -168,5 +168,5 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
         _ = _replica.OnJobDone(job);
     }
 
-    private void NoteHalt() => _set.TellEvents(happened => Thrown = (happened as MachineHalted)?.Failure ?? Thrown);
+    private void NoteHalt() => _set.DeliverEvents(happened => Thrown = (happened as MachineHalted)?.Failure ?? Thrown);
 }
