@@ -389,7 +389,7 @@ public sealed class Applier
 
     private void Run(CallerMark caller, ReadOnlySpan<byte> command)
     {
-        if (HasAccessControl && Access.TryAnswer(Applied.Index, caller, command, _reply)) return;
+        if (HasAccessControl && Access.TryReply(Applied.Index, caller, command, _reply)) return;
         bool hasCaller = caller.Login != 0 && (StoreCommand.IsGrant(command) || ServiceCommand.TryFind(command, out _));
         _stateMachine.Apply(hasCaller ? Context with { Caller = Access.State.FindLogin(caller.Login)?.Name } : Context, command, _reply);
     }

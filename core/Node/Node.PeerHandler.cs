@@ -47,9 +47,9 @@ public sealed partial class Node
                     node.Preference.OnValueRequest(from);
                     node._donor?.OnRequest(from, m, attachment.Bytes);
                     break;
-                case ValueAnswer m: node._pages?.OnValueAnswer(m, attachment.Bytes); break;
+                case ValueResponse m: node._pages?.OnValueResponse(m, attachment.Bytes); break;
                 case FillRequest m: node._gaps.OnRequest(from, m); break;
-                case FillAnswer m: node._gaps.OnAnswer(from, m, attachment.Entries, now); break;
+                case FillAnswer m: node._gaps.OnResponse(from, m, attachment.Entries, now); break;
                 case ReadIndexRequest m: node._reader.OnRequest(from, m, now); break;
                 case ReadIndexResponse m: node._reader.OnResponse(from, m, now); break;
                 case ForwardedCommand m:

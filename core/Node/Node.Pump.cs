@@ -169,9 +169,9 @@ public sealed partial class Node
 
     private void AnswerCallers(TimeSpan now)
     {
-        _proposed.Answer(now);
+        _proposed.SendResponses(now);
         Gate.AfterApplying(_raft, AppliedIndex, !_condition.MayShow, now);
-        _reader.Answer(now);
+        _reader.CompleteReads(now);
     }
 
     /// <summary>Lets each component act on the new state. A component may propose its own entries, begin a save, or release what is no longer needed.</summary>

@@ -86,7 +86,7 @@ public sealed partial class Node
     private readonly Proposer _proposer;
     private readonly ProposedWrites _proposed;
     private readonly PendingWriteTracker _ledger;
-    private readonly WriteAnswers _answers;
+    private readonly WriteResponder _answers;
     private readonly RejectionCounter _rejections;
     private readonly CommandChecks _jsonChecks;
     private readonly DiskCheck _diskCheck;
@@ -218,7 +218,7 @@ public sealed partial class Node
         var values = new ValueCheck(_raft, _applier, _condition, _ledger, _storeKeeper, _pages);
         _rejections = new RejectionCounter(_ledger, ports.Observer, _options.Raft.ElectionTimeoutMin);
         _ownSession = new OwnSession(_raft, _condition, Access, _timer, ports.Replies, _rejections, Submit, _options, sessionSeed);
-        _answers = new WriteAnswers(_raft, ports.Replies, _sender, _ownSession, _rejections);
+        _answers = new WriteResponder(_raft, ports.Replies, _sender, _ownSession, _rejections);
         _forwarder = new Forwarder(_raft, _condition, _ledger, _answers, _sender, ports.Network, _options.ForwardTimeout, firstWriteId);
         _proposed = new ProposedWrites(_raft, _condition, Access, _ledger, _answers, copies);
         _proposer = new Proposer(_raft, _condition, _ledger, _answers, _proposed, copies, _options)

@@ -378,7 +378,7 @@ public sealed class MachineSimulation
         CallType type = CallTypes().FirstOrDefault(type => type.Format.Type == typeof(TRequest))
             ?? throw new InvalidOperationException(
                 $"The service has no external call of type {typeof(TRequest).Name}. Register it with AddCall in the service's constructor.");
-        _own = _own with { Answerers = _own.Answerers.SetItem(type.Name, new Answerer((dice, request) => answer(dice, (TRequest)request))) };
+        _own = _own with { Answerers = _own.Answerers.SetItem(type.Name, new CallResponder((dice, request) => answer(dice, (TRequest)request))) };
         return this;
     }
 
@@ -454,7 +454,7 @@ public sealed class MachineSimulation
     private void CheckAnswers()
     {
         if (CallTypes().FirstOrDefault(type => !_own.Answerers.ContainsKey(type.Name)) is not { } unanswered) return;
-        (string request, string answer) = (unanswered.Format.Type.Name, unanswered.Answer!.Type.Name);
+        (string request, string answer) = (unanswered.Format.Type.Name, unanswered.ReplyFormat!.Type.Name);
         throw new InvalidOperationException(
             $"No simulated response is defined for the service's external call {request}. "
             + $"Define one with Answer<{request}, {answer}>((dice, request) => ...).");

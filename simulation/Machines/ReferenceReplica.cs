@@ -134,7 +134,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
 #pragma warning disable RS0030 // The date comes from the log, and no clock is read.
             var asked = new QueryContext { Time = context.Time, UtcNow = context.UtcNow };
 #pragma warning restore RS0030
-            ServiceReply.Write(reply, ServiceStatus.Ok, type.Answer!.Write(type.Run(type.Format.Read(query.Json.Span)!, asked), "result", isStrict: false));
+            ServiceReply.Write(reply, ServiceStatus.Ok, type.ReplyFormat!.Write(type.Run(type.Format.Read(query.Json.Span)!, asked), "result", isStrict: false));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

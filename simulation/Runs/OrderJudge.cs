@@ -48,7 +48,7 @@ internal static class OrderJudge
 
         // A witness stores no users, so it accepts no admin requests while authentication is on.
         SimulatedNode follower = voters.Last(node => node != leader && !(node.IsWitness && world.States.Access.IsEnabled));
-        if (AnswerJudge.FindWrong(world, leader, follower, patience) is { } wrong) return $"OPR {wrong}, at peace: {Phases.Describe(world)}";
+        if (AdminResponseChecker.FindWrong(world, leader, follower, patience) is { } wrong) return $"OPR {wrong}, at peace: {Phases.Describe(world)}";
         world.Move(follower);
         if (!IsDone(leader, MemberOrder.Join(follower.Id, world.Addresses.Of(follower.Position)))) return Undone($"{follower.Id} does not get its new address");
         if (!world.Members.IsVoter(follower.Id)) return Undone($"{follower.Id} has lost its vote with its old address");

@@ -71,7 +71,7 @@ internal sealed class DirectoryLock : IDisposable
         if (found.IsInvalid) return null;
 
         // If the lock can be acquired, it is not the lock that this process holds.
-        if (UnixLock.TryTake(found, isShared: true) == LockAnswer.Taken) return "has been replaced by another directory";
+        if (UnixLock.TryTake(found, isShared: true) == LockResult.Taken) return "has been replaced by another directory";
         Span<byte> token = stackalloc byte[TokenBytesMax];
         int length = RandomAccess.Read(found, token, 0);
         return _token.Length > 0 && !token[..length].SequenceEqual(_token) ? "has been replaced by a directory that another process is using" : null;
@@ -90,10 +90,10 @@ internal sealed class DirectoryLock : IDisposable
     private static SafeFileHandle? TakeDirectory(string directory)
     {
         SafeFileHandle handle = UnixLock.OpenToRead(directory, out _);
-        LockAnswer answer = handle.IsInvalid ? LockAnswer.Refused : UnixLock.TryTake(handle, isShared: false);
-        if (answer == LockAnswer.Taken) return handle;
+        LockResult answer = handle.IsInvalid ? LockResult.Refused : UnixLock.TryTake(handle, isShared: false);
+        if (answer == LockResult.Taken) return handle;
         handle.Dispose();
-        return answer == LockAnswer.Held ? throw InUse(directory, "its lock", cause: null) : null;
+        return answer == LockResult.Held ? throw InUse(directory, "its lock", cause: null) : null;
     }
 
     /// <summary>Returns true if only the lock file has been deleted: the directory at this path is still locked, presumably by this process.</summary>
@@ -101,7 +101,7 @@ internal sealed class DirectoryLock : IDisposable
     {
         if (_directory is null) return false;
         using SafeFileHandle found = UnixLock.OpenToRead(Path.GetDirectoryName(_path)!, out bool isMissing);
-        return found.IsInvalid ? !isMissing : UnixLock.TryTake(found, isShared: true) == LockAnswer.Held;
+        return found.IsInvalid ? !isMissing : UnixLock.TryTake(found, isShared: true) == LockResult.Held;
     }
 
     private static SafeFileHandle Open(string directory, string path)
@@ -125,9 +125,9 @@ internal sealed class DirectoryLock : IDisposable
     {
         switch (UnixLock.TryTake(_handle, isShared: false))
         {
-            case LockAnswer.Taken:
+            case LockResult.Taken:
                 return;
-            case LockAnswer.Held:
+            case LockResult.Held:
                 throw InUse(directory, _path, cause: null);
             default:
                 throw new IOException(

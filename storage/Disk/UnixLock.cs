@@ -19,16 +19,16 @@ internal static partial class UnixLock
     private const int CloseOnExecMacOs = 0x1000000;
 
     /// <summary>Tries to lock an open file without waiting. The lock is released by <see cref="Close"/>, or when the process exits.</summary>
-    public static LockAnswer TryTake(SafeFileHandle file, bool isShared)
+    public static LockResult TryTake(SafeFileHandle file, bool isShared)
     {
         while (FLock(file, (isShared ? Shared : Exclusive) | NonBlocking) != 0)
         {
             int error = Marshal.GetLastPInvokeError();
             if (error == Interrupted) continue;
-            return error == (OperatingSystem.IsMacOS() ? WouldBlockMacOs : WouldBlockLinux) ? LockAnswer.Held : LockAnswer.Refused;
+            return error == (OperatingSystem.IsMacOS() ? WouldBlockMacOs : WouldBlockLinux) ? LockResult.Held : LockResult.Refused;
         }
 
-        return LockAnswer.Taken;
+        return LockResult.Taken;
     }
 
     /// <summary>
@@ -60,7 +60,7 @@ internal static partial class UnixLock
 }
 
 /// <summary>The result of an attempt to take a lock.</summary>
-internal enum LockAnswer
+internal enum LockResult
 {
     Taken,
 

@@ -261,7 +261,7 @@ public sealed class RawNode : IDisposable
         _node.Tick(now);
         _orders.AdvanceReplacements(now);
         _node.Pump(now);
-        _orders.AnswerOrders();
+        _orders.CompleteRequests();
         _hasFailed = false;
         return _ports.TakeMessages();
     }

@@ -42,7 +42,7 @@ internal sealed class RawOrders(Node node, TimeSpan timeout)
     }
 
     /// <summary>Sets the outcome of each admin request that has completed. Call it after the node's pass.</summary>
-    public void AnswerOrders()
+    public void CompleteRequests()
     {
         foreach ((RawRequest request, PendingOrder order) in _orders)
         {

@@ -101,7 +101,7 @@ public sealed class HistorySideBySideTests : IDisposable
 
     private static StoreQuery.Ranges RangeOf(RangeOptions options) => new([new RangeQuery(KeyRange.All, options)]);
 
-    private static StoreAnswer Ask(IStateMachine store, StoreQuery query) => ((IStore)store).Read(query, QueryReader.Answer);
+    private static StoreResponse Ask(IStateMachine store, StoreQuery query) => ((IStore)store).Read(query, QueryReader.Execute);
 
     private static IEnumerable<string> Read(IStateMachine store, RangeOptions options) => Ask(store, RangeOf(options)).Pages.Single().Entries.Select(entry => Show(entry));
 

@@ -45,10 +45,10 @@ public sealed partial class DEngineClient
     /// <summary>Releases the lock and delivers the step's results. It schedules another tick while the router has requests or a deadline.</summary>
     private void Leave(bool isNested)
     {
-        IDueAnswer? due = isNested ? null : _due.Take();
+        IDeferredCompletion? due = isNested ? null : _due.Take();
         if (!_isTickDue && _failure is null && (_router.Count > 0 || _router.NextDeadline is not null)) _isTickDue = _ticker.Change(TickInterval, Timeout.InfiniteTimeSpan);
         _gate.Exit();
-        DueAnswers.Deliver(due);
+        DeferredCompletions.Deliver(due);
     }
 
     private void Tick()
@@ -161,9 +161,9 @@ public sealed partial class DEngineClient
     }
 
     /// <summary>An action that the router has requested, deferred because the router cannot be called back in the middle of its step.</summary>
-    private sealed class Afterwards(Action action) : IDueAnswer
+    private sealed class Afterwards(Action action) : IDeferredCompletion
     {
-        public IDueAnswer? Next { get; set; }
+        public IDeferredCompletion? Next { get; set; }
 
         public void Deliver() => action();
     }

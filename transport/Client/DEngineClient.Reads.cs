@@ -77,13 +77,13 @@ public sealed partial class DEngineClient
         public bool IsOfTime { get; init; }
 
         /// <summary>The response to a query, once it has arrived.</summary>
-        public StoreAnswer? Answer { get; set; }
+        public StoreResponse? Answer { get; set; }
 
         /// <summary>The request that <see cref="Query"/> encodes instead of a store query, if the read is for a service.</summary>
         public ServiceRead? OfService { get; init; }
 
         /// <summary>The response to a service read, once it has arrived.</summary>
-        public ServiceAnswer? ServiceAnswer { get; set; }
+        public ServiceResponse? ServiceAnswer { get; set; }
 
         public ReadConsistency Consistency { get; init; }
 
@@ -97,7 +97,7 @@ public sealed partial class DEngineClient
     }
 
     /// <summary>A read that has been submitted to the router. It is guarded by the lock, and only its first outcome counts.</summary>
-    private sealed class ReadTry(DEngineClient client, ulong id, RemoteRead read) : CallSource<ScanPage>, IDueAnswer
+    private sealed class ReadTry(DEngineClient client, ulong id, RemoteRead read) : CallSource<ScanPage>, IDeferredCompletion
     {
         private CancellationTokenRegistration _registration;
         private ScanPage? _page;
@@ -107,7 +107,7 @@ public sealed partial class DEngineClient
 
         public RemoteRead Read => read;
 
-        public IDueAnswer? Next { get; set; }
+        public IDeferredCompletion? Next { get; set; }
 
         public void CancelBy(CancellationToken cancellationToken)
         {

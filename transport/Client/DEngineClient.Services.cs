@@ -56,17 +56,17 @@ public sealed partial class DEngineClient
             throw (mustAsk ? await CauseOfAsync(question, cancellationToken) : null) ?? refused;
         }
 
-        public async Task<ServiceAnswer> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
+        public async Task<ServiceResponse> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
         {
-            ServiceAnswer answer = await AskAsync(read, consistency, cancellationToken).ConfigureAwait(false);
+            ServiceResponse answer = await AskAsync(read, consistency, cancellationToken).ConfigureAwait(false);
 
             // Each such response has made the client switch away from the node.
-            for (int tries = 1; answer is ServiceAnswer.Failure { IsNodeLocal: true } && tries < client.CountEndpoints(); tries++)
+            for (int tries = 1; answer is ServiceResponse.Failure { IsNodeLocal: true } && tries < client.CountEndpoints(); tries++)
                 answer = await AskAsync(read, consistency, cancellationToken).ConfigureAwait(false);
-            return answer is ServiceAnswer.Failure failure ? throw ServiceErrors.Of(failure, read) : answer;
+            return answer is ServiceResponse.Failure failure ? throw ServiceErrors.Of(failure, read) : answer;
         }
 
-        private async Call<ServiceAnswer> AskAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
+        private async Call<ServiceResponse> AskAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
         {
             var remote = new RemoteRead { Query = read.Encode(), OfService = read, Consistency = read.Confirmation ?? consistency ?? client._options.DefaultConsistency };
 
@@ -85,7 +85,7 @@ public sealed partial class DEngineClient
         {
             try
             {
-                return await AskAsync(question, consistency: null, cancellationToken) is ServiceAnswer.Failure failure ? ServiceErrors.Of(failure, question) : null;
+                return await AskAsync(question, consistency: null, cancellationToken) is ServiceResponse.Failure failure ? ServiceErrors.Of(failure, question) : null;
             }
             catch (Exception error) when (error is DEngineException or ObjectDisposedException)
             {
@@ -105,7 +105,7 @@ public sealed partial class DEngineClient
     {
         private bool OnServiceAnswer(ulong id, ReadOnlySpan<byte> bytes)
         {
-            if (ServiceAnswer.TryRead(bytes.ToArray()) is not { } answer) return false;
+            if (ServiceResponse.TryRead(bytes.ToArray()) is not { } answer) return false;
             lock (client._gate)
             {
                 client.OnReadAnswer(Id, id, ReadStatus.Ready, read =>
@@ -113,7 +113,7 @@ public sealed partial class DEngineClient
                     read.ServiceAnswer = answer;
                     return new ScanPage([], 0, false);
                 });
-                if (answer is ServiceAnswer.Failure { IsNodeLocal: true }) client._router.OnWatchEndedByNode(Id, client._clock.Now);
+                if (answer is ServiceResponse.Failure { IsNodeLocal: true }) client._router.OnWatchEndedByNode(Id, client._clock.Now);
             }
 
             return true;

@@ -84,7 +84,7 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
         using (Enter()) _router.LeaveIfSilent(unanswered, _clock.Now);
     }
 
-    async Call<StoreAnswer> IStoreChannel.QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken)
+    async Call<StoreResponse> IStoreChannel.QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
         var read = new RemoteRead
         {
@@ -111,16 +111,16 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
             client.OnReadAnswer(Id, message.Id, ReadStatus.Ready, read => new ScanPage([entry with { Key = read.Key }], entry.Revision, false));
         }
 
-        public bool OnAnswer(in ClientAnswer message, ReadOnlySpan<byte> answer)
+        public bool OnQueryResponse(in ClientQueryResponse message, ReadOnlySpan<byte> answer)
         {
-            if (message.Status == ReadStatus.Ready && ServiceAnswer.IsIn(answer)) return OnServiceAnswer(message.Id, answer);
+            if (message.Status == ReadStatus.Ready && ServiceResponse.IsIn(answer)) return OnServiceAnswer(message.Id, answer);
             if (message.Status == ReadStatus.Overloaded && RejectionCodec.Read(OperationOutcome.Overloaded, answer) is { IsQuotaOrShare: true } refusal)
             {
                 client.OnReadPutOff(Id, message.Id, refusal);
                 return true;
             }
 
-            StoreAnswer? served = StoreCodec.TryReadAnswer(answer.ToArray());
+            StoreResponse? served = StoreCodec.TryReadResponse(answer.ToArray());
             if (served is null && message.Status == ReadStatus.Ready) return false;
             client.OnReadAnswer(Id, message.Id, message.Status, read =>
             {

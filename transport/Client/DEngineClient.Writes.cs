@@ -65,14 +65,14 @@ public sealed partial class DEngineClient
     };
 
     private sealed class RemoteWrite<T>(DEngineClient client, CommandBuffer command, Func<DEngineClient, WriteResult, T> resultOf, CancellationToken cancellationToken)
-        : CallSource<T>, IRemoteWrite, IDueAnswer
+        : CallSource<T>, IRemoteWrite, IDeferredCompletion
     {
         private CancellationTokenRegistration _registration;
         private ulong _id;
         private WriteResult _written;
         private Exception? _failure;
 
-        public IDueAnswer? Next { get; set; }
+        public IDeferredCompletion? Next { get; set; }
 
         public CommandBuffer Command => command;
 

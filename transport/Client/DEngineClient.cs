@@ -39,7 +39,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     private readonly MonotonicClock _clock = new();
     private readonly Lock _gate = new();
     private readonly ClientRouter _router;
-    private readonly DueAnswers _due = new();
+    private readonly DeferredCompletions _due = new();
     private readonly CancellationTokenSource _disposing = new();
     private readonly ITimer _ticker;
     private readonly Lazy<Task> _closing;

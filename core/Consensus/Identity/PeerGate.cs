@@ -51,7 +51,7 @@ internal sealed class PeerGate(TimeSpan silence)
     /// <param name="sender">The sender's directory stamp.</param>
     /// <param name="own">The receiver's directory stamp.</param>
     /// <param name="member">The sender's record in the receiver's configuration, or the default if it is not a member.</param>
-    /// <param name="isAnswer">See <see cref="MessageKinds.IsAnswer"/>.</param>
+    /// <param name="isAnswer">See <see cref="MessageKinds.RequiresMemberSender"/>.</param>
     /// <param name="answering">The incarnation that currently responds at the peer's address, or none if that is unknown.</param>
     /// <param name="hasLeader">
     /// Whether the receiver follows a leader. The leader records each incarnation that it admits in the log, so the receiver waits for that entry instead of

@@ -123,7 +123,7 @@ public sealed partial class RaftNode
     {
         _state.AdvanceTo(now);
         OnHistoryHeard(from, sender.History);
-        bool isAnswer = kind.IsAnswer() || (kind == MessageKind.RecoveryNotice && Role == Role.Leader);
+        bool isAnswer = kind.RequiresMemberSender() || (kind == MessageKind.RecoveryNotice && Role == Role.Leader);
         Incarnation before = Role == Role.Leader ? Gate.LifeOf(from, sender.Directory) : Incarnation.None;
         SenderVerdict verdict = Gate.Judge(from, sender, Stamp, Membership.FindOrDefault(from), isAnswer, answering, Role != Role.Leader && ProtectsLeader(), now);
         if (verdict != SenderVerdict.Admitted)

@@ -38,6 +38,6 @@ internal readonly record struct Excerpt(byte[] Start, int Length);
 /// <param name="Message">The name of a service's command, or the size of a batch; otherwise empty.</param>
 /// <param name="Key">The timer's key, or the caller's idempotency key. It is empty if there is none.</param>
 /// <param name="Command">The command, which is JSON unless the state machine is a custom <see cref="IStateMachine"/>.</param>
-/// <param name="Answer">The reply, or the text of the failure.</param>
+/// <param name="Reply">The reply, or the text of the failure.</param>
 internal sealed record RecentCommand(
-    long Index, long DateMs, string? Caller, RecentKind Kind, RecentOutcome Outcome, string Message, Excerpt Key, Excerpt Command, Excerpt Answer);
+    long Index, long DateMs, string? Caller, RecentKind Kind, RecentOutcome Outcome, string Message, Excerpt Key, Excerpt Command, Excerpt Reply);

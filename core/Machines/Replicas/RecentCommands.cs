@@ -17,7 +17,7 @@ internal sealed class RecentCommands
 {
     public const int CountMax = 100;
     public const int CommandBytesMax = 512;
-    public const int AnswerBytesMax = 256;
+    public const int ReplyBytesMax = 256;
 
     private const int KeyBytesMax = 128;
 
@@ -103,7 +103,7 @@ internal sealed class RecentCommands
     /// <param name="kind">The kind of the step.</param>
     /// <param name="answer">A <see cref="ServiceReply"/>, or the reply of a JSON state machine.</param>
     /// <param name="failure">The exception that the command threw, or null if there was none or it is not known.</param>
-    public void OnAnswered(StepKind kind, ReadOnlySpan<byte> answer, Exception? failure)
+    public void OnReplied(StepKind kind, ReadOnlySpan<byte> answer, Exception? failure)
     {
         if (kind == StepKind.Command)
         {
@@ -183,7 +183,7 @@ internal sealed class RecentCommands
 
         public Field Command { get; } = new(CommandBytesMax);
 
-        public Field Answer { get; } = new(AnswerBytesMax);
+        public Field Answer { get; } = new(ReplyBytesMax);
 
         public void Reset(in ApplyContext context, RecentKind kind)
         {

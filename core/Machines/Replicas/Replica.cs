@@ -110,7 +110,7 @@ internal sealed class Replica
     public bool IsBusy => Job is not null;
 
     /// <summary>The result of the newest check, or null if it is not known or an earlier agreement is still unverified.</summary>
-    public CheckResult? Answer => IsRunning ? _checks?.Result : null;
+    public CheckResult? LatestCheckResult => IsRunning ? _checks?.Result : null;
 
     /// <summary>Whether the state can be compared, in addition to the replies.</summary>
     public bool HasShape => Code is { Shape: not 0 };

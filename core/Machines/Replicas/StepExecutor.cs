@@ -129,7 +129,7 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
 
         code.Durable?.Record(step, replica.ReplyHash, result);
         if (code.Service is null || step.IsBatch) replica.Recent.OnApplied(result);
-        else replica.Recent.OnAnswered(step.Kind, result, code.Failure);
+        else replica.Recent.OnReplied(step.Kind, result, code.Failure);
         if (step.Kind == StepKind.Service && !step.IsBatch) code.WriteServiceReply(reply);
         else code.WriteReply(reply, withFailure: set.IsIsolating);
     }

@@ -26,7 +26,7 @@ internal class MessageType(string name, MessageRole role, MessageFormat format, 
 
     public MessageFormat Format => format;
 
-    public MessageFormat? Answer => answer;
+    public MessageFormat? ReplyFormat => answer;
 
     /// <summary>Whether remote callers may use the message.</summary>
     public bool IsExposed { get; set; }

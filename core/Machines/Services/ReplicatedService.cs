@@ -82,7 +82,7 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
 
     Vocabulary IDescribedStateMachine.Commands => _commands ??= new Vocabulary(
         _service.Messages.All.OfType<CommandType>().Select(static type => (type.Name, type.Format.Contract))
-            .Concat(_service.Messages.All.OfType<CallType>().Select(static type => (CallType.AnswerNameOf(type.Name), type.Answer!.Contract))));
+            .Concat(_service.Messages.All.OfType<CallType>().Select(static type => (CallType.AnswerNameOf(type.Name), type.ReplyFormat!.Contract))));
 
     /// <summary>Rejects raw bytes, because a service's command must be proposed with a message name.</summary>
     bool IStateMachine.CanApply(ReadOnlySpan<byte> command) => false;

@@ -238,7 +238,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         {
             MessageType type = kept.IsTimer ? CommandNamed(kept.Message) : CallNamed(kept.Message);
             _ = type.Format.Read(kept.Json);
-            if (kept.Outcome == CallOutcome.Answered) _ = type.Answer!.Read(kept.Body.Span);
+            if (kept.Outcome == CallOutcome.Answered) _ = type.ReplyFormat!.Read(kept.Body.Span);
             return null;
         }
         catch (Exception unfit) when (unfit is not OutOfMemoryException)

@@ -110,7 +110,7 @@ internal sealed class LoginKeeper(RaftNode raft, Applier applier)
             ref readonly Entry entry = ref raft.Log[index];
             if (entry.Stamp.Level < FeatureLevel.Second || new UnwrappedCommand(entry) is not { HasEnvelope: true } command) continue;
             ahead.Level = entry.Stamp.Level;
-            if (AccessCommand.IsIn(command.Body)) ahead.TryAnswer(index, command.Caller, command.Body, new ArrayBufferWriter<byte>());
+            if (AccessCommand.IsIn(command.Body)) ahead.TryReply(index, command.Caller, command.Body, new ArrayBufferWriter<byte>());
             if (ahead.State.IsEnabled) required = ahead.State;
         }
 

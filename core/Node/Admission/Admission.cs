@@ -36,7 +36,7 @@ internal readonly record struct Admission(AccessVerdict Verdict, CallerMark Mark
     /// <param name="caller">The sender of the request.</param>
     /// <param name="request">The request to authorize.</param>
     /// <param name="answer">The result of a query, once it is available.</param>
-    public static Admission Of(AccessState rights, ICaller caller, in StoreRequest request, StoreAnswer? answer = null)
+    public static Admission Of(AccessState rights, ICaller caller, in StoreRequest request, StoreResponse? answer = null)
     {
         if (!rights.IsEnabled) return default;
         CallerMark mark = caller.MarkIn(rights);
@@ -59,7 +59,7 @@ internal readonly record struct Admission(AccessVerdict Verdict, CallerMark Mark
     /// Decides what to do with the result of a read. The admission must be based on permissions that were fetched after the state was read, so that they are
     /// never older than the state.
     /// </summary>
-    public AfterRead After(StoreAnswer? answer, ReadConsistency consistency) =>
+    public AfterRead After(StoreResponse? answer, ReadConsistency consistency) =>
         !IsAllowed ? AfterRead.Refuse
         : answer is { MayBeOutdated: true } or { Access: not null } && consistency != ReadConsistency.Linearizable ? AfterRead.ReadAgain
         : AfterRead.Answer;

@@ -510,7 +510,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         Comparison comparison = replica.Record.Comparison;
         MachineFault? reported = replica.Record.Halts.GetValueOrDefault(raft.Id.Value)?.Fault;
         if (replica.Fault != reported && (replica.IsRunning || replica.Fault is not null)) return new MachineControl.Report(replica.Name, raft.Id, replica.Fault);
-        if (replica.Answer is { } answer && comparison.Awaits(raft.Id) && set.Registry.Voters.Contains(raft.Id))
+        if (replica.LatestCheckResult is { } answer && comparison.Awaits(raft.Id) && set.Registry.Voters.Contains(raft.Id))
             return new MachineControl.Result(replica.Name, raft.Id, comparison.CheckIndex, answer);
 
         if (comparison.CheckIndex != care.CheckIndex) (care.CheckIndex, care.CheckSeenAt) = (comparison.CheckIndex, now);

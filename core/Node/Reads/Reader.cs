@@ -75,7 +75,7 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
     /// Releases the reads that were waiting for the entries just applied, and handles those that a quorum has confirmed in this pass. Called after entries have
     /// been applied.
     /// </summary>
-    public void Answer(TimeSpan now)
+    public void CompleteReads(TimeSpan now)
     {
         // The indexes of later batches are almost always higher, so a batch loses little by waiting for the one before it.
         while (_waitingForApply.TryPeek(out ConfirmedBatch oldest) && oldest.Index <= applier.AppliedIndex && raft.MatchesLeaderThrough(applier.AppliedIndex))

@@ -132,7 +132,7 @@ internal sealed class GapFiller
         _fillEntries.Clear();
     }
 
-    public void OnAnswer(NodeId from, in FillAnswer answer, ReadOnlySpan<Entry> entries, TimeSpan now)
+    public void OnResponse(NodeId from, in FillAnswer answer, ReadOnlySpan<Entry> entries, TimeSpan now)
     {
         if (_raft.TakeWitnessed(from, answer.Previous, entries, now)) return;
         StopIfReplaced();

@@ -13,7 +13,7 @@ namespace DEngine.Core.Writes;
 /// Tracks the writes that this leader has appended to its log, until their entries are applied or its term ends. It then releases their costs and responds to
 /// them.
 /// </summary>
-internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, AccessControl access, PendingWriteTracker ledger, WriteAnswers answers, ForwardedCopies copies)
+internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, AccessControl access, PendingWriteTracker ledger, WriteResponder answers, ForwardedCopies copies)
 {
     /// <summary>The proposals, in log order.</summary>
     private readonly Queue<Proposal> _proposals = new();
@@ -53,7 +53,7 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
     /// <summary>Returns the parsed command of the next entry to apply, or null if it has to be parsed again.</summary>
     public StoreCommand? ParsedAt(LogPosition position) => _proposals.TryPeek(out Proposal next) && next.Position == position ? next.Parsed : null;
 
-    /// <summary>If this node proposed the entry, keeps the response to its write until <see cref="Answer"/> is called.</summary>
+    /// <summary>If this node proposed the entry, keeps the response to its write until <see cref="SendResponses"/> is called.</summary>
     public void OnApplied(LogPosition position, ApplyStatus status, ReadOnlySpan<byte> reply)
     {
         if (!_proposals.TryPeek(out Proposal proposal) || proposal.Position.Index != position.Index) return;
@@ -69,9 +69,9 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
     /// Sends the responses for the applied entries. Call it after the entries are published, so that a caller that has its response can read the effect on this
     /// node.
     /// </summary>
-    public void Answer(TimeSpan now)
+    public void SendResponses(TimeSpan now)
     {
-        foreach (AppliedWrite applied in _applied) answers.Answer(applied.Target, applied.Status, _replyBytes.Get(applied.Reply), now);
+        foreach (AppliedWrite applied in _applied) answers.Respond(applied.Target, applied.Status, _replyBytes.Get(applied.Reply), now);
         _applied.Clear();
         _replyBytes.Clear();
     }
@@ -84,7 +84,7 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
         while (_proposals.TryPeek(out Proposal proposal) && !raft.LeadsIn(proposal.Position.Term))
         {
             RemoveOldest();
-            answers.AnswerUnknown(proposal.Target, now);
+            answers.RespondUnknown(proposal.Target, now);
         }
     }
 

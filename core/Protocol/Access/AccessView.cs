@@ -38,7 +38,7 @@ internal sealed record AccessView(StoreAuthStatus Status, IReadOnlyList<StoreUse
 
     /// <summary>
     /// Whether service permissions were omitted from the roles, because clients before 0.4 cannot parse them. Only clients of 0.4 read this, as the response's
-    /// <see cref="StoreAnswer.More"/> flag, and then repeat the query.
+    /// <see cref="StoreResponse.More"/> flag, and then repeat the query.
     /// </summary>
     public bool OmitsServices { get; init; }
 

@@ -7,7 +7,7 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Protocol.Services;
 
 /// <summary>
-/// A read request for a service, to which one node responds with a <see cref="ServiceAnswer"/>. From wire version 4 on, it may be attached to a query's frame:
+/// A read request for a service, to which one node responds with a <see cref="ServiceResponse"/>. From wire version 4 on, it may be attached to a query's frame:
 /// <c>[20][name of the service][u8 kind][fields]</c>. No store query begins with that byte.
 /// </summary>
 /// <param name="Service">The name of the state machine.</param>

@@ -102,7 +102,7 @@ public enum MessageKind : byte
     /// <summary><see cref="Messages.ValueRequest"/> with the key, between peers.</summary>
     ValueRequest = 44,
 
-    /// <summary><see cref="Messages.ValueAnswer"/> with the value, between peers.</summary>
+    /// <summary><see cref="Messages.ValueResponse"/> with the value, between peers.</summary>
     ValueAnswer = 45,
 
     /// <summary><see cref="Messages.ArchiveNotice"/>, leader to member.</summary>
@@ -153,7 +153,7 @@ public enum MessageKind : byte
     /// <summary><see cref="Messages.ClientEntry"/> with the value, node to client; from wire version 3.</summary>
     ClientEntry = 84,
 
-    /// <summary><see cref="Messages.ClientAnswer"/> with the query's result, node to client; from wire version 3.</summary>
+    /// <summary><see cref="Messages.ClientQueryResponse"/> with the query's result, node to client; from wire version 3.</summary>
     ClientAnswer = 85,
 
     /// <summary><see cref="Messages.ClientWatchHistory"/>, node to client; from wire version 3.</summary>
@@ -174,7 +174,7 @@ internal static class MessageKinds
     /// make. Messages from a leader or a candidate are evaluated by their term and log instead, because the receiver may not know the latest membership yet
     /// (BUGS M5).
     /// </summary>
-    public static bool IsAnswer(this MessageKind kind) => kind is MessageKind.PreVoteResponse or MessageKind.VoteResponse or MessageKind.StaleTerm
+    public static bool RequiresMemberSender(this MessageKind kind) => kind is MessageKind.PreVoteResponse or MessageKind.VoteResponse or MessageKind.StaleTerm
         or MessageKind.AppendAccepted or MessageKind.AppendRejected or MessageKind.HeartbeatResponse or MessageKind.SnapshotProgress
         or MessageKind.DigestReport or MessageKind.MemoryNotice or MessageKind.StateWanted or MessageKind.ReadIndexRequest or MessageKind.ValueRequest;
 }

@@ -57,7 +57,7 @@ internal sealed class AccessControl(IStore? store)
     /// <summary>
     /// Writes the reply to a command that is denied, or that changes users or roles. Returns false if the command must go to the state machine instead.
     /// </summary>
-    public bool TryAnswer(long index, CallerMark caller, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    public bool TryReply(long index, CallerMark caller, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
         if (State.IsEnabled && Judge(caller, command) is not AccessVerdict.Allowed and var verdict)
         {

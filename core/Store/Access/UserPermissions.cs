@@ -69,7 +69,7 @@ internal sealed class UserPermissions
 
     /// <param name="query">The query to authorize.</param>
     /// <param name="answer">The query's result, or null if the query has not been executed yet.</param>
-    public bool MayAsk(StoreQuery query, StoreAnswer? answer) => IsRoot || query switch
+    public bool MayAsk(StoreQuery query, StoreResponse? answer) => IsRoot || query switch
     {
         StoreQuery.Ranges ranges => ranges.Queries.All(range => MayRead(range.Keys)),
         StoreQuery.Scan scan => MayRead(KeyRange.Prefix(scan.Prefix)),

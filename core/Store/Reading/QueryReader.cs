@@ -7,7 +7,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// <summary>Executes a <see cref="StoreQuery"/> against one published state. Thread-safe.</summary>
 internal static class QueryReader
 {
-    public static StoreAnswer Answer(PublishedRoot root, StoreQuery query) => query switch
+    public static StoreResponse Execute(PublishedRoot root, StoreQuery query) => query switch
     {
         StoreQuery.Ranges ranges => RejectionOf(root, ranges.Queries.Select(static range => range.Options)) ?? ReadPages(root, ranges.Queries, query.Memory),
         StoreQuery.Evaluate evaluate => Evaluate(root, evaluate.Transaction, query.Memory),
@@ -19,26 +19,26 @@ internal static class QueryReader
     };
 
     /// <summary>Executes a scan against a reader that may not be a store, and so has no views.</summary>
-    public static StoreAnswer Scan(IKeyValueReader store, StoreQuery.Scan scan)
+    public static StoreResponse Scan(IKeyValueReader store, StoreQuery.Scan scan)
     {
         var records = new List<KeyValueRecord>(Math.Min(scan.Limit, 64));
         (long index, bool more) = store.Scan(scan.Prefix.Span, scan.After.Span, scan.Limit, scan.BytesMax, records);
         return AnswerOfScan(new RangeResult(records.ConvertAll(static record => record.ToEntry()), more, Count: null, index));
     }
 
-    private static StoreAnswer Scan(PublishedRoot root, StoreQuery.Scan scan)
+    private static StoreResponse Scan(PublishedRoot root, StoreQuery.Scan scan)
     {
         KeyRange keys = KeyRange.Prefix(scan.Prefix);
         if (!scan.After.IsEmpty && scan.After.Span.SequenceCompareTo(scan.Prefix.Span) >= 0) keys = keys.Behind(scan.After, descending: false);
         return AnswerOfScan(RangeReader.Read(root, new RangeQuery(keys, new RangeOptions { Limit = scan.Limit }), out _, scan.Memory, scan.BytesMax, entryBytes: 0));
     }
 
-    private static StoreAnswer AnswerOfScan(RangeResult page) => new(StoreStatus.Ok, page.Revision, StoreRevision: 0, CompactRevision: 0) { Pages = [page] };
+    private static StoreResponse AnswerOfScan(RangeResult page) => new(StoreStatus.Ok, page.Revision, StoreRevision: 0, CompactRevision: 0) { Pages = [page] };
 
-    private static StoreAnswer Begin(PublishedRoot root, StoreStatus status = StoreStatus.Ok) =>
+    private static StoreResponse Begin(PublishedRoot root, StoreStatus status = StoreStatus.Ok) =>
         new(status, root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
 
-    private static StoreAnswer? RejectionOf(PublishedRoot root, IEnumerable<RangeOptions> reads)
+    private static StoreResponse? RejectionOf(PublishedRoot root, IEnumerable<RangeOptions> reads)
     {
         foreach (RangeOptions read in reads)
         {
@@ -48,7 +48,7 @@ internal static class QueryReader
         return null;
     }
 
-    private static StoreAnswer ReadPages(PublishedRoot root, IReadOnlyList<RangeQuery> queries, IAnswerMemory? memory)
+    private static StoreResponse ReadPages(PublishedRoot root, IReadOnlyList<RangeQuery> queries, IResponseMemory? memory)
     {
         List<RangeResult> pages = [];
         long total = 0;
@@ -63,7 +63,7 @@ internal static class QueryReader
         return Begin(root) with { Pages = pages };
     }
 
-    private static StoreAnswer Evaluate(PublishedRoot root, Txn transaction, IAnswerMemory? memory)
+    private static StoreResponse Evaluate(PublishedRoot root, Txn transaction, IResponseMemory? memory)
     {
         var steps = new TxnSteps(transaction, root.Tree, root.Values);
         if (steps.IsTooLarge) return Begin(root, StoreStatus.TooManyKeys);
@@ -72,7 +72,7 @@ internal static class QueryReader
         return ReadPages(root, new TxnOutcome(transaction, reply).Reads, memory) with { Reply = reply };
     }
 
-    private static StoreAnswer ReadLease(PublishedRoot root, StoreQuery.Lease query)
+    private static StoreResponse ReadLease(PublishedRoot root, StoreQuery.Lease query)
     {
         if (root.Leases.Find(query.Id) is not { } lease) return Begin(root);
         List<ReadOnlyMemory<byte>> keys = [];
@@ -88,7 +88,7 @@ internal static class QueryReader
 
     private static int Behind(ImmutableSortedSet<byte[]> keys, byte[] key) => keys.IndexOf(key) is var found && found < 0 ? ~found : found + 1;
 
-    private static StoreAnswer ListLeases(PublishedRoot root, long fromId)
+    private static StoreResponse ListLeases(PublishedRoot root, long fromId)
     {
         List<LeaseRecord> leases = [.. root.Leases.From(fromId).Take(StoreLimits.PageEntriesMax + 1)];
         return Begin(root) with

@@ -32,7 +32,7 @@ internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
     private long _misses;
 
     /// <summary>The memory budget that is asked before the values of each batch are read, or null to read all values.</summary>
-    public IAnswerMemory? Memory { get; init; }
+    public IResponseMemory? Memory { get; init; }
 
     /// <summary>Everything before this revision has been delivered.</summary>
     public long NextRevision { get; private set; } = request.Options.FromRevision;

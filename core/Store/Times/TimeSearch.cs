@@ -36,14 +36,14 @@ internal sealed class TimeSearch
         _runs.Add(new Run(start, position, fromMs, _nowMs));
     }
 
-    public TimeAnswer RevisionAt(long dateMs)
+    public TimeResponse RevisionAt(long dateMs)
     {
-        TimeAnswer found = Look(dateMs);
+        TimeResponse found = Look(dateMs);
         return found.Verdict == TimeVerdict.Exact ? found
             : found with { EarlierMs = Nearest(found, static refusal => refusal.EarlierMs), LaterMs = Nearest(found, static refusal => refusal.LaterMs) };
     }
 
-    private long Nearest(TimeAnswer refusal, Func<TimeAnswer, long> beyond)
+    private long Nearest(TimeResponse refusal, Func<TimeResponse, long> beyond)
     {
         for (int obstacles = 0; obstacles < ObstaclesMax && beyond(refusal) is not 0 and var dateMs; obstacles++)
         {
@@ -57,7 +57,7 @@ internal sealed class TimeSearch
     /// <summary>
     /// Looks up one date. If there is no exact result, the result contains the dates on both sides of the obstacle, which may not have exact results either.
     /// </summary>
-    private TimeAnswer Look(long dateMs)
+    private TimeResponse Look(long dateMs)
     {
         if (dateMs > _nowMs) return new(TimeVerdict.Future, EarlierMs: _nowMs);
         return _runs.FindAll(run => run.FromMs <= dateMs && dateMs <= run.ToMs) switch
@@ -69,13 +69,13 @@ internal sealed class TimeSearch
         };
     }
 
-    private TimeAnswer LookIn(Run run, long dateMs)
+    private TimeResponse LookIn(Run run, long dateMs)
     {
         TimeMark mark = _timeline[_timeline.LastWhere(run.Start + 1, run.End, mark => mark.FirstMs <= dateMs)];
         return mark.LastMs <= dateMs ? new(TimeVerdict.Exact, mark.Revision) : new(TimeVerdict.Inexact, EarlierMs: mark.FirstMs - 1, LaterMs: mark.LastMs);
     }
 
-    private TimeAnswer LookBetweenRuns(long dateMs)
+    private TimeResponse LookBetweenRuns(long dateMs)
     {
         // No run covers this date, so a step skipped over it wherever two consecutive runs are on different sides of it.
         int[] steps = [.. Enumerable.Range(1, _runs.Count - 1).Where(i => (_runs[i - 1].ToMs < dateMs) != (_runs[i].ToMs < dateMs))];

@@ -67,7 +67,7 @@ internal sealed class Timeline(TimeMarks closed, TimeMark newest)
     }
 
     /// <summary>Returns the time span in which a revision was created. For an index that changed nothing, it uses the last change before that index.</summary>
-    public TimeAnswer TimeOf(long revision)
+    public TimeResponse TimeOf(long revision)
     {
         int position = LastWhere(0, Count, mark => mark.Index <= revision);
         while (position >= 0 && this[position].IsStep) position--;

@@ -4,7 +4,7 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Core.StateMachine.Times;
 
-/// <summary>Adds applied entries to the <see cref="Timeline"/>, and publishes it. Use it only on the event loop, except for <see cref="Answer"/>.</summary>
+/// <summary>Adds applied entries to the <see cref="Timeline"/>, and publishes it. Use it only on the event loop, except for <see cref="Query"/>.</summary>
 internal sealed class TimelineKeeper
 {
     /// <summary>All marks but the newest, or null if no entry has had a date yet.</summary>
@@ -50,10 +50,10 @@ internal sealed class TimelineKeeper
     /// <param name="root">The store's newest published state.</param>
     /// <param name="query">The query.</param>
     /// <param name="now">The current time on the event loop's monotonic clock.</param>
-    public StoreAnswer Answer(PublishedRoot root, StoreQuery query, TimeSpan now)
+    public StoreResponse Query(PublishedRoot root, StoreQuery query, TimeSpan now)
     {
         Timeline? timeline = Volatile.Read(ref _published);
-        var answer = new StoreAnswer(StoreStatus.Ok, root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
+        var answer = new StoreResponse(StoreStatus.Ok, root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
         if (query is StoreQuery.TimeOf { Revision: var revision })
             return revision > root.AppliedIndex ? answer with { Status = StoreStatus.FutureRevision } : answer with { Time = timeline?.TimeOf(revision) ?? new(TimeVerdict.Span) };
         if (timeline is null) return answer with { Status = StoreStatus.UpgradeRequired };

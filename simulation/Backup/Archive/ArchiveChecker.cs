@@ -74,7 +74,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     }
 
     /// <summary>Records that a job's result has reached the node incarnation that submitted it.</summary>
-    public void OnAnswered(SimulatedNode node, ArchiveJob job)
+    public void OnJobResult(SimulatedNode node, ArchiveJob job)
     {
         Seen seen = SeenOf(node);
         if (job is ArchiveJob.Survey { Failure: null }) seen.Heard = (job.Begun.Term, seen.LastListed);

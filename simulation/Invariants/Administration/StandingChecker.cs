@@ -57,7 +57,7 @@ internal sealed class StandingChecker(RaftNode raft, RaftOptions options)
         bool isNotice = heard.Kind == MessageKind.IdentityNotice;
         if (heard.IsValid && isNotice) OnNotice(heard.As<IdentityNotice>());
         bool isOther = heard.IsValid && !_before.Known.IsNone && _before.Known != heard.Sender.Directory
-            && (heard.Kind.IsAnswer() || (heard.Kind == MessageKind.RecoveryNotice && _before.WasLeader));
+            && (heard.Kind.RequiresMemberSender() || (heard.Kind == MessageKind.RecoveryNotice && _before.WasLeader));
         bool isReplaced = isOther && _before is { Peer: not null, WasReplaced: false };
         if (Tells(told, MembershipStage.PeerReplaced) != isReplaced || (isReplaced && _before.Peer!.Counts))
             throw new ViolationException($"TOLD {raft.Id} does not tell once that {heard.From} answers on another directory, or counts it");

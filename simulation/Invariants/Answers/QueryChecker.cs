@@ -26,17 +26,17 @@ internal sealed class QueryChecker(CommittedStates states, string who)
         if (oldest > 0) new WatchChecker(who, new WatchRequest(KeyRange.All, new() { FromRevision = oldest, WithPrevious = true })).Read(states, root);
     }
 
-    public void Ask(PublishedRoot root, StoreQuery query) => Judge(query, QueryReader.Answer(root, query));
+    public void Ask(PublishedRoot root, StoreQuery query) => Judge(query, QueryReader.Execute(root, query));
 
     /// <summary>Checks that a reader is never told that a revision which it has already received lies in the future, however far its node lags.</summary>
     public void AskAtAcknowledged(PublishedRoot root, long revision, ReadConsistency consistency)
     {
-        StoreAnswer answer = QueryReader.Answer(root, new StoreQuery.Ranges([new RangeQuery(KeyRange.Key("a"), new() { Revision = revision })]));
+        StoreResponse answer = QueryReader.Execute(root, new StoreQuery.Ranges([new RangeQuery(KeyRange.Key("a"), new() { Revision = revision })]));
         if (answer.MayBeOutdated && default(Admission).After(answer, consistency) == AfterRead.Answer)
             throw new ViolationException($"PAST {who} reads at its own revision {revision}, and is told {answer.Status} at index {answer.AppliedIndex}");
     }
 
-    public void Judge(StoreQuery query, StoreAnswer answer)
+    public void Judge(StoreQuery query, StoreResponse answer)
     {
         ModelState state = states.At(answer.AppliedIndex).Store;
         if (answer.Status == StoreStatus.Compacted && answer.CompactRevision > state.CompactRevision && answer.CompactRevision <= CompactedTo) return;
@@ -50,7 +50,7 @@ internal sealed class QueryChecker(CommittedStates states, string who)
     public TxnResult? ReadResult(PublishedRoot root, Txn transaction, StoreReply reply)
     {
         var outcome = new TxnOutcome(transaction, reply);
-        StoreAnswer answer = QueryReader.Answer(root, new StoreQuery.Ranges(outcome.Reads));
+        StoreResponse answer = QueryReader.Execute(root, new StoreQuery.Ranges(outcome.Reads));
         if (answer.Status == StoreStatus.Compacted && outcome.Reads.Any(read => read.Options.Revision < CompactedTo)) return null;
         TxnResult? result = answer.Status == StoreStatus.Ok ? outcome.ToResult(answer.Pages) : null;
         Compare(reply.Index, result is null ? $"{answer.Status}" : Join(Responses(result)), Join(states.At(reply.Index).Store.Responses));
@@ -69,7 +69,7 @@ internal sealed class QueryChecker(CommittedStates states, string who)
         return (response.Nested is { } nested ? Responses(nested) : []).Prepend(own);
     });
 
-    private static string Shown(StoreQuery query, StoreAnswer answer) => query switch
+    private static string Shown(StoreQuery query, StoreResponse answer) => query switch
     {
         _ when answer.Status != StoreStatus.Ok => $"{answer.Status}",
         StoreQuery.Ranges => Join(answer.Pages.Select(page => ModelState.Page(page.Entries.Select(RecordOf), page.More, page.Count))),

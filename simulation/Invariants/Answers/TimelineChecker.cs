@@ -46,7 +46,7 @@ internal sealed class TimelineChecker
 
     private void JudgeTime(TimeSearch search, long dateMs)
     {
-        TimeAnswer answer = search.RevisionAt(dateMs);
+        TimeResponse answer = search.RevisionAt(dateMs);
         long? truth = RevisionAt(dateMs);
         if (answer.Verdict == TimeVerdict.Exact ? answer.Revision != truth : truth is not null && dateMs % 1000 == 0)
             throw new ViolationException($"TIME at {dateMs} the store had revision {truth?.ToString() ?? "none or several"}, and the timeline says {answer}");

@@ -68,7 +68,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
         IsService = true,
         MayRequireLogins = true,
         TimeSkipMax = TimeSpan.FromMinutes(1),
-        Answerers = new[] { nameof(Question), nameof(Errand) }.ToImmutableDictionary(name => name, _ => new Answerer(static (dice, _) => Answer(dice), KnowsKeys: false)),
+        Answerers = new[] { nameof(Question), nameof(Errand) }.ToImmutableDictionary(name => name, _ => new CallResponder(static (dice, _) => Answer(dice), KnowsKeys: false)),
     };
 
     /// <summary>

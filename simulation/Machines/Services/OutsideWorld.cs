@@ -29,7 +29,7 @@ internal sealed class OutsideWorld(OwnMachine own)
     /// <param name="dice">The source of randomness for the response.</param>
     public ServiceCommand.EndCall Ask(ServiceCore service, CallType type, PendingCall call, Dice dice)
     {
-        Answerer answerer = own.Answerers[type.Name];
+        CallResponder answerer = own.Answerers[type.Name];
         CallType newest = own.CreateOld is null ? type : (CallType)NewestMessages.Find(type.Name)!;
         if (!_first.TryGetValue((type.Name, call.Id.Key), out ServiceCommand.EndCall? end))
         {
@@ -37,11 +37,11 @@ internal sealed class OutsideWorld(OwnMachine own)
             if (answerer.KnowsKeys) _first = _first.Add((type.Name, call.Id.Key), end);
         }
 
-        if (end.Outcome == CallOutcome.Answered && type.Answer!.Type != newest.Answer!.Type)
+        if (end.Outcome == CallOutcome.Answered && type.ReplyFormat!.Type != newest.ReplyFormat!.Type)
         {
             // An older handler reads the same response, and ignores the members that it does not know.
-            byte[] sent = newest.Answer.WritePlain(newest.Answer.Read(end.Body.Span));
-            end = type.Answered(call, JsonSerializer.Deserialize(sent, JsonOptions.Plain(service.Json).GetTypeInfo(type.Answer.Type)));
+            byte[] sent = newest.ReplyFormat.WritePlain(newest.ReplyFormat.Read(end.Body.Span));
+            end = type.Answered(call, JsonSerializer.Deserialize(sent, JsonOptions.Plain(service.Json).GetTypeInfo(type.ReplyFormat.Type)));
         }
 
         _given = _given.Add((call.Id, end.Outcome, Encoding.UTF8.GetString(end.Body.Span)));
@@ -50,7 +50,7 @@ internal sealed class OutsideWorld(OwnMachine own)
 
     public bool HasGiven(CallId id, CallOutcome outcome, ReadOnlySpan<byte> body) => _given.Contains((id, outcome, Encoding.UTF8.GetString(body)));
 
-    private ServiceCommand.EndCall CarryOut(Answerer answerer, CallType type, PendingCall call, Dice dice)
+    private ServiceCommand.EndCall CarryOut(CallResponder answerer, CallType type, PendingCall call, Dice dice)
     {
         try
         {

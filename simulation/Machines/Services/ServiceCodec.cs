@@ -20,7 +20,7 @@ internal sealed class ServiceCodec(IServiceHolder holder)
     }
 
     /// <summary>Returns the response to an external call, or null for a timer or for a call that has no response.</summary>
-    public object? AnswerIn(KeptCommand? kept) => kept is { Outcome: CallOutcome.Answered } ? _messages.Find(kept.Message)!.Answer!.Read(kept.Body.Span) : null;
+    public object? AnswerIn(KeptCommand? kept) => kept is { Outcome: CallOutcome.Answered } ? _messages.Find(kept.Message)!.ReplyFormat!.Read(kept.Body.Span) : null;
 
     /// <param name="command">See <see cref="CallText"/>.</param>
     /// <param name="reply">A <see cref="ServiceReply"/>.</param>
@@ -30,7 +30,7 @@ internal sealed class ServiceCodec(IServiceHolder holder)
         MessageType type = _messages.Find(call.Message)!;
         ServiceReply answer = ServiceReply.TryRead(reply)!.Value;
         object? decoded = type.Format.Read(call.Json.Span);
-        return answer.Status == ServiceStatus.Ok ? new(decoded, type is CallType ? null : type.Answer?.Read(answer.Body.Span), Failure: null)
+        return answer.Status == ServiceStatus.Ok ? new(decoded, type is CallType ? null : type.ReplyFormat?.Read(answer.Body.Span), Failure: null)
             : answer.Status == ServiceStatus.Failed ? new(decoded, Reply: null, answer.Text)
             : new(decoded, Reply: null, $"{answer.Status}") { ReachedHandler = false };
     }

@@ -69,7 +69,7 @@ internal sealed class ConditionParser(RunPlan plan)
         if (word == "done") return new DoneCondition($"{name} done", client);
         if (!Outcomes.TryRead(word, out HistoryEventType type)) throw words.Wrong($"'{word}' is not an outcome; expected ok, failed, unknown, busy or done");
         string? value = type != HistoryEventType.Ok || IsOver(words) ? null : words.Next("a value");
-        return new AnswerCondition($"{name} {word}{(value is null ? "" : $" {value}")}", client, type, value);
+        return new OutcomeCondition($"{name} {word}{(value is null ? "" : $" {value}")}", client, type, value);
     }
 
     /// <summary>Parses a node condition, and returns a function that creates the condition for any node.</summary>

@@ -308,7 +308,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public void OnArchiveAnswer(ArchiveTask task)
     {
         _conduct!.Begin(Now);
-        _world.Archive!.Checker.OnAnswered(this, task.Job);
+        _world.Archive!.Checker.OnJobResult(this, task.Job);
         Running.Archive!.OnDone(task.Job, Now);
         if (task.HasCaptureFailed) Running.SaveSnapshot();
         OnInput();

@@ -127,7 +127,7 @@ public sealed partial class ChangedStateTypeTests
             Append(new ServiceCommand.Call(nameof(Deposit), "", "{}"u8.ToArray(), IsRemote: false).Encode(node.Replica.Prefix).Span.ToArray());
             Append(new MachineControl.Check("bank", WithState: true).ToBytes());
             node.Hash();
-            Append(new MachineControl.Result("bank", TestNode.Id, log.Count, node.Replica.Answer!.Value).ToBytes());
+            Append(new MachineControl.Result("bank", TestNode.Id, log.Count, node.Replica.LatestCheckResult!.Value).ToBytes());
         }
 
         Assert.True(node.Replica.Record.Comparison.IsStateAgreed);

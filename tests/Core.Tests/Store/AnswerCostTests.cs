@@ -49,7 +49,7 @@ public sealed class AnswerCostTests
         for (int key = 0; key < 10; key++) _store.Do(Put($"{key}", new byte[1000]));
         var query = new StoreQuery.Ranges([new(KeyRange.All, new() { Limit = 7, WithCount = true })]) { Memory = new Memory(5000) };
 
-        RangeResult page = QueryReader.Answer(_store.Root, query).Pages[0];
+        RangeResult page = QueryReader.Execute(_store.Root, query).Pages[0];
 
         Assert.Equal((0, 7, true, 10, _store.Index), (page.Entries.Count, page.Unread?.Count, page.More, page.Count, page.Unread?.Query.Options.Revision));
     }
@@ -143,7 +143,7 @@ public sealed class AnswerCostTests
         return [.. batches.SelectMany(batch => batch.Events)];
     }
 
-    private sealed class Memory(long bytesMax) : IAnswerMemory
+    private sealed class Memory(long bytesMax) : IResponseMemory
     {
         public long Held { get; set; }
 

@@ -34,7 +34,7 @@ public sealed class HistoryTests
             if (!seen.TryGetValue(revision, out KeyValueEntry[]? then)) continue;
             KeyRange keys = random.Next(3) switch { 0 => key, 1 => KeyRange.Between(key, $"k{random.Next(70):00}"), _ => KeyRange.All };
             var options = new RangeOptions { Revision = revision, Descending = random.Next(2) == 0 };
-            StoreAnswer answer = _store.Ask(keys, options);
+            StoreResponse answer = _store.Ask(keys, options);
             Assert.Equal(revision < _store.Root.Header.CompactRevision ? StoreStatus.Compacted : StoreStatus.Ok, answer.Status);
             IEnumerable<string> expected = then.Where(entry => keys.Contains(entry.Key.Span)).Select(Describe);
             if (answer.Status == StoreStatus.Ok) Assert.Equal(options.Descending ? expected.Reverse() : expected, answer.Pages[0].Entries.Select(Describe));
@@ -58,8 +58,8 @@ public sealed class HistoryTests
         PublishedRoot held = _store.Root;
         _store.Apply(new StoreCommand.Compact(_store.Index));
         var query = new StoreQuery.Ranges([new("a", new() { Revision = first })]);
-        Assert.Equal("1", Assert.Single(QueryReader.Answer(held, query).Pages[0].Entries).ValueText);
-        Assert.Equal(StoreStatus.Compacted, QueryReader.Answer(_store.Root, query).Status);
+        Assert.Equal("1", Assert.Single(QueryReader.Execute(held, query).Pages[0].Entries).ValueText);
+        Assert.Equal(StoreStatus.Compacted, QueryReader.Execute(_store.Root, query).Status);
     }
 
     [Fact]

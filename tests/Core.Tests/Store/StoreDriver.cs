@@ -46,7 +46,7 @@ internal sealed class StoreDriver
     public TxnResult Commit(Txn transaction)
     {
         var outcome = new TxnOutcome(transaction, Apply(transaction));
-        return outcome.ToResult(QueryReader.Answer(Root, new StoreQuery.Ranges(outcome.Reads)).Pages);
+        return outcome.ToResult(QueryReader.Execute(Root, new StoreQuery.Ranges(outcome.Reads)).Pages);
     }
 
     /// <summary>Lets time pass under the leader of <see cref="Term"/>, which then ends what has expired.</summary>
@@ -56,7 +56,7 @@ internal sealed class StoreDriver
         Apply(new StoreCommand.Maintain(0, quota));
     }
 
-    public StoreAnswer Ask(KeyRange keys, RangeOptions? options = null) => QueryReader.Answer(Root, new StoreQuery.Ranges([new(keys, options ?? new())]));
+    public StoreResponse Ask(KeyRange keys, RangeOptions? options = null) => QueryReader.Execute(Root, new StoreQuery.Ranges([new(keys, options ?? new())]));
 
     public string Keys(KeyRange? keys = null, RangeOptions? options = null) =>
         string.Join(' ', Ask(keys ?? KeyRange.All, options).Pages[0].Entries.Select(entry => entry.KeyText));

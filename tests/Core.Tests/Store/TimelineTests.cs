@@ -89,7 +89,7 @@ public sealed class TimelineTests
         for (int i = 0; i < changes.Count; i += 101)
         {
             (long dateMs, long revision) = changes[i];
-            TimeAnswer span = _replica.TimeOf(revision), found = _replica.RevisionAt(dateMs + 1);
+            TimeResponse span = _replica.TimeOf(revision), found = _replica.RevisionAt(dateMs + 1);
             if (dateMs > last - (900 * Day) || span.EarlierMs != 0) Assert.InRange(dateMs, span.EarlierMs, span.LaterMs);
             if (found.Verdict == TimeVerdict.Exact) Assert.Equal(revision, found.Revision);
             else Assert.Equal(TrueRevisionAt(found.LaterMs), _replica.RevisionAt(found.LaterMs).Revision);
@@ -161,14 +161,14 @@ public sealed class TimelineTests
             return Apply(EntryKind.Command, new StoreCommand.Transact(Txn.Do(Txn.Put("k", "v"))).Encode().Payload.ToArray());
         }
 
-        public TimeAnswer RevisionAt(long dateMs) => Ask(new StoreQuery.RevisionAt(dateMs)).Time!;
+        public TimeResponse RevisionAt(long dateMs) => Ask(new StoreQuery.RevisionAt(dateMs)).Time!;
 
-        public TimeAnswer TimeOf(long revision) => Ask(new StoreQuery.TimeOf(revision)).Time!;
+        public TimeResponse TimeOf(long revision) => Ask(new StoreQuery.TimeOf(revision)).Time!;
 
-        public StoreAnswer Ask(StoreQuery query)
+        public StoreResponse Ask(StoreQuery query)
         {
             _applier.Publish();
-            return Times.Answer(((IStore)_store).Newest, query, _time);
+            return Times.Query(((IStore)_store).Newest, query, _time);
         }
 
         public List<(SnapshotSection Section, byte[] Bytes)> Snapshot()

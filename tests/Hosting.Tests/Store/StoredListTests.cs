@@ -27,7 +27,7 @@ public sealed class StoredListTests
         await cluster.StopNodeAsync(1);
         EmbeddedEngine restored = await cluster.StartNodeAsync(1);
 
-        using AnswerScope scope = new(restored.Parts.Store.Service, new AnswerRoom(1 << 20));
+        using ResponseScope scope = new(restored.Parts.Store.Service, new ResponseMemoryPool(1 << 20));
         Assert.Throws<NotReadyException>(StoredPage.Of(scope, new UnreadPage(new RangeQuery(KeyRange.All, new RangeOptions { Revision = asked }), Count: 1, Bytes: 0))!.ReadAll);
     }
 
@@ -42,8 +42,8 @@ public sealed class StoredListTests
         (IKeyValueClient store, StoreService service) = (cluster.Any.Client, cluster.Any.Parts.Store.Service);
         string[] values = [new('a', 100_000), new('b', 100_000), new('c', 100_000)];
         foreach (string value in values) await store.PutAsync(value[..1], value);
-        var room = new AnswerRoom(16 << 20);
-        (AnswerScope ofRange, AnswerScope ofGet) = (new(service, room), new(service, room));
+        var room = new ResponseMemoryPool(16 << 20);
+        (ResponseScope ofRange, ResponseScope ofGet) = (new(service, room), new(service, room));
         StoredPage range = StoredPage.Of(ofRange, service.Read(Caller.Trusted, All, ofRange).Answer!.Pages[0].Unread)!;
         StoredPage get = StoredPage.Of(ofGet, service.Read(Caller.Trusted, StoreRequest.Get("a"u8.ToArray()), ofGet).Answer!.Pages[0].Unread)!;
 
@@ -65,8 +65,8 @@ public sealed class StoredListTests
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         await cluster.Any.Client.PutAsync("a", new string('a', 30_000));
-        (StoreService service, AnswerRoom room) = (cluster.Any.Parts.Store.Service, new(bytesMax: 400_000));
-        AnswerScope[] scopes = [.. Enumerable.Range(0, 5).Select(_ => new AnswerScope(service, room))];
+        (StoreService service, ResponseMemoryPool room) = (cluster.Any.Parts.Store.Service, new(bytesMax: 400_000));
+        ResponseScope[] scopes = [.. Enumerable.Range(0, 5).Select(_ => new ResponseScope(service, room))];
 
         RangeResult[] pages = [.. scopes.Select(scope => service.Read(Caller.Trusted, All, scope).Answer!.Pages[0])];
 

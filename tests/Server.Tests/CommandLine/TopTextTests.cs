@@ -42,7 +42,7 @@ public sealed class TopTextTests
     public void On_a_small_screen_the_headline_and_the_first_row_of_every_table_stay()
     {
         for (int i = 1; i <= 12; i++) Add($"u{i}-{new string('長', 40)}", "/put", $"{i}/{new string('k', 60)}/1", requests: 10 * i, bytes: 1000 * (13 - i), ms: i);
-        TopAnswer top = Answer(new DataSizes(9, 900, IsEstimate: false, [.. Enumerable.Range(1, 9).Select(static i => new PrefixTally($"data{i}/", false, new() { Bytes = 100 }))]));
+        TopResponse top = Answer(new DataSizes(9, 900, IsEstimate: false, [.. Enumerable.Range(1, 9).Select(static i => new PrefixTally($"data{i}/", false, new() { Bytes = 100 }))]));
 
         string[] lines = TopText.Of(top, (80, 24)).Split(Environment.NewLine);
 
@@ -57,8 +57,8 @@ public sealed class TopTextTests
     public void The_answer_of_release_0_4_is_shown()
     {
         const string Rates = """{"requests":5,"bytes":50,"errors":0,"mostly":"/put"}""";
-        TopAnswer top = JsonSerializer.Deserialize(
-            $$"""{"seconds":10,"nodes":[],"total":{{Rates}},"callers":[{"user":"app","per_second":{{Rates}}}],"prefixes":[]}""", TopJson.Default.TopAnswer)!;
+        TopResponse top = JsonSerializer.Deserialize(
+            $$"""{"seconds":10,"nodes":[],"total":{{Rates}},"callers":[{"user":"app","per_second":{{Rates}}}],"prefixes":[]}""", TopJson.Default.TopResponse)!;
         Assert.Matches("100% requests .* /put +user app", TopText.Of(top));
     }
 
@@ -73,12 +73,12 @@ public sealed class TopTextTests
     [Fact]
     public void An_owner_of_calls_and_idempotency_keys_is_shown() => Assert.Matches(@"- +- +7 +- +2(\.0)? KiB  user caller", TopText.Of(Answer()));
 
-    private TopAnswer Answer(DataSizes? data = null)
+    private TopResponse Answer(DataSizes? data = null)
     {
         NodeHoldings held = NodeHoldings.Of(
             Enumerable.Repeat((new Owner("leaker", null), "10.0.0.9"), 50), connectionsMax: 100, [], watchesMax: 100,
             new() { [new Owner("caller", null)] = 7 }, callsMax: 200, new() { [new Owner("caller", null)] = 2048 });
-        return TopAnswer.Of(
+        return TopResponse.Of(
             [(new EngineMember { Id = 1, Address = "10.0.0.1:9081", Role = NodeRole.Leader, Status = "active" }, NodeLoad.Of(_window) with { Data = data, Held = held }, null)]);
     }
 }

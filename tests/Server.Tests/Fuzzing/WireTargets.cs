@@ -61,15 +61,15 @@ internal static class WireTargets
             new ServiceRead.Query("seats", "ClaimOf", json), new ServiceRead.Events("seats", position, TimeSpan.FromSeconds(1)), new ServiceRead.Newest("seats"),
             new ServiceRead.Rejection("seats", "Hold", HasKey: true, json, OperationOutcome.Malformed),
         ];
-        ServiceAnswer[] answers =
+        ServiceResponse[] answers =
         [
-            new ServiceAnswer.Result(json), new ServiceAnswer.Failure(ErrorCodes.Halted, "It has halted.", IsNodeLocal: true),
-            new ServiceAnswer.Events(new EventPage(EventPageStatus.Ok, [new StoredEvent(position, 40, 1_700_000_000_000, "Sold", json)], position, position)),
+            new ServiceResponse.Result(json), new ServiceResponse.Failure(ErrorCodes.Halted, "It has halted.", IsNodeLocal: true),
+            new ServiceResponse.Events(new EventPage(EventPageStatus.Ok, [new StoredEvent(position, 40, 1_700_000_000_000, "Sold", json)], position, position)),
         ];
         return [.. reads.Select(read => read.Encode().ToArray()), .. answers.Select(answer => answer.Encode().ToArray())];
     }
 
-    public static bool ParseServiceRead(byte[] input) => ServiceRead.TryRead(input) is not null | ServiceAnswer.TryRead(input) is not null;
+    public static bool ParseServiceRead(byte[] input) => ServiceRead.TryRead(input) is not null | ServiceResponse.TryRead(input) is not null;
 
     public static IEnumerable<byte[]> RefusalSamples() =>
         [Rejection.ServicesNeedUpgrade.Encode(), (Rejection.UnknownService("seats") with { Node = new(2), Limit = 9 }).Encode()];
@@ -95,7 +95,7 @@ internal static class WireTargets
 
         public bool OnLogin(in ClientLogin message, ReadOnlySpan<byte> credentials) => ClientLogin.TryRead(credentials, out _, out _);
 
-        public bool OnAnswer(in ClientAnswer message, ReadOnlySpan<byte> answer) => StoreCodec.TryReadAnswer(answer.ToArray()) is not null;
+        public bool OnQueryResponse(in ClientQueryResponse message, ReadOnlySpan<byte> answer) => StoreCodec.TryReadResponse(answer.ToArray()) is not null;
 
         public bool OnWatchBatch(in ClientWatchBatch message, ReadOnlySpan<byte> batch) => StoreCodec.TryReadBatch(batch.ToArray()) is not null;
 

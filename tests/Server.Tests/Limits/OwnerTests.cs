@@ -330,7 +330,7 @@ public sealed class OwnerTests : IDisposable
     private async Task<int> CallsOfAsync(FaceCluster cluster, string user)
     {
         using HttpClient root = Http(cluster, await TokenOfAsync(cluster, "root"));
-        TopAnswer top = JsonSerializer.Deserialize(await root.GetStringAsync(new Uri("/top", UriKind.Relative)), TopJson.Default.TopAnswer)!;
+        TopResponse top = JsonSerializer.Deserialize(await root.GetStringAsync(new Uri("/top", UriKind.Relative)), TopJson.Default.TopResponse)!;
         return top.Held!.Owners.Where(owner => owner.User == user).Sum(static owner => owner.Calls);
     }
 

@@ -30,8 +30,8 @@ public sealed class StoreCheckerTests
     {
         static StoreQuery At(long revision) => new StoreQuery.Ranges([new RangeQuery("x", new() { Revision = revision })]);
         var checker = new QueryChecker(States, "a reader");
-        StoreAnswer past = QueryReader.Answer(Root, At(First));
-        StoreAnswer overtaken = past with { Status = StoreStatus.Compacted, CompactRevision = Second };
+        StoreResponse past = QueryReader.Execute(Root, At(First));
+        StoreResponse overtaken = past with { Status = StoreStatus.Compacted, CompactRevision = Second };
         checker.Judge(At(First), past);
         Red("PAST", "the model has", () => checker.Judge(At(Second), past));
         Red("PAST", "Compacted", () => checker.Judge(At(First), overtaken));

@@ -109,7 +109,7 @@ public sealed class JudgeTests
     [Fact]
     public void An_order_with_another_answer_than_is_due_is_found()
     {
-        static string? Find(Stage stage) => AnswerJudge.FindWrong(stage.World, stage[1], stage[2], Patience);
+        static string? Find(Stage stage) => AdminResponseChecker.FindWrong(stage.World, stage[1], stage[2], Patience);
         Assert.Null(Find(new Stage(settings: "addresses yes")));
         Assert.Contains("is answered Busy and not Done", Find(new Stage("drop n1>n2 n1>n3 AppendRequest; members n1 n3 learner", "addresses yes")), StringComparison.Ordinal);
     }

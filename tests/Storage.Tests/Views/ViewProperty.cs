@@ -182,7 +182,7 @@ internal sealed class ViewProperty(IStateMachine first, DeterministicRandom rand
         };
         var options = new RangeOptions { Revision = revision, WithCount = true, Descending = _random.Chance(0.5), Limit = Keys };
         RangeQuery[] queries = [new(keys, options), new(KeyRange.All, new RangeOptions { Revision = revision, CountOnly = true })];
-        IReadOnlyList<RangeResult> pages = QueryReader.Answer(root, new StoreQuery.Ranges(queries)).Pages;
+        IReadOnlyList<RangeResult> pages = QueryReader.Execute(root, new StoreQuery.Ranges(queries)).Pages;
 
         List<ModelVersion> expected = [.. model.States[revision].Values.Where(version => keys.Contains(System.Text.Encoding.ASCII.GetBytes(version.Key)))];
         if (options.Descending) expected.Reverse();

@@ -40,7 +40,7 @@ public static class HttpErrorExtensions
     /// <summary>
     /// Runs a handler, and writes the errors that it throws as detailed responses. Use it only for the node's own routes, whose callers are its operators.
     /// </summary>
-    internal static async Task AnswerErrorsAsync(HttpContext context, Func<HttpContext, Task> handler)
+    internal static async Task WriteErrorsAsync(HttpContext context, Func<HttpContext, Task> handler)
     {
         try
         {

@@ -53,7 +53,7 @@ public static class MonitoringEndpointExtensions
     {
         RouteGroupBuilder group = endpoints.MapGroup("");
         foreach ((string path, Func<HttpContext, Task> handler) in handlers)
-            _ = group.MapMethods(path, [HttpMethods.Get, HttpMethods.Head], context => HttpErrorExtensions.AnswerErrorsAsync(context, handler));
+            _ = group.MapMethods(path, [HttpMethods.Get, HttpMethods.Head], context => HttpErrorExtensions.WriteErrorsAsync(context, handler));
         return group;
     }
 }

@@ -41,7 +41,7 @@ internal readonly record struct EtcdCall(NodeParts Parts, IKeyValueClient Client
     public ReadConsistency ConsistencyOf(bool isSerializable) => isSerializable ? ReadConsistency.Eventual : Linearizable;
 
     /// <summary>Creates a scope that holds the call's entries, or the read view that they are sent from, until the call ends.</summary>
-    public AnswerScope ScopeOf(ServerCallContext context) => LongResponse.ScopeOf(context.GetHttpContext(), Keys.Service, Node.Limits);
+    public ResponseScope ScopeOf(ServerCallContext context) => LongResponse.ScopeOf(context.GetHttpContext(), Keys.Service, Node.Limits);
 
     /// <summary>Creates a response header with the newest revision that this node has applied.</summary>
     public ResponseHeader Header() => Header(Keys.Revision);

@@ -43,7 +43,7 @@ internal sealed class EventQueues
         while (NextReaders(channel.Name, queue) is [var first, ..] places)
         {
             EventPosition asked = first.Value.After;
-            EventAnswer answer = await EventAnswer.AskAsync(channel, asked, TimeSpan.Zero, CancellationToken.None).ConfigureAwait(false);
+            EventResponse answer = await EventResponse.AskAsync(channel, asked, TimeSpan.Zero, CancellationToken.None).ConfigureAwait(false);
             foreach (LinkedListNode<Reader> place in places.Where(place => answer.Error is not null || answer.Page?.Serves(asked, place.Value.After) == true))
             {
                 lock (_gate) place.List?.Remove(place);
@@ -70,6 +70,6 @@ internal sealed class EventQueues
 
     private sealed record Reader(EventPosition After)
     {
-        public TaskCompletionSource<EventAnswer> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<EventResponse> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

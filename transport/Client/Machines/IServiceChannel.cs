@@ -31,6 +31,6 @@ internal interface IServiceChannel
     /// <returns>The reply as JSON.</returns>
     Call<ReadOnlyMemory<byte>> SendAsync(string message, string idempotencyKey, byte[] json, CancellationToken cancellationToken);
 
-    /// <summary>Performs a read. The response is never a <see cref="ServiceAnswer.Failure"/>, because a failure is thrown as an exception.</summary>
-    Task<ServiceAnswer> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken);
+    /// <summary>Performs a read. The response is never a <see cref="ServiceResponse.Failure"/>, because a failure is thrown as an exception.</summary>
+    Task<ServiceResponse> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken);
 }

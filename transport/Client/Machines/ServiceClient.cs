@@ -42,12 +42,12 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
     {
         ArgumentNullException.ThrowIfNull(query);
         string name = NameOf(query);
-        ServiceAnswer answer = await channel.ReadAsync(new ServiceRead.Query(Name, name, Write(name, query)), consistency, cancellationToken).ConfigureAwait(false);
-        return AnswerReader.Read(((ServiceAnswer.Result)answer).Json.Span, ContractOf<TResult>())!;
+        ServiceResponse answer = await channel.ReadAsync(new ServiceRead.Query(Name, name, Write(name, query)), consistency, cancellationToken).ConfigureAwait(false);
+        return ReplyJsonReader.Read(((ServiceResponse.Result)answer).Json.Span, ContractOf<TResult>())!;
     }
 
     public async ValueTask<EventPosition> GetNewestPositionAsync(CancellationToken cancellationToken = default) =>
-        ((ServiceAnswer.Events)await channel.ReadAsync(new ServiceRead.Newest(Name), consistency: null, cancellationToken).ConfigureAwait(false)).Page.Newest;
+        ((ServiceResponse.Events)await channel.ReadAsync(new ServiceRead.Newest(Name), consistency: null, cancellationToken).ConfigureAwait(false)).Page.Newest;
 
     public async IAsyncEnumerable<ServiceEvent> ReadEventsAsync(EventPosition after = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -95,7 +95,7 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
         ReadOnlyMemory<byte> reply = await sending.ConfigureAwait(false);
         try
         {
-            return AnswerReader.Read(reply.Span, replies)!;
+            return ReplyJsonReader.Read(reply.Span, replies)!;
         }
         catch (JsonException unfit)
         {
@@ -108,5 +108,5 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
 
     private async Task<EventPage?> NextPageAsync(EventPosition after, bool isCaughtUp, CancellationToken cancellationToken) => SharedReads is { } shared
         ? await shared.NextPageAsync(channel, after, isCaughtUp, cancellationToken).ConfigureAwait(false)
-        : (await EventAnswer.AskAsync(channel, after, channel.EventWait, cancellationToken).ConfigureAwait(false)).PageOrThrow();
+        : (await EventResponse.AskAsync(channel, after, channel.EventWait, cancellationToken).ConfigureAwait(false)).PageOrThrow();
 }

@@ -49,9 +49,9 @@ internal static class ServiceErrors
     }
 
     /// <summary>Recreates the exception that a node has sent.</summary>
-    public static Exception Of(ServiceAnswer.Failure failure, ServiceRead read) => failure.Code switch
+    public static Exception Of(ServiceResponse.Failure failure, ServiceRead read) => failure.Code switch
     {
-        ServiceAnswer.Failure.HandlerThrew => HandlerThrew((read as ServiceRead.Query)?.Message ?? read.Service, failure.Message),
+        ServiceResponse.Failure.HandlerThrew => HandlerThrew((read as ServiceRead.Query)?.Message ?? read.Service, failure.Message),
         ErrorCodes.Halted => new StateMachineHaltedException(failure.Message),
         ErrorCodes.Overloaded => new OverloadedException(failure.Message),
         ErrorCodes.StorageFull => new StorageFullException(failure.Message),

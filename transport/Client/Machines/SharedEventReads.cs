@@ -49,12 +49,12 @@ internal sealed class SharedEventReads
     /// Waits for the next event. The request continues when its readers leave, because a node cannot be told to stop waiting, so short-lived readers would
     /// otherwise flood it with requests.
     /// </summary>
-    private async Task<EventAnswer> WaitAsync(IServiceChannel channel, EventPosition after)
+    private async Task<EventResponse> WaitAsync(IServiceChannel channel, EventPosition after)
     {
-        EventAnswer answer = await EventAnswer.AskAsync(channel, after, channel.EventWait, CancellationToken.None).ConfigureAwait(false);
+        EventResponse answer = await EventResponse.AskAsync(channel, after, channel.EventWait, CancellationToken.None).ConfigureAwait(false);
         lock (_gate) _waits.Remove(channel.Name);
         return answer;
     }
 
-    private sealed record Wait(EventPosition After, Task<EventAnswer> Answer);
+    private sealed record Wait(EventPosition After, Task<EventResponse> Answer);
 }

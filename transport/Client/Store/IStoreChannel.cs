@@ -31,10 +31,10 @@ internal interface IStoreChannel
     Call<byte[]?> ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Executes a query. A response that <see cref="StoreAnswer.MayBeOutdated"/> is returned only from a state that a linearizable read has confirmed.
+    /// Executes a query. A response that <see cref="StoreResponse.MayBeOutdated"/> is returned only from a state that a linearizable read has confirmed.
     /// </summary>
     /// <exception cref="DEngineException">The read failed, with the same exceptions as any other read.</exception>
-    Call<StoreAnswer> QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken);
+    Call<StoreResponse> QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken);
 
     /// <inheritdoc cref="IKeyValueClient.WatchAsync"/>
     IAsyncEnumerable<WatchBatch> WatchAsync(WatchRequest request, CancellationToken cancellationToken);

@@ -50,7 +50,7 @@ internal sealed partial class StoreCalls
         while (true)
         {
             var query = new StoreQuery.Lease(id, withKeys ? keys.LastOrDefault() : default(ReadOnlyMemory<byte>?));
-            StoreAnswer answer = await QueryAsync(query, ReadConsistency.Linearizable, cancellationToken);
+            StoreResponse answer = await QueryAsync(query, ReadConsistency.Linearizable, cancellationToken);
             if (answer.Leases is not [var lease]) return null;
             keys.AddRange(lease.Keys);
             if (!answer.More) return lease with { Keys = keys };
@@ -61,7 +61,7 @@ internal sealed partial class StoreCalls
     {
         for (long fromId = long.MinValue; ;)
         {
-            StoreAnswer answer = await QueryAsync(new StoreQuery.Leases(fromId), ReadConsistency.Linearizable, cancellationToken);
+            StoreResponse answer = await QueryAsync(new StoreQuery.Leases(fromId), ReadConsistency.Linearizable, cancellationToken);
             foreach (LeaseInfo lease in answer.Leases) yield return lease;
             if (!answer.More) yield break;
             fromId = answer.Leases[^1].Id + 1;

@@ -28,7 +28,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         GetRangeAsync(keys, options, memory: null, cancellationToken);
 
     /// <remarks>See <see cref="StoreQuery.Memory"/>.</remarks>
-    public async Call<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options, IAnswerMemory? memory, CancellationToken cancellationToken)
+    public async Call<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options, IResponseMemory? memory, CancellationToken cancellationToken)
     {
         options ??= RangeOptions.Default;
         ThrowIf(rules.MistakeOf(keys) ?? TxnRules.MistakeOf(options));
@@ -40,7 +40,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         CommitAsync(transaction, consistency, memory: null, cancellationToken);
 
     /// <remarks>See <see cref="StoreQuery.Memory"/>.</remarks>
-    public async Call<TxnResult> CommitAsync(Txn transaction, ReadConsistency? consistency, IAnswerMemory? memory, CancellationToken cancellationToken)
+    public async Call<TxnResult> CommitAsync(Txn transaction, ReadConsistency? consistency, IResponseMemory? memory, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(transaction);
         ThrowIf(rules.MistakeOf(transaction));
@@ -70,7 +70,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
     public async Call<long> GetRevisionAtAsync(DateTimeOffset time, CancellationToken cancellationToken)
     {
         var query = new StoreQuery.RevisionAt(Math.Max(0, time.ToUnixTimeMilliseconds()));
-        StoreAnswer answer = await channel.QueryAsync(query, ReadConsistency.Linearizable, cancellationToken);
+        StoreResponse answer = await channel.QueryAsync(query, ReadConsistency.Linearizable, cancellationToken);
         return answer.Time is not { } found ? throw StoreErrors.TimesNeedUpgrade()
             : found.Verdict == TimeVerdict.Exact ? found.Revision
             : throw TimeUnavailableException.Of(time, found);
@@ -103,9 +103,9 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         if (mistake is not null) throw mistake.ToException();
     }
 
-    private async Call<TxnResult> EvaluateAsync(Txn transaction, ReadConsistency? consistency, IAnswerMemory? memory, CancellationToken cancellationToken)
+    private async Call<TxnResult> EvaluateAsync(Txn transaction, ReadConsistency? consistency, IResponseMemory? memory, CancellationToken cancellationToken)
     {
-        StoreAnswer answer = await QueryAsync(new StoreQuery.Evaluate(transaction) { Memory = memory }, consistency, cancellationToken);
+        StoreResponse answer = await QueryAsync(new StoreQuery.Evaluate(transaction) { Memory = memory }, consistency, cancellationToken);
         var outcome = new TxnOutcome(transaction, answer.Reply!);
         return outcome.ToResult(await ReadPagesAsync(outcome, [.. answer.Pages], memory, cancellationToken));
     }
@@ -114,7 +114,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
     /// Reads the missing pages. Each read specifies its revision, so any node that has reached that revision returns the same result, and needs no quorum for
     /// it.
     /// </summary>
-    private async Call<List<RangeResult>> ReadPagesAsync(TxnOutcome outcome, List<RangeResult> pages, IAnswerMemory? memory, CancellationToken cancellationToken)
+    private async Call<List<RangeResult>> ReadPagesAsync(TxnOutcome outcome, List<RangeResult> pages, IResponseMemory? memory, CancellationToken cancellationToken)
     {
         for (long bytes = 0; pages.Count < outcome.Reads.Count;)
         {
@@ -123,7 +123,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
                     $"The entries that the transaction reads exceed {StoreLimits.ResultBytesMax >> 20} MiB. Split the reads across several requests.",
                     ErrorCodes.TooLarge);
             var query = new StoreQuery.Ranges([.. outcome.Reads.Skip(pages.Count)]) { Memory = memory };
-            StoreAnswer answer = await QueryAsync(query, ReadConsistency.Eventual, cancellationToken);
+            StoreResponse answer = await QueryAsync(query, ReadConsistency.Eventual, cancellationToken);
             pages.AddRange(answer.Pages);
             if (pages.Count < outcome.Reads.Count) bytes += answer.Pages.Sum(static page => page.Entries.Sum(static entry => (long)entry.Key.Length + entry.Value.Length));
         }
@@ -131,9 +131,9 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         return pages;
     }
 
-    private async Call<StoreAnswer> QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken)
+    private async Call<StoreResponse> QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
-        StoreAnswer answer = await channel.QueryAsync(query, consistency, cancellationToken);
+        StoreResponse answer = await channel.QueryAsync(query, consistency, cancellationToken);
         return answer.Status == StoreStatus.Ok ? answer : throw StoreErrors.Of(answer.Status, answer.Detail);
     }
 

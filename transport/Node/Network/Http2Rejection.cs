@@ -24,7 +24,7 @@ internal static class Http2Rejection
     /// <param name="received">The bytes that have already been read from the stream, starting with the preface.</param>
     /// <param name="json">The response body, which must fit into one frame.</param>
     /// <param name="deadline">The deadline, which also covers the frames before and after the request.</param>
-    public static async Task AnswerUnauthorizedAsync(Stream stream, ReadOnlyMemory<byte> received, byte[] json, CancellationToken deadline)
+    public static async Task RespondUnauthorizedAsync(Stream stream, ReadOnlyMemory<byte> received, byte[] json, CancellationToken deadline)
     {
         await stream.WriteAsync(Frame(Settings, 0, 0, []), deadline).ConfigureAwait(false);
         byte[] buffer = new byte[1024];

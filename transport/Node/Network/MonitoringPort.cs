@@ -63,7 +63,7 @@ public sealed class MonitoringPort : IAsyncDisposable
             int count = await PlainHttp.PeekHeadAsync(socket, head, deadline.Token).ConfigureAwait(false);
             if (PlainHttp.IsWhole(head.AsSpan(0, count)) && await _served.TakeFromAsync(_waiting, socket).ConfigureAwait(false) && _http(socket)) return;
             if (count == head.Length && !PlainHttp.IsWhole(head))
-                await PlainHttp.AnswerAsync(socket, PlainHttp.LongHead, head, deadline.Token).ConfigureAwait(false);
+                await PlainHttp.RespondAsync(socket, PlainHttp.LongHead, head, deadline.Token).ConfigureAwait(false);
         }
 #pragma warning disable CA1031 // Whatever it was: it must not be lost.
         catch (Exception error)

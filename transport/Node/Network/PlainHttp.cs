@@ -51,7 +51,7 @@ internal static class PlainHttp
     /// <summary>
     /// Sends a response, and then reads the request to its end. Closing a socket with unread bytes would reset the connection, and the response would be lost.
     /// </summary>
-    public static async Task AnswerAsync(Socket socket, ReadOnlyMemory<byte> answer, Memory<byte> buffer, CancellationToken deadline)
+    public static async Task RespondAsync(Socket socket, ReadOnlyMemory<byte> answer, Memory<byte> buffer, CancellationToken deadline)
     {
         if (socket.SafeHandle.IsClosed) return;
         await socket.SendAsync(answer, deadline).ConfigureAwait(false);

@@ -77,7 +77,7 @@ internal sealed class StartingPort : IAsyncDisposable
         {
             int count = await socket.ReceiveAsync(head, SocketFlags.Peek, started).ConfigureAwait(false);
             if (AnswerTo(head.AsSpan(0, count)) is not { } answer) return;
-            using (socket) await PlainHttp.AnswerAsync(socket, answer, head, started).ConfigureAwait(false);
+            using (socket) await PlainHttp.RespondAsync(socket, answer, head, started).ConfigureAwait(false);
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {

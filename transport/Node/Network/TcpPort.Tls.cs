@@ -49,7 +49,7 @@ public sealed partial class TcpPort
                 RejectTls(source, isPeer ? TlsFault.NoMember : TlsFault.Certificate, isPeer ? $"{Sender(hello)}: {refusal}" : refusal);
                 if (tls is { IsHttp2: true, OffersHttp1: true })
                 {
-                    await Http2Rejection.AnswerUnauthorizedAsync(tls.Stream, tls.Received, PlainHttp.BadCertificateBody(refusal), deadline.Token).ConfigureAwait(false);
+                    await Http2Rejection.RespondUnauthorizedAsync(tls.Stream, tls.Received, PlainHttp.BadCertificateBody(refusal), deadline.Token).ConfigureAwait(false);
                 }
                 else
                 {
@@ -103,15 +103,15 @@ public sealed partial class TcpPort
         ReadOnlyMemory<byte> answer = buffer[0] == Handshake.FirstByte ? TlsRejection.Write(NeedsTls)
             : buffer.AsSpan().StartsWith("PRI "u8) ? Http2Rejection.GoAway(NeedsTls)
             : PlainHttp.NeedsTls;
-        await PlainHttp.AnswerAsync(socket, answer, buffer, deadline).ConfigureAwait(false);
+        await PlainHttp.RespondAsync(socket, answer, buffer, deadline).ConfigureAwait(false);
     }
 
-    /// <inheritdoc cref="PlainHttp.AnswerAsync"/>
+    /// <inheritdoc cref="PlainHttp.RespondAsync"/>
     private static async Task AnswerAsync(TlsConnection tls, ReadOnlyMemory<byte> answer, byte[] buffer, CancellationToken deadline)
     {
         await tls.Stream.WriteAsync(answer, deadline).ConfigureAwait(false);
         await TcpSockets.EndSendingAsync(tls.Stream).WaitAsync(deadline).ConfigureAwait(false);
-        await PlainHttp.AnswerAsync(tls.Socket, ReadOnlyMemory<byte>.Empty, buffer, deadline).ConfigureAwait(false);
+        await PlainHttp.RespondAsync(tls.Socket, ReadOnlyMemory<byte>.Empty, buffer, deadline).ConfigureAwait(false);
     }
 
     private void RejectTls(IPAddress source, TlsFault fault, string reason)

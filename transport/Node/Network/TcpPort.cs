@@ -41,7 +41,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     private readonly DeletedUsers? _deletedUsers;
     private readonly ByteBudget _memory;
     private readonly ByteBudget _readMemory;
-    private readonly AnswerRoom _room;
+    private readonly ResponseMemoryPool _room;
     private readonly MonotonicClock _clock = new();
     private readonly Throttle<IPAddress> _rejected = new(RejectionInterval);
     private readonly ConcurrentDictionary<Socket, Task> _connections = new();
@@ -84,7 +84,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         if (!options.IsConnectionsMaxExplicit) heap?.SetEvictor(HeapUse.Connections, EvictConnections);
         _memory = new ByteBudget(options.ClientBytesMax);
         _readMemory = new ByteBudget(options.ClientBytesMax / 2) { Heap = heap };
-        _room = new AnswerRoom(options.ClientBytesMax) { Heap = heap };
+        _room = new ResponseMemoryPool(options.ClientBytesMax) { Heap = heap };
         ushort version = services.Clients?.StoreService is null ? Receipt.WireVersion : Handshake.CausesVersion;
         _identity = services.Identity with { VersionMax = Math.Max(services.Identity.VersionMax, version) };
     }
@@ -312,7 +312,7 @@ public sealed partial class TcpPort : IAsyncDisposable
             return http(socket);
         }
 
-        await PlainHttp.AnswerAsync(socket, http is null ? PlainHttp.NoApi : PlainHttp.NoPlace, head, deadline).ConfigureAwait(false);
+        await PlainHttp.RespondAsync(socket, http is null ? PlainHttp.NoApi : PlainHttp.NoPlace, head, deadline).ConfigureAwait(false);
         return false;
     }
 

@@ -44,7 +44,7 @@ internal sealed partial class ClusterClient
     {
         try
         {
-            return JsonSerializer.Deserialize(reply.Body, ApiJson.Default.LoginAnswer)?.Token;
+            return JsonSerializer.Deserialize(reply.Body, ApiJson.Default.LoginResponseBody)?.Token;
         }
         catch (JsonException)
         {

@@ -359,7 +359,7 @@ internal sealed partial class ClusterClient : IDisposable
         if (!isNotLeader && !isUnderWay && reply.Status is not (HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests))
             return false;
 
-        ErrorAnswer error = ReadError(reply);
+        ErrorResponseBody error = ReadError(reply);
         if (isNotLeader)
         {
             if (error.Leader?.Address is not { } address || !NodeAddress.TryParse(address, out NodeAddress leader))
@@ -370,16 +370,16 @@ internal sealed partial class ClusterClient : IDisposable
         return true;
     }
 
-    public static ErrorAnswer ReadError(ClusterReply reply)
+    public static ErrorResponseBody ReadError(ClusterReply reply)
     {
         try
         {
-            return JsonSerializer.Deserialize(reply.Body, ApiJson.Default.ErrorAnswer) is { Message: not null } error ? error : throw new JsonException();
+            return JsonSerializer.Deserialize(reply.Body, ApiJson.Default.ErrorResponseBody) is { Message: not null } error ? error : throw new JsonException();
         }
         catch (JsonException)
         {
             string text = Encoding.UTF8.GetString(reply.Body.AsSpan(0, Math.Min(reply.Body.Length, 200)));
-            return new ErrorAnswer("unexpected",
+            return new ErrorResponseBody("unexpected",
                 $"unexpected response with status {(int)reply.Status} that did not come from DEngine: {text.ReplaceLineEndings(" ")}", null);
         }
     }

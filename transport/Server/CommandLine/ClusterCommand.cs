@@ -86,12 +86,12 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false, 
         }
 
         int Fail(int exitCode, string code, string message) =>
-            Report(exitCode, new ErrorAnswer(cluster.MayHaveChanged ? ErrorCodes.UnknownOutcome : code, message, null), _options.IsJson(parsed));
+            Report(exitCode, new ErrorResponseBody(cluster.MayHaveChanged ? ErrorCodes.UnknownOutcome : code, message, null), _options.IsJson(parsed));
     }
 
     private int Rejected(ClusterReply reply, bool isJson)
     {
-        ErrorAnswer error = ClusterClient.ReadError(reply);
+        ErrorResponseBody error = ClusterClient.ReadError(reply);
         int exitCode = (error.Error, reply.Status) switch
         {
             (ErrorCodes.KeyNotFound or ErrorCodes.LeaseNotFound, _) => ExitCode.No,
@@ -104,12 +104,12 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false, 
         return Report(exitCode, error, isJson);
     }
 
-    private int Report(int exitCode, ErrorAnswer error, bool isJson)
+    private int Report(int exitCode, ErrorResponseBody error, bool isJson)
     {
         try
         {
             if (isJson)
-                Terminal.Out.WriteLine(JsonSerializer.SerializeToNode(error, ApiJson.Default.ErrorAnswer)!.ToJsonString(Readable));
+                Terminal.Out.WriteLine(JsonSerializer.SerializeToNode(error, ApiJson.Default.ErrorResponseBody)!.ToJsonString(Readable));
         }
         catch (IOException e)
         {

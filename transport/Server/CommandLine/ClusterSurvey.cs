@@ -89,10 +89,10 @@ internal sealed class ClusterSurvey
     /// Describes the missing voters, or returns null if a majority is available. A voter that has just frozen is still connected to the others, so it also
     /// counts as missing if it did not respond to this survey.
     /// </summary>
-    private string? MissingOf(ClusterAnswer view, Sign[] signs)
+    private string? MissingOf(ClusterResponseBody view, Sign[] signs)
     {
-        MemberAnswer[] voters = [.. view.Members.Where(member => member.Voter)];
-        MemberAnswer[] away = [.. voters.Where(voter => IsDown(voter) || LacksDirectory(voter))];
+        MemberResponseBody[] voters = [.. view.Members.Where(member => member.Voter)];
+        MemberResponseBody[] away = [.. voters.Where(voter => IsDown(voter) || LacksDirectory(voter))];
         string advice = away.All(LacksDirectory) ? "Restore their original data directories"
             : away.Any(LacksDirectory) ? "Start those that are down" : "Start them";
         string ifRunning = away.All(LacksDirectory) ? "" : ". If they are running, check their logs for a listen address that is bound to loopback";
@@ -103,12 +103,12 @@ internal sealed class ClusterSurvey
                 + string.Join(", ", away.Select(voter => string.IsNullOrEmpty(voter.Address) ? $"node {voter.Id} (no address: list it in initial_cluster)" : $"node {voter.Id} at {voter.Address}"))
                 + $". {advice}; if they are permanently lost, see `dengine recover`{ifRunning}";
 
-        bool IsDown(MemberAnswer voter) => voter.Problem == EngineMember.Unreachable || SignOf(voter)?.Attempt.End == TryEnd.Broken;
+        bool IsDown(MemberResponseBody voter) => voter.Problem == EngineMember.Unreachable || SignOf(voter)?.Attempt.End == TryEnd.Broken;
 
-        bool LacksDirectory(MemberAnswer voter) =>
+        bool LacksDirectory(MemberResponseBody voter) =>
             voter.Problem == EngineMember.Replaced || (SignOf(voter) is { CountsForNothing: true } sign && sign.View != view);
 
-        Sign? SignOf(MemberAnswer voter) => signs.Where((_, place) => IsSamePlace(_endpoints[place], voter.Address)).FirstOrDefault();
+        Sign? SignOf(MemberResponseBody voter) => signs.Where((_, place) => IsSamePlace(_endpoints[place], voter.Address)).FirstOrDefault();
     }
 
     private static bool IsSamePlace(NodeAddress endpoint, string? member)
@@ -124,7 +124,7 @@ internal sealed class ClusterSurvey
         if (ready.Reply is not { Status: HttpStatusCode.ServiceUnavailable } refusal || ClusterClient.ReadError(refusal).Error != ErrorCodes.NotReady)
             return new Sign(ready, null);
         Attempt view = await get(endpoint, "/cluster?view=own").ConfigureAwait(false);
-        return new Sign(ready, view.Reply is { Status: HttpStatusCode.OK } seen ? JsonSerializer.Deserialize(seen.Body, ApiJson.Default.ClusterAnswer) : null)
+        return new Sign(ready, view.Reply is { Status: HttpStatusCode.OK } seen ? JsonSerializer.Deserialize(seen.Body, ApiJson.Default.ClusterResponseBody) : null)
         {
             IsUnavailable = view.Reply is { Status: HttpStatusCode.ServiceUnavailable },
         };
@@ -132,7 +132,7 @@ internal sealed class ClusterSurvey
 
     /// <param name="Attempt">The result of the request to /readyz.</param>
     /// <param name="View">The node's own view of the cluster, if the node is not ready.</param>
-    private sealed record Sign(Attempt Attempt, ClusterAnswer? View)
+    private sealed record Sign(Attempt Attempt, ClusterResponseBody? View)
     {
         /// <summary>Whether the node cannot even report its view, for example because it is starting or has no users to check the caller against.</summary>
         public bool IsUnavailable { get; init; }

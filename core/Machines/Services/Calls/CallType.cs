@@ -37,7 +37,7 @@ internal sealed class CallType(string name, MessageFormat request, MessageFormat
         call.EndAs(CallOutcome.Failed, Encoding.UTF8.GetBytes(error[..Math.Min(error.Length, ErrorLengthMax)]));
 
     /// <exception cref="NotSupportedException">The response is too long, or would not deserialize to the same value on every node.</exception>
-    public ServiceCommand.EndCall Answered(PendingCall call, object? given) => call.EndAs(CallOutcome.Answered, Answer!.WriteKept(given, "answer", isStrict: true));
+    public ServiceCommand.EndCall Answered(PendingCall call, object? given) => call.EndAs(CallOutcome.Answered, ReplyFormat!.WriteKept(given, "answer", isStrict: true));
 
     /// <inheritdoc cref="ExpiringCalls.In"/>
     public IEnumerable<PendingCall>[] ExpiringIn(ServiceCore service) => GiveUpTimeout is null ? [] : (Queue?.Expiring ?? _expiringWithoutQueue).In(service, Name);

@@ -104,7 +104,7 @@ public sealed class ServiceTest<TState>
             throw new ArgumentException($"An idempotency key must be 1 to {ServiceCommand.KeyBytesMax} bytes of valid Unicode.", nameof(idempotencyKey));
         MessageType type = TypeOf(command, MessageRole.Command);
         ServiceReply reply = Log.Apply(new ServiceCommand.Call(type.Name, idempotencyKey ?? "", type.Format.Write(command, "command"), IsRemote: false), Caller);
-        return reply.Status == ServiceStatus.Ok ? (TReply)type.Answer!.Read(reply.Body.Span)!
+        return reply.Status == ServiceStatus.Ok ? (TReply)type.ReplyFormat!.Read(reply.Body.Span)!
             : throw new ArgumentException("This idempotency key was already used for a different command.", nameof(idempotencyKey));
     }
 
@@ -116,7 +116,7 @@ public sealed class ServiceTest<TState>
         ArgumentNullException.ThrowIfNull(query);
         var type = (QueryType)TypeOf(query, MessageRole.Query);
         object asked = type.Format.ReadPlain(type.Format.Write(query, "query", isStrict: false))!;
-        return (TResult)type.Answer!.ReadPlain(type.Answer.WritePlain(type.Run(asked, new QueryContext { Caller = Caller, Time = Time, UtcNow = UtcNow })))!;
+        return (TResult)type.ReplyFormat!.ReadPlain(type.ReplyFormat.WritePlain(type.Run(asked, new QueryContext { Caller = Caller, Time = Time, UtcNow = UtcNow })))!;
     }
 
     /// <summary>Advances the test clock. Timers fire and external calls time out along the way, each at its own due time.</summary>
@@ -154,7 +154,7 @@ public sealed class ServiceTest<TState>
     {
         PendingCall call = CallOf(key);
         var type = (CallType)Added(call.Message);
-        Type wanted = type.Answer!.Type;
+        Type wanted = type.ReplyFormat!.Type;
         bool fits = answer is null ? !wanted.IsValueType || Nullable.GetUnderlyingType(wanted) is not null : wanted.IsInstanceOfType(answer);
         _ = Log.Apply(fits ? type.Answered(call, answer)
             : throw new ArgumentException($"The response to a {call.Message} call must be of type {wanted.Name}.", nameof(answer)));

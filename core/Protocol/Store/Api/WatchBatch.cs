@@ -68,7 +68,7 @@ public sealed record WatchBatch(long Revision, IReadOnlyList<KeyEvent> Events)
     internal int Offset { get; init; }
 
     /// <summary>
-    /// Replaces <see cref="Events"/> if the watch's <see cref="IAnswerMemory"/> declined to hold them. It is set either for all batches of a revision, or for
+    /// Replaces <see cref="Events"/> if the watch's <see cref="IResponseMemory"/> declined to hold them. It is set either for all batches of a revision, or for
     /// none.
     /// </summary>
     internal UnreadEvents? Unread { get; init; }

@@ -25,7 +25,7 @@ internal abstract record StoreQuery
     /// <summary>
     /// The memory budget of a front end that can send pages directly from the store, or null to read all entries into memory. It is not sent on the wire.
     /// </summary>
-    public IAnswerMemory? Memory { get; init; }
+    public IResponseMemory? Memory { get; init; }
 
     /// <summary>Reads ranges. The response has the pages of the first ranges: at least one, and as many as fit within the size limit of one page.</summary>
     internal sealed record Ranges(IReadOnlyList<RangeQuery> Queries) : StoreQuery;
@@ -64,7 +64,7 @@ internal abstract record StoreQuery
 /// <param name="CompactRevision">
 /// The oldest revision that the state can read, or 0 if it keeps no history because the cluster is below feature level 0.2.
 /// </param>
-internal sealed record StoreAnswer(StoreStatus Status, long AppliedIndex, long StoreRevision, long CompactRevision)
+internal sealed record StoreResponse(StoreStatus Status, long AppliedIndex, long StoreRevision, long CompactRevision)
 {
     public IReadOnlyList<RangeResult> Pages { get; init; } = [];
 
@@ -74,7 +74,7 @@ internal sealed record StoreAnswer(StoreStatus Status, long AppliedIndex, long S
 
     public AccessView? Access { get; init; }
 
-    public TimeAnswer? Time { get; init; }
+    public TimeResponse? Time { get; init; }
 
     /// <summary>There are more leases, or more keys of the lease.</summary>
     public bool More { get; init; }

@@ -67,7 +67,7 @@ internal static class StoreCodec
         return fields.IsComplete && query is not StoreQuery.Evaluate { Transaction.IsReadOnly: false } ? query : null;
     }
 
-    public static void Write(FieldWriter fields, StoreAnswer answer)
+    public static void Write(FieldWriter fields, StoreResponse answer)
     {
         fields.Byte((byte)answer.Status).Number(answer.AppliedIndex).Number(answer.StoreRevision).Number(answer.CompactRevision)
             .Flags(answer.More || answer.Access is { OmitsServices: true }, answer.Reply is not null, answer.Access is not null, answer.Time is not null);
@@ -80,10 +80,10 @@ internal static class StoreCodec
         foreach (LeaseInfo lease in answer.Leases) Write(fields, lease);
     }
 
-    public static StoreAnswer? TryReadAnswer(ReadOnlyMemory<byte> bytes)
+    public static StoreResponse? TryReadResponse(ReadOnlyMemory<byte> bytes)
     {
         var fields = new FieldReader(bytes);
-        var answer = new StoreAnswer((StoreStatus)fields.Byte((byte)StoreStatus.UpgradeRequired), fields.Number(min: 0), fields.Number(min: 0), fields.Number(min: 0));
+        var answer = new StoreResponse((StoreStatus)fields.Byte((byte)StoreStatus.UpgradeRequired), fields.Number(min: 0), fields.Number(min: 0), fields.Number(min: 0));
         FieldFlags flags = fields.Flags(4);
         answer = answer with
         {
@@ -136,7 +136,7 @@ internal static class StoreCodec
 
     private static RangeQuery ReadRange(FieldReader fields) => new(fields.Range(), fields.Options()) { BeforeStep = (int)fields.Number(0, RangeQuery.WholeRevision) };
 
-    private static TimeAnswer ReadTime(FieldReader fields) =>
+    private static TimeResponse ReadTime(FieldReader fields) =>
         new((TimeVerdict)fields.Byte((byte)TimeVerdict.Future), fields.Number(min: 0), fields.Number(0, EntryDate.MsMax), fields.Number(0, EntryDate.MsMax));
 
     private static KeyEvent ReadEvent(FieldReader fields)

@@ -31,9 +31,9 @@ public sealed class RecentCommandsTests
         Array.Clear(body);
 
         RecentCommand kept = Assert.Single(_recent.ToArray());
-        Assert.Equal(("Hold", 1000, 70_000, 9000), (kept.Message, kept.Key.Length, kept.Command.Length, kept.Answer.Length));
+        Assert.Equal(("Hold", 1000, 70_000, 9000), (kept.Message, kept.Key.Length, kept.Command.Length, kept.Reply.Length));
         Assert.Equal(new string('j', RecentCommands.CommandBytesMax), Encoding.UTF8.GetString(kept.Command.Start));
-        Assert.Equal(RecentCommands.AnswerBytesMax, kept.Answer.Start.Length);
+        Assert.Equal(RecentCommands.ReplyBytesMax, kept.Reply.Start.Length);
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class RecentCommandsTests
             for (int i = 0; i < count; i++)
             {
                 _recent.OnExecuting(new MachineStep(StepKind.Service, new ApplyContext(++index) { Caller = "ada" }, body), service: null);
-                _recent.OnAnswered(StepKind.Service, reply, failure: null);
+                _recent.OnReplied(StepKind.Service, reply, failure: null);
             }
         }
     }

@@ -63,7 +63,7 @@ public sealed class ManyReaderTests
         await using DEngineClient client = cluster.ClientAt(1);
         IServiceChannel channel = ((ServiceClient)client.Service("shop")).Channel;
         var wait = new ServiceRead.Events("shop", default, TimeSpan.FromMilliseconds(ServiceRead.WaitMsMax));
-        List<Task<ServiceAnswer>> readers = [];
+        List<Task<ServiceResponse>> readers = [];
         while (!readers.Exists(reader => reader.IsFaulted))
         {
             readers.AddRange(Enumerable.Range(0, 500).Select(_ => channel.ReadAsync(wait, consistency: null, CancellationToken.None)));
@@ -113,11 +113,11 @@ public sealed class ManyReaderTests
         public Threads.Call<ReadOnlyMemory<byte>> SendAsync(string message, string idempotencyKey, byte[] json, CancellationToken cancellationToken) =>
             _inner.SendAsync(message, idempotencyKey, json, cancellationToken);
 
-        public async Task<ServiceAnswer> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
+        public async Task<ServiceResponse> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
         {
             int count = read is ServiceRead.Events ? 1 : 0;
             lock (_gate) MostUnderWay = Math.Max(MostUnderWay, _underWay += count);
-            ServiceAnswer answer = await _inner.ReadAsync(read, consistency, cancellationToken);
+            ServiceResponse answer = await _inner.ReadAsync(read, consistency, cancellationToken);
             lock (_gate) _underWay -= count;
             return answer;
         }

@@ -11,20 +11,20 @@ internal static class EntriesResponse
     /// <summary>Writes the response of <c>/get</c>.</summary>
     public static async Task WriteAsync(HttpContext context, KeyValueEntry entry, bool wantsBase64, RequestLimits limits)
     {
-        if (JsonAnswer.BytesOf(entry) <= ByteBudget.FreeBytes)
+        if (JsonResponseWriter.BytesOf(entry) <= ByteBudget.FreeBytes)
         {
             await ApiResponse.WriteAsync(context, (entry, wantsBase64), static (json, read) =>
             {
                 bool asBase64 = read.wantsBase64 || !ApiResponse.IsText(read.entry.Value.Span);
-                JsonAnswer.WriteKey(json, read.entry.Key.Span);
+                JsonResponseWriter.WriteKey(json, read.entry.Key.Span);
                 ApiResponse.WriteBytes(json, "value"u8, read.entry.Value.Span, asBase64);
-                JsonAnswer.WriteFacts(json, read.entry, asBase64);
+                JsonResponseWriter.WriteFacts(json, read.entry, asBase64);
             }).ConfigureAwait(false);
             return;
         }
 
         // Escaping may make the JSON six times as long as the memory reserved for the entry, so it is written only as fast as the client reads it.
-        using JsonAnswer answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
+        using JsonResponseWriter answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
         if (!answer.Begin(bytes: 0))
             return;
         await answer.WriteFieldsAsync(entry).ConfigureAwait(false);
@@ -34,7 +34,7 @@ internal static class EntriesResponse
     /// <summary>Writes the response of <c>/get</c> for an entry that has not been read from the store yet.</summary>
     public static async Task WriteAsync(HttpContext context, StoredPage entry, bool wantsBase64, RequestLimits limits)
     {
-        using JsonAnswer answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
+        using JsonResponseWriter answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
         if (!answer.Begin(bytes: 0, opensObject: false))
             return;
         await answer.WriteItemsAsync(entry, limits.Room).ConfigureAwait(false);
@@ -42,9 +42,9 @@ internal static class EntriesResponse
     }
 
     /// <summary>Writes the response of <c>/scan</c>.</summary>
-    public static async Task WriteAsync(HttpContext context, RangeResult page, AnswerScope scope, bool withValues, bool wantsBase64, RequestLimits limits)
+    public static async Task WriteAsync(HttpContext context, RangeResult page, ResponseScope scope, bool withValues, bool wantsBase64, RequestLimits limits)
     {
-        using JsonAnswer answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
+        using JsonResponseWriter answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
         if (!answer.Begin(bytes: 0))
             return;
         await answer.WriteEntriesAsync("entries", page.Entries, page.Unread, scope, withValues).ConfigureAwait(false);

@@ -5,7 +5,7 @@ using DEngine.Network.Answers;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Formats entries and events for the HTTP API, writing each item in one step. A large entry that is already in memory is written by <see cref="JsonAnswer"/>
+/// Formats entries and events for the HTTP API, writing each item in one step. A large entry that is already in memory is written by <see cref="JsonResponseWriter"/>
 /// instead.
 /// </summary>
 /// <param name="wantsBase64">Whether to encode text values as base64 too.</param>
@@ -41,7 +41,7 @@ internal sealed class EntryJson(bool wantsBase64) : IItemFormat
         json.WriteStartObject();
         if (AreEvents) json.WriteString("type"u8, item.Type == KeyEventType.Put ? "put"u8 : "delete"u8);
         if (item.Type == KeyEventType.Put) WriteFields(json, item.Entry);
-        else JsonAnswer.WriteKey(json, item.Entry.Key.Span);
+        else JsonResponseWriter.WriteKey(json, item.Entry.Key.Span);
         if (item.Previous is { } previous)
         {
             json.WriteStartObject("previous"u8);
@@ -54,16 +54,16 @@ internal sealed class EntryJson(bool wantsBase64) : IItemFormat
 
     private void WriteFields(Utf8JsonWriter json, KeyValueEntry entry)
     {
-        JsonAnswer.WriteKey(json, entry.Key.Span);
+        JsonResponseWriter.WriteKey(json, entry.Key.Span);
         bool asBase64 = WithValues && (wantsBase64 || !ApiResponse.IsText(entry.Value.Span));
         if (WithValues)
         {
             json.WritePropertyName("value"u8);
             ReadOnlyMemory<byte> rest = entry.Value;
-            do JsonAnswer.WriteSegment(json, ref rest, SegmentBytes, asBase64);
+            do JsonResponseWriter.WriteSegment(json, ref rest, SegmentBytes, asBase64);
             while (!rest.IsEmpty);
         }
 
-        JsonAnswer.WriteFacts(json, entry, asBase64);
+        JsonResponseWriter.WriteFacts(json, entry, asBase64);
     }
 }

@@ -12,7 +12,7 @@ namespace DEngine.Server.Http;
 internal static class ExcerptJson
 {
     /// <summary>The maximum JSON depth of a response, whose excerpts are nested a few levels down.</summary>
-    public const int AnswerDepthMax = DepthMax + 8;
+    public const int ResponseDepthMax = DepthMax + 8;
 
     /// <summary>The maximum JSON depth of an excerpt. No state machine's state is deeper.</summary>
     private const int DepthMax = 256;

@@ -82,7 +82,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
 
         Counting.End(notes, RouteOf(context.Request), context.Response.StatusCode);
         HttpSpans.End(span, context.Response.StatusCode);
-        await unread.AfterAnswerAsync(context).ConfigureAwait(false);
+        await unread.AfterResponseAsync(context).ConfigureAwait(false);
     }
 
     /// <summary>Starts a span for a known route. An arbitrary path from a caller never becomes a span name.</summary>

@@ -58,7 +58,7 @@ internal sealed class MachineReport(StateMachineDetails details, ClusterView vie
             using HttpResponseMessage answer = await NodeCalls.Of(view).SendAsync(request, patience.Token).ConfigureAwait(false);
             if (answer.StatusCode != HttpStatusCode.OK) return null;
             byte[] body = await answer.Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false);
-            JsonElement lists = JsonElement.Parse(body, new JsonDocumentOptions { MaxDepth = ExcerptJson.AnswerDepthMax });
+            JsonElement lists = JsonElement.Parse(body, new JsonDocumentOptions { MaxDepth = ExcerptJson.ResponseDepthMax });
             return lists.ValueKind == JsonValueKind.Object ? lists : null;
         }
         catch (Exception unanswered) when (unanswered is HttpRequestException or OperationCanceledException or JsonException)

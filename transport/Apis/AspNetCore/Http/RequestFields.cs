@@ -103,7 +103,7 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
     public TxnRules Transactions { get; init; } = new(KeyBytesMax, ValueBytesMax);
 
     /// <summary>The memory for entries and events that are streamed from the store.</summary>
-    public AnswerRoom Room { get; init; } = new(16 << 20);
+    public ResponseMemoryPool Room { get; init; } = new(16 << 20);
 
     /// <summary>
     /// The budget for etcd API responses that are buffered whole. Their readers may stall for a long time, and must not use up the budget for requests.
@@ -111,7 +111,7 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
     public ByteBudget GatheredMemory { get; init; } = Memory;
 
     /// <summary>The size limit of one response that is buffered whole.</summary>
-    public long GatheredBytesMax { get; init; } = AnswerLimit.MessageBytesMax;
+    public long GatheredBytesMax { get; init; } = ResponseSizeLimit.MessageBytesMax;
 
     /// <inheritdoc cref="MemoryPlan.WindowBytesOf"/>
     public long WindowBytes { get; init; }
@@ -129,10 +129,10 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
         new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(MemoryPlan.BuffersOf(options).RequestBytes))
         {
             Transactions = new TxnRules(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, options.Limits.MaxTxnOps),
-            Room = new AnswerRoom(MemoryPlan.BuffersOf(options).StreamedBytes),
+            Room = new ResponseMemoryPool(MemoryPlan.BuffersOf(options).StreamedBytes),
             GatheredMemory = new ByteBudget(MemoryPlan.BuffersOf(options).GatheredBytes),
             WindowBytes = MemoryPlan.WindowBytesOf(options),
-            GatheredBytesMax = AnswerLimit.BytesOf(options),
+            GatheredBytesMax = ResponseSizeLimit.BytesOf(options),
         };
 
     /// <summary>

@@ -7,16 +7,16 @@ namespace DEngine.Server.Http;
 
 /// <summary>Writes the response of <c>/txn</c>. It walks the transaction together with its result, to know which operations requested entries.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The answer lives during one call, which disposes of it.")]
-internal sealed class TxnResponseWriter(TxnResult outcome, AnswerScope scope, RequestLimits limits)
+internal sealed class TxnResponseWriter(TxnResult outcome, ResponseScope scope, RequestLimits limits)
 {
     private readonly bool _hasValues = !outcome.AreValuesUnavailable;
-    private JsonAnswer _answer = null!;
+    private JsonResponseWriter _answer = null!;
 
     private Utf8JsonWriter Json => _answer.Json;
 
     public async Task WriteAsync(HttpContext context, TxnRequest request)
     {
-        using JsonAnswer answer = _answer = new(context, request.WantsBase64, limits.Memory, context.RequestAborted);
+        using JsonResponseWriter answer = _answer = new(context, request.WantsBase64, limits.Memory, context.RequestAborted);
         _ = answer.Begin(bytes: 0);
         if (!_hasValues)
             Json.WriteBoolean("values_unavailable"u8, true);

@@ -23,7 +23,7 @@ internal sealed class UnreadBodies
             context.Response.OnStarting(_onAnswer, context);
     }
 
-    public async Task AfterAnswerAsync(HttpContext context)
+    public async Task AfterResponseAsync(HttpContext context)
     {
         if (!IsUnread(context))
             return;

@@ -16,7 +16,7 @@ internal sealed class WatchStream(
 {
     public const string ContentType = "text/event-stream";
 
-    private readonly JsonAnswer _answer = new(context, wantsBase64, limits.Memory, cancellationToken);
+    private readonly JsonResponseWriter _answer = new(context, wantsBase64, limits.Memory, cancellationToken);
     private readonly EntryJson _format = new(wantsBase64) { AreEvents = true };
 
     /// <summary>
@@ -83,7 +83,7 @@ internal sealed class WatchStream(
         RevisionTime? time = hasTime ? await client.GetTimeOfAsync(batch.Revision, cancellationToken).ConfigureAwait(false) : null;
 
         // The events are looked up before anything is written, so that a compaction is reported as an error between two events.
-        using AnswerScope? scope = batch.Unread is null ? null : new(service, limits.Room);
+        using ResponseScope? scope = batch.Unread is null ? null : new(service, limits.Room);
         StoredPage? stored = scope is null ? null : new(new EventList(scope, batch.Revision, batch.Unread!), batch.Unread!.Count);
         _ = stored?.List.Measure(static _ => 0, countMax: 1);
         if (!_isInsideEvent)

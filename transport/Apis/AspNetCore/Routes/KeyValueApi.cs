@@ -61,7 +61,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         ReadConsistency? consistency = Consistency(new QueryText(context.Request.QueryString.Value, "consistency"));
         TxnRequest request = await RequestReader.ReadTxnAsync(context, limits).ConfigureAwait(false);
         RequestNotes.Of(context)?.Key = StoreMethods.KeyOf(request.Transaction);
-        AnswerScope scope = LongResponse.ScopeOf(context, Service, limits);
+        ResponseScope scope = LongResponse.ScopeOf(context, Service, limits);
         TxnResult result = await StoreCalls.Of(client).CommitAsync(request.Transaction, consistency, scope, context.RequestAborted).ConfigureAwait(false);
         node.AddMembershipHeader(context);
         await new TxnResponseWriter(result, scope, limits).WriteAsync(context, request).ConfigureAwait(false);
@@ -95,7 +95,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         RequestNotes.Of(context)?.Key = key;
         RequestReader.JudgeKey(key.Length, limits);
         bool wantsBase64 = query.IsBase64() ?? false;
-        AnswerScope scope = LongResponse.ScopeOf(context, Service, limits);
+        ResponseScope scope = LongResponse.ScopeOf(context, Service, limits);
         (KeyValueEntry? found, UnreadPage? unread) = await ReadKeyAsync(client, key, query, scope, context.RequestAborted).ConfigureAwait(false);
         node.AddMembershipHeader(context);
         await (StoredPage.Of(scope, unread) is { } stored ? EntriesResponse.WriteAsync(context, stored, wantsBase64, limits)
@@ -110,7 +110,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         RangeOptions options = query.RangeOptionsOr(ScanLimitDefault) with { Consistency = Consistency(query) };
 
         bool wantsBase64 = query.IsBase64() ?? false;
-        AnswerScope scope = LongResponse.ScopeOf(context, Service, limits);
+        ResponseScope scope = LongResponse.ScopeOf(context, Service, limits);
         RangeResult page = await ReadPageAsync(client, query, options, scope, context.RequestAborted).ConfigureAwait(false);
         node.AddMembershipHeader(context);
         await EntriesResponse.WriteAsync(context, page, scope, withValues: !options.KeysOnly, wantsBase64, limits).ConfigureAwait(false);
@@ -132,7 +132,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
             json.WriteNumber("revision"u8, result.Revision);
         });
 
-    private static ValueTask<RangeResult> ReadPageAsync(IKeyValueClient client, QueryText query, RangeOptions options, AnswerScope scope, CancellationToken cancellationToken)
+    private static ValueTask<RangeResult> ReadPageAsync(IKeyValueClient client, QueryText query, RangeOptions options, ResponseScope scope, CancellationToken cancellationToken)
     {
         byte[] after = query.Find("after") ?? [];
         KeyRange keys = query.FindKeys() ?? KeyRange.All;
@@ -146,7 +146,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     }
 
     private async ValueTask<(KeyValueEntry? Found, UnreadPage? Unread)> ReadKeyAsync(
-        IKeyValueClient client, byte[] key, QueryText query, AnswerScope scope, CancellationToken cancellationToken)
+        IKeyValueClient client, byte[] key, QueryText query, ResponseScope scope, CancellationToken cancellationToken)
     {
         if (query.FindNumber("revision") is not { } revision)
         {

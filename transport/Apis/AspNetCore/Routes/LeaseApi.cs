@@ -56,7 +56,7 @@ internal sealed class LeaseApi(RequestLimits limits)
         long id = LeaseFields.ParseId(query.Require("id"), "id");
         bool withKeys = query.Flag("keys");
         LeaseInfo lease = await client.GetLeaseAsync(id, withKeys, context.RequestAborted).ConfigureAwait(false) ?? throw new LeaseNotFoundException(id);
-        using JsonAnswer answer = new(context, wantsBase64: false, limits.Memory, context.RequestAborted);
+        using JsonResponseWriter answer = new(context, wantsBase64: false, limits.Memory, context.RequestAborted);
         if (!answer.Begin(lease.Keys.Sum(static key => (long)key.Length + ItemBytes)))
             return;
         Write(answer.Json, lease);
@@ -66,7 +66,7 @@ internal sealed class LeaseApi(RequestLimits limits)
             foreach (ReadOnlyMemory<byte> key in lease.Keys)
             {
                 answer.Json.WriteStartObject();
-                JsonAnswer.WriteKey(answer.Json, key.Span);
+                JsonResponseWriter.WriteKey(answer.Json, key.Span);
                 answer.Json.WriteEndObject();
                 await answer.SendIfLongAsync().ConfigureAwait(false);
             }
@@ -84,7 +84,7 @@ internal sealed class LeaseApi(RequestLimits limits)
         _ = new QueryText(context.Request.QueryString.Value);
         await using IAsyncEnumerator<LeaseInfo> leases = client.ListLeasesAsync(context.RequestAborted).GetAsyncEnumerator();
         bool hasMore = await leases.MoveNextAsync().ConfigureAwait(false);
-        using JsonAnswer answer = new(context, wantsBase64: false, limits.Memory, context.RequestAborted);
+        using JsonResponseWriter answer = new(context, wantsBase64: false, limits.Memory, context.RequestAborted);
         if (!answer.Begin(hasMore ? StoreLimits.PageEntriesMax * ItemBytes : 0))
             return;
         answer.Json.WriteStartArray("leases"u8);

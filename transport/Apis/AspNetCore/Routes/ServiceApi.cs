@@ -57,7 +57,7 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
         await WriteReadAsync(context, JsonOf(page, service, gateway)).ConfigureAwait(false);
 
         async Task<EventPage> ReadPageAsync(ServiceRead read) =>
-            ((ServiceAnswer.Events)await gateway.ReadAsync(request, read, consistency: null, ending.Token).ConfigureAwait(false)).Page;
+            ((ServiceResponse.Events)await gateway.ReadAsync(request, read, consistency: null, ending.Token).ConfigureAwait(false)).Page;
     });
 
     private static (string Service, string Message)? NamesIn(HttpRequest request) =>
@@ -136,7 +136,7 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
         catch (ApplyFailedException thrown)
         {
             // This bypasses the dispatcher, which would log a message that may quote the caller's values.
-            await ApiResponse.WriteErrorAsync(context, new ApiError(StatusCodes.Status422UnprocessableEntity, ServiceAnswer.Failure.HandlerThrew, thrown.Message)).ConfigureAwait(false);
+            await ApiResponse.WriteErrorAsync(context, new ApiError(StatusCodes.Status422UnprocessableEntity, ServiceResponse.Failure.HandlerThrew, thrown.Message)).ConfigureAwait(false);
         }
         catch (EventsLostException lost)
         {

@@ -25,17 +25,17 @@ internal sealed class TopApi(NodeHandle node)
         (ClusterView view, NodeStore store) = (node.Require().View, node.Require().Store);
         byte[] json = query.Flag("own")
             ? JsonSerializer.SerializeToUtf8Bytes(await OwnLoadAsync(view, store, query.Flag("data")).ConfigureAwait(false), TopJson.Default.NodeLoad)
-            : JsonSerializer.SerializeToUtf8Bytes(await CollectAsync(context, view, store).ConfigureAwait(false), TopJson.Default.TopAnswer);
+            : JsonSerializer.SerializeToUtf8Bytes(await CollectAsync(context, view, store).ConfigureAwait(false), TopJson.Default.TopResponse);
         context.Response.Headers.CacheControl = "no-store";
         await ApiResponse.WriteTextAsync(context, ApiResponse.Json, (byte[])[.. json, (byte)'\n']).ConfigureAwait(false);
     }
 
-    private async Task<TopAnswer> CollectAsync(HttpContext context, ClusterView view, NodeStore store)
+    private async Task<TopResponse> CollectAsync(HttpContext context, ClusterView view, NodeStore store)
     {
         EngineStatus status = await view.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
 
         // Every replica has all keys, so one is enough to report their sizes. A witness has neither keys nor clients.
-        return TopAnswer.Of(await Task.WhenAll(status.Members.Where(member => member.Role != NodeRole.Witness).Select(async member => member.Id == view.NodeId
+        return TopResponse.Of(await Task.WhenAll(status.Members.Where(member => member.Role != NodeRole.Witness).Select(async member => member.Id == view.NodeId
             ? (member, await OwnLoadAsync(view, store, withData: true).ConfigureAwait(false), null)
             : await AskAsync(context, view, member, withData: !store.HasKeys).ConfigureAwait(false))).ConfigureAwait(false));
     }

@@ -11,7 +11,7 @@ internal static class GatewayHealth
         _ => null,
     };
 
-    private static Task VersionAsync(HttpContext context, EtcdNode node) => GatewayAnswers.SendAsync(context, StatusCodes.Status200OK, static json =>
+    private static Task VersionAsync(HttpContext context, EtcdNode node) => GatewayResponses.SendAsync(context, StatusCodes.Status200OK, static json =>
     {
         json.WriteString("etcdserver"u8, EtcdNode.Version);
         json.WriteString("etcdcluster"u8, $"{Version.Parse(EtcdNode.Version).ToString(2)}.0");
@@ -21,7 +21,7 @@ internal static class GatewayHealth
     private static async Task HealthAsync(HttpContext context, EtcdNode node)
     {
         string? reason = await WhyNotAsync(node, needsLeader: context.Request.Query["serializable"] != "true", context.RequestAborted).ConfigureAwait(false);
-        await GatewayAnswers.SendAsync(context, StatusOf(reason), json =>
+        await GatewayResponses.SendAsync(context, StatusOf(reason), json =>
         {
             json.WriteString("health"u8, reason is null ? "true" : "false");
             json.WriteString("reason"u8, reason ?? "");

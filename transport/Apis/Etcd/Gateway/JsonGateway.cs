@@ -37,7 +37,7 @@ internal sealed class JsonGateway
         {
             Status status = Translate(error, _node, context);
             if (context.Response.HasStarted) context.Abort();
-            else await GatewayAnswers.WriteErrorAsync(context, status, cause: CauseOf(error)).ConfigureAwait(false);
+            else await GatewayResponses.WriteErrorAsync(context, status, cause: CauseOf(error)).ConfigureAwait(false);
         }
     }
 
@@ -86,7 +86,7 @@ internal sealed class JsonGateway
     {
         context.Response.Headers.Allow = allowed;
         Status status = EtcdErrors.Own(StatusCode.Unimplemented, $"{context.Request.Path.Value} allows only {allowed}, not {context.Request.Method}").Status;
-        return GatewayAnswers.WriteErrorAsync(context, status, StatusCodes.Status405MethodNotAllowed);
+        return GatewayResponses.WriteErrorAsync(context, status, StatusCodes.Status405MethodNotAllowed);
     }
 
     private sealed record Handler(Func<HttpContext, Task> Serve, RequestMethod Counted);
@@ -102,7 +102,7 @@ internal sealed class JsonGateway
                 TRequest request = await ReadAsync<TRequest>(context, method).ConfigureAwait(false);
                 using IDisposable? place = TakePlace(context, method);
                 TResponse response = await handler!(request, new GatewayCallContext(context, method, context.RequestAborted)).ConfigureAwait(false);
-                await GatewayAnswers.WriteAsync(context, (IMessage)response).ConfigureAwait(false);
+                await GatewayResponses.WriteAsync(context, (IMessage)response).ConfigureAwait(false);
             });
 
         public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
@@ -144,7 +144,7 @@ internal sealed class JsonGateway
             }
             catch (Exception error) when (!context.RequestAborted.IsCancellationRequested)
             {
-                await GatewayAnswers.WriteStreamErrorAsync(context, Translate(error, node, context)).ConfigureAwait(false);
+                await GatewayResponses.WriteStreamErrorAsync(context, Translate(error, node, context)).ConfigureAwait(false);
             }
 
             await LineChunks.EndStreamAsync(context).ConfigureAwait(false);

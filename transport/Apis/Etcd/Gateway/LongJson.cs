@@ -8,15 +8,15 @@ using Google.Protobuf;
 
 namespace DEngine.Etcd.Gateway;
 
-/// <summary>Sends a <see cref="LongAnswer"/> as the gateway's JSON.</summary>
+/// <summary>Sends a <see cref="StreamedResponse"/> as the gateway's JSON.</summary>
 internal sealed class LongJson
 {
     private readonly ArrayBufferWriter<byte> _text = new();
 
     /// <summary>The positions in the text at which the items of each list are inserted.</summary>
-    private readonly List<(int Position, LongAnswer.StoredField Stored)> _gaps = [];
+    private readonly List<(int Position, StreamedResponse.StoredField Stored)> _gaps = [];
 
-    private LongJson(LongAnswer lists, IMessage message, ReadOnlySpan<byte> before, ReadOnlySpan<byte> behind)
+    private LongJson(StreamedResponse lists, IMessage message, ReadOnlySpan<byte> before, ReadOnlySpan<byte> behind)
     {
         _text.Write(before);
         using Utf8JsonWriter json = new(_text, ApiResponse.WriterOptions);
@@ -40,34 +40,34 @@ internal sealed class LongJson
     }
 
     /// <summary>Sends the response of a unary call.</summary>
-    public static async Task AnswerAsync(LongAnswer lists, IMessage message, HttpContext context)
+    public static async Task RespondAsync(StreamedResponse lists, IMessage message, HttpContext context)
     {
         context.Response.ContentType = ApiResponse.Json;
         await context.Response.StartAsync(context.RequestAborted).ConfigureAwait(false);
-        AnswerOutput output = LongResponse.OutputOf(context, lists.Room, context.RequestAborted);
+        ResponseWriter output = LongResponse.OutputOf(context, lists.Room, context.RequestAborted);
         await new LongJson(lists, message, [], "\n"u8).WriteAsync(output, isExact: false).ConfigureAwait(false);
         await output.FlushAsync().ConfigureAwait(false);
     }
 
     /// <summary>Sends the next line of a stream.</summary>
-    public static async Task WriteLineAsync(LongAnswer lists, IMessage message, HttpContext context, CancellationToken cancellationToken)
+    public static async Task WriteLineAsync(StreamedResponse lists, IMessage message, HttpContext context, CancellationToken cancellationToken)
     {
         LongJson line = new(lists, message, "{\"result\":"u8, "}\n"u8);
         await LineChunks.BeginAsync(context, line._text.WrittenCount + line._gaps.Sum(static gap => BytesOf(gap.Stored))).ConfigureAwait(false);
-        AnswerOutput output = LongResponse.OutputOf(context, lists.Room, cancellationToken);
+        ResponseWriter output = LongResponse.OutputOf(context, lists.Room, cancellationToken);
         await line.WriteAsync(output, isExact: true).ConfigureAwait(false);
         LineChunks.End(context);
         await output.FlushAsync().ConfigureAwait(false);
     }
 
     /// <summary>Returns the exact size of a list's JSON, including the commas between its items.</summary>
-    private static long BytesOf(LongAnswer.StoredField stored) =>
+    private static long BytesOf(StreamedResponse.StoredField stored) =>
         stored.List.Measure(new Format(stored.Item, isExact: true).BytesOf, stored.Part.Count).Bytes + stored.Part.Count - 1;
 
-    private async Task WriteAsync(AnswerOutput output, bool isExact)
+    private async Task WriteAsync(ResponseWriter output, bool isExact)
     {
         int written = 0;
-        foreach ((int position, LongAnswer.StoredField stored) in _gaps)
+        foreach ((int position, StreamedResponse.StoredField stored) in _gaps)
         {
             output.Write(_text.WrittenSpan[written..position]);
             await output.WriteAsync(stored.List, stored.Part.Count, new Format(stored.Item, isExact)).ConfigureAwait(false);

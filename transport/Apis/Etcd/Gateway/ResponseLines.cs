@@ -12,5 +12,5 @@ internal sealed class ResponseLines<T>(ServerCallContext call) : IServerStreamWr
     public Task WriteAsync(T message) => WriteAsync(message, call.CancellationToken);
 
     public Task WriteAsync(T message, CancellationToken cancellationToken) =>
-        GatewayAnswers.WriteLineAsync(call.GetHttpContext(), "result", json => ProtoJsonWriter.WriteFields(json, (IMessage)message), cancellationToken);
+        GatewayResponses.WriteLineAsync(call.GetHttpContext(), "result", json => ProtoJsonWriter.WriteFields(json, (IMessage)message), cancellationToken);
 }

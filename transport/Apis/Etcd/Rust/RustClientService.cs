@@ -37,7 +37,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
     public override async Task<ScanResponse> HandleClientScan(ScanRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context, followsEtcd: false);
-        (AnswerScope scope, RangeOptions options) = (call.ScopeOf(context), new() { Limit = StoreLimits.PageEntriesMax });
+        (ResponseScope scope, RangeOptions options) = (call.ScopeOf(context), new() { Limit = StoreLimits.PageEntriesMax });
         RangeResult page = await call.Store.GetRangeAsync(KeyRange.Prefix(request.Prefix.Memory), options, scope, context.CancellationToken).ConfigureAwait(false);
         ScanResponse response = new() { Revision = (ulong)page.Revision };
         if (page.Unread is { } unread) SendFromStore(response, ScanResponse.EntriesFieldNumber, new RangeList(scope, unread.Query), context);
@@ -157,7 +157,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
     private async Task<ClientResponse> ReadAsync(ClientReadRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context, followsEtcd: false);
-        (AnswerScope scope, ReadConsistency? consistency) = (call.ScopeOf(context), ConsistencyOf(request));
+        (ResponseScope scope, ReadConsistency? consistency) = (call.ScopeOf(context), ConsistencyOf(request));
         ClientResponse response = new() { ReadData = new() };
         if (request.KeysInChunks(StoreLimits.OperationsMax).Take(2).ToArray() is [var few])
         {
@@ -185,13 +185,13 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
 
     private async Task SendFromStoreAsync(EtcdCall call, long revision, UnreadEvents events, ServerCallContext context, CancellationToken cancellationToken)
     {
-        using AnswerScope scope = new(call.Keys.Service, node.Limits.Room);
+        using ResponseScope scope = new(call.Keys.Service, node.Limits.Room);
         await LongProto.WriteEachAsync(new EventList(scope, revision, events), ItemMessage.RustEvent, scope.Room, context.GetHttpContext(), cancellationToken).ConfigureAwait(false);
     }
 
     private void SendFromStore(IMessage owner, int field, StoredList pairs, ServerCallContext context)
     {
-        LongAnswer answer = new(node.Limits.Room);
+        StreamedResponse answer = new(node.Limits.Room);
         _ = answer.Add(owner, field, ItemMessage.Pair, pairs);
         answer.BelongTo(context, isWrite: false);
     }

@@ -41,8 +41,8 @@ internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
     {
         EtcdCall call = node.Enter(context);
         KeyValueEntry leader = await ObserverOf(call, request).GetLeaderAsync(context.CancellationToken).ConfigureAwait(false) ?? throw Rejection("election: no leader");
-        new AnswerMemory(node, context).Add(AnswerMemory.BytesOf(leader));
-        return new LeaderResponse { Header = call.Header(), Kv = Answers.KeyValueOf(leader) };
+        new BufferedResponseMemory(node, context).Add(BufferedResponseMemory.BytesOf(leader));
+        return new LeaderResponse { Header = call.Header(), Kv = ResponseBuilder.KeyValueOf(leader) };
     }
 
     /// <summary>Streams the election's leader. It sends nothing while the election has no leader.</summary>
@@ -54,8 +54,8 @@ internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
         await foreach (KeyValueEntry? seen in ObserverOf(call, request).ObserveAsync(ending.Token).ConfigureAwait(false))
         {
             if (seen is not { } leader) continue;
-            await memory.HoldAsync(AnswerMemory.BytesOf(leader), ending.Token).ConfigureAwait(false);
-            await responseStream.WriteAsync(new LeaderResponse { Header = call.Header(), Kv = Answers.KeyValueOf(leader) }).ConfigureAwait(false);
+            await memory.HoldAsync(BufferedResponseMemory.BytesOf(leader), ending.Token).ConfigureAwait(false);
+            await responseStream.WriteAsync(new LeaderResponse { Header = call.Header(), Kv = ResponseBuilder.KeyValueOf(leader) }).ConfigureAwait(false);
             memory.TryHold(0);
         }
     }

@@ -27,9 +27,9 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         EtcdCall call = node.Enter(context);
         ReadConsistency consistency = call.ConsistencyOf(request.Serializable);
         RangeQuery query = Requests.IsPlainGet(request) ? new(request.Key.Memory, PlainGets[consistency]) : Requests.QueryOf(request, consistency);
-        AnswerScope scope = call.ScopeOf(context);
+        ResponseScope scope = call.ScopeOf(context);
         RangeResult page = await ReadPageAsync(call, query, scope, context).ConfigureAwait(false);
-        RangeResponse response = new Answers(scope, context).Range(request, page);
+        RangeResponse response = new ResponseBuilder(scope, context).Range(request, page);
         response.Header = call.Header(Math.Max(page.StoreRevision, query.Options.Revision));
         return response;
     }
@@ -41,12 +41,12 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         RangeQuery query = Requests.QueryOf(request, call.ConsistencyOf(request.Serializable));
         if (query.Options.OrderBy != RangeOrder.Key)
             throw EtcdErrors.Own(StatusCode.Unimplemented, "a streamed range can be sorted only by key; use Range for other sort orders");
-        AnswerScope scope = call.ScopeOf(context);
+        ResponseScope scope = call.ScopeOf(context);
         RangeResult page = await ReadPageAsync(call, query, scope, context).ConfigureAwait(false);
         ResponseHeader header = call.Header(Math.Max(page.StoreRevision, query.Options.Revision));
         if (page.Unread is not { } unread)
         {
-            RangeResponse only = Answers.RangeOf(page.Entries, page.More, page.Count);
+            RangeResponse only = ResponseBuilder.RangeOf(page.Entries, page.More, page.Count);
             only.Header = header;
             await responseStream.WriteAsync(new RangeStreamResponse { RangeResponse = only }, context.CancellationToken).ConfigureAwait(false);
             return;
@@ -56,7 +56,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         ListPart whole = list.Measure(static _ => 0, Requests.LimitOf(request));
         for (long left = whole.Count; ;)
         {
-            (LongAnswer lists, RangeResponse chunk) = (new(node.Limits.Room), new());
+            (StreamedResponse lists, RangeResponse chunk) = (new(node.Limits.Room), new());
             ListPart part = lists.Add(chunk, RangeResponse.KvsFieldNumber, ItemMessage.KeyValue, list, left, ChunkBytesMax);
             left -= part.Count;
             bool isLast = left == 0 || !part.More;
@@ -131,7 +131,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         if (revision > await call.Store.GetRevisionAsync(consistency, context.CancellationToken).ConfigureAwait(false)) throw EtcdErrors.FutureRevision();
     }
 
-    private static async ValueTask<RangeResult> ReadPageAsync(EtcdCall call, RangeQuery query, AnswerScope scope, ServerCallContext context)
+    private static async ValueTask<RangeResult> ReadPageAsync(EtcdCall call, RangeQuery query, ResponseScope scope, ServerCallContext context)
     {
         RangeResult page = await call.Store.GetRangeAsync(query.Keys, query.Options, scope, context.CancellationToken).ConfigureAwait(false);
         if (query.Options.Revision > page.StoreRevision)
@@ -142,7 +142,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
     private static async Task<Rpc.TxnResponse> CommitAsync(EtcdCall call, TxnRequest request, ReadConsistency? consistency, ServerCallContext context)
     {
         Txn transaction = Requests.TxnOf(request, call.Store.Rules.OperationsMax);
-        AnswerScope scope = call.ScopeOf(context);
+        ResponseScope scope = call.ScopeOf(context);
         TxnResult result;
         try
         {
@@ -163,7 +163,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         if (result.AreValuesUnavailable) throw EtcdErrors.TimedOut();
         try
         {
-            Rpc.TxnResponse response = new Answers(scope, context).Txn(request, result, isWrite: !transaction.IsReadOnly);
+            Rpc.TxnResponse response = new ResponseBuilder(scope, context).Txn(request, result, isWrite: !transaction.IsReadOnly);
             response.Header = call.Header(result.StoreRevision);
             return response;
         }

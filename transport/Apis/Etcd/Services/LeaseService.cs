@@ -76,7 +76,7 @@ internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
         EtcdCall call = node.Enter(context);
         if (await call.Store.GetLeaseAsync(request.ID, request.Keys, context.CancellationToken).ConfigureAwait(false) is not { } lease)
             return new LeaseTimeToLiveResponse { Header = call.Header(), ID = request.ID, TTL = -1 };
-        new AnswerMemory(node, context).Add(lease.Keys.Sum(static key => (long)ItemBytes + key.Length));
+        new BufferedResponseMemory(node, context).Add(lease.Keys.Sum(static key => (long)ItemBytes + key.Length));
         return new LeaseTimeToLiveResponse
         {
             Header = call.Header(),
@@ -91,7 +91,7 @@ internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
     public override async Task<LeaseLeasesResponse> LeaseLeases(LeaseLeasesRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
-        (List<(TimeSpan Remaining, long Id)> leases, AnswerMemory memory) = ([], new(node, context));
+        (List<(TimeSpan Remaining, long Id)> leases, BufferedResponseMemory memory) = ([], new(node, context));
         await foreach (LeaseInfo lease in call.Store.ListLeasesAsync(context.CancellationToken).ConfigureAwait(false))
         {
             memory.Add(ItemBytes);

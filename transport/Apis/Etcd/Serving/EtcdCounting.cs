@@ -56,7 +56,7 @@ internal static class EtcdCounting
     };
 
     /// <summary>
-    /// Wraps a stream so that the bytes of its responses are added to its call. A <see cref="LongAnswer"/> bypasses the stream, so its bytes are added where
+    /// Wraps a stream so that the bytes of its responses are added to its call. A <see cref="StreamedResponse"/> bypasses the stream, so its bytes are added where
     /// they are written.
     /// </summary>
     public static IServerStreamWriter<T> Counted<T>(IServerStreamWriter<T> responses, RequestNotes notes) => new CountedWriter<T>(responses, notes);

@@ -185,7 +185,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
         // A unary response that holds memory is flushed here, because the library leaves it unflushed, and its memory is released when the request ends. An
         // error is not flushed, because it has only headers, which must end the stream.
-        if (!context.Response.HasStarted || (context.Features.Get<AnswerMemory>() is null && context.Features.Get<AnswerScope>() is not { IsFree: false })) return;
+        if (!context.Response.HasStarted || (context.Features.Get<BufferedResponseMemory>() is null && context.Features.Get<ResponseScope>() is not { IsFree: false })) return;
         try
         {
             _ = await context.Response.BodyWriter.FlushAsync().ConfigureAwait(false);

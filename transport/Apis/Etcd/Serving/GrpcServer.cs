@@ -45,7 +45,7 @@ internal sealed class GrpcServer : IAsyncDisposable
         _narrow = new(() => Http2Server.StartAsync(NarrowBytes, Around, dispatcher, node.Loggers));
 
         ConnectionDelegate Around(ConnectionDelegate http2) =>
-            LingeringClose.Around(PacedInput.Around(StrangerFrames.Around(room.Around(GatheredAnswers.Around(http2)), _strangerTurns), _inputTurns));
+            LingeringClose.Around(PacedInput.Around(StrangerFrames.Around(room.Around(ResponseCoalescer.Around(http2)), _strangerTurns), _inputTurns));
     }
 
     public async Task ServeAsync(ConnectionContext connection)

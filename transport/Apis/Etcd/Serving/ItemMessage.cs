@@ -13,7 +13,7 @@ namespace DEngine.Etcd.Serving;
 /// <param name="SizeOf">Returns the message's exact protobuf size, without reading a value.</param>
 internal sealed record ItemMessage(Func<KeyEvent, IMessage> Of, Func<ItemOutline, int> SizeOf)
 {
-    public static ItemMessage KeyValue { get; } = new(static item => Answers.KeyValueOf(item.Entry), static item => KeyValueSize(item.Change.Entry, item.ValueBytes));
+    public static ItemMessage KeyValue { get; } = new(static item => ResponseBuilder.KeyValueOf(item.Entry), static item => KeyValueSize(item.Change.Entry, item.ValueBytes));
 
     public static ItemMessage Event { get; } = new(EventOf, static item =>
         NumberSize(item.Change.Type == KeyEventType.Put ? 0 : 1) + BytesSize(KeyValueSize(item.Change.Entry, item.ValueBytes))
@@ -29,8 +29,8 @@ internal sealed record ItemMessage(Func<KeyEvent, IMessage> Of, Func<ItemOutline
     public static Event EventOf(KeyEvent change) => new()
     {
         Type = change.Type == KeyEventType.Put ? Rpc.Event.Types.EventType.Put : Rpc.Event.Types.EventType.Delete,
-        Kv = Answers.KeyValueOf(change.Entry),
-        PrevKv = change.Previous is { } previous ? Answers.KeyValueOf(previous) : null,
+        Kv = ResponseBuilder.KeyValueOf(change.Entry),
+        PrevKv = change.Previous is { } previous ? ResponseBuilder.KeyValueOf(previous) : null,
     };
 
     public static Rpc.Rust.Pair PairOf(KeyValueEntry entry) =>

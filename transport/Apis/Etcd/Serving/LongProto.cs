@@ -11,7 +11,7 @@ using Grpc.Core;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// Sends a <see cref="LongAnswer"/> as a gRPC message. The length comes first, and is computed from the store's index. The bytes are the same as Protobuf would
+/// Sends a <see cref="StreamedResponse"/> as a gRPC message. The length comes first, and is computed from the store's index. The bytes are the same as Protobuf would
 /// produce.
 /// </summary>
 internal static class LongProto
@@ -20,7 +20,7 @@ internal static class LongProto
 
     /// <summary>Sends the response of a unary call. After a failure, the message is shorter than its announced length, so no client accepts it.</summary>
     /// <exception cref="RpcException">The response is too large, or cannot be completed.</exception>
-    public static async Task AnswerAsync(LongAnswer lists, IMessage message, ServerCallContext context)
+    public static async Task RespondAsync(StreamedResponse lists, IMessage message, ServerCallContext context)
     {
         try
         {
@@ -39,15 +39,15 @@ internal static class LongProto
         }
     }
 
-    public static async Task WriteAsync(LongAnswer lists, IMessage message, HttpContext context, CancellationToken cancellationToken)
+    public static async Task WriteAsync(StreamedResponse lists, IMessage message, HttpContext context, CancellationToken cancellationToken)
     {
         List<Segment> segments = [];
         int length = checked((int)AddFields(lists, message, segments));
         RequestNotes.Of(context)?.Bytes += length;
         await context.Response.StartAsync(cancellationToken).ConfigureAwait(false);
-        AnswerOutput output = new(context.Response.BodyWriter, lists.Room, cancellationToken);
+        ResponseWriter output = new(context.Response.BodyWriter, lists.Room, cancellationToken);
         output.Write(PrefixOf(length));
-        foreach ((byte[] bytes, LongAnswer.StoredField? stored) in segments)
+        foreach ((byte[] bytes, StreamedResponse.StoredField? stored) in segments)
         {
             output.Write(bytes);
             if (stored is not null) await output.WriteAsync(stored.List, stored.Part.Count, new FieldFormat(stored.Number, stored.Item)).ConfigureAwait(false);
@@ -58,13 +58,13 @@ internal static class LongProto
 
     /// <summary>Sends each item of a list as its own message, on a stream that has already started.</summary>
     /// <exception cref="RevisionCompactedException">The list's revision has been compacted. Nothing was sent.</exception>
-    public static Task WriteEachAsync(StoredList list, ItemMessage item, AnswerRoom room, HttpContext context, CancellationToken cancellationToken)
+    public static Task WriteEachAsync(StoredList list, ItemMessage item, ResponseMemoryPool room, HttpContext context, CancellationToken cancellationToken)
     {
         MessageFormat format = new(item);
         ListPart part = list.Measure(format.BytesOf);
-        return LongAnswer.ResetOnFailureAsync(context, async () =>
+        return StreamedResponse.ResetOnFailureAsync(context, async () =>
         {
-            AnswerOutput output = new(context.Response.BodyWriter, room, cancellationToken);
+            ResponseWriter output = new(context.Response.BodyWriter, room, cancellationToken);
             await output.WriteAsync(list, part.Count, format).ConfigureAwait(false);
             await output.FlushAsync().ConfigureAwait(false);
         });
@@ -87,7 +87,7 @@ internal static class LongProto
     }
 
     /// <returns>The length of the message.</returns>
-    private static long AddFields(LongAnswer lists, IMessage message, List<Segment> segments)
+    private static long AddFields(StreamedResponse lists, IMessage message, List<Segment> segments)
     {
         long length = 0;
         foreach (FieldDescriptor field in message.Descriptor.Fields.InFieldNumberOrder())
@@ -110,7 +110,7 @@ internal static class LongProto
     /// Adds the segments of one field, and returns its encoded size. Apart from messages, the responses that have lists contain only bytes, strings and
     /// varints, none of which are repeated.
     /// </summary>
-    private static long AddField(LongAnswer lists, int number, object value, List<Segment> segments)
+    private static long AddField(StreamedResponse lists, int number, object value, List<Segment> segments)
     {
         int position = segments.Count;
         if (value is string words) value = ByteString.CopyFromUtf8(words);
@@ -130,7 +130,7 @@ internal static class LongProto
         return headBytes + (isDelimited ? content : 0);
     }
 
-    private readonly record struct Segment(byte[] Bytes, LongAnswer.StoredField? Stored = null);
+    private readonly record struct Segment(byte[] Bytes, StreamedResponse.StoredField? Stored = null);
 
     private sealed class FieldFormat(int number, ItemMessage type) : IItemFormat
     {

@@ -16,7 +16,7 @@ public sealed class TimeUnavailableException(string message, DateTimeOffset? ear
     /// <summary>Gets the nearest time after the requested one at which the store's exact revision is known, or null if none was found.</summary>
     public DateTimeOffset? Later => later;
 
-    internal static TimeUnavailableException Of(DateTimeOffset asked, TimeAnswer refusal)
+    internal static TimeUnavailableException Of(DateTimeOffset asked, TimeResponse refusal)
     {
         string reason = refusal.Verdict switch
         {

@@ -79,7 +79,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
     }
 
     /// <summary>Reads a key for a caller that streams the response. Whatever <paramref name="scope"/> does not hold is sent directly from the store.</summary>
-    public ValueTask<ReadResult> GetAsync(ReadOnlyMemory<byte> key, AnswerScope scope, ReadConsistency? consistency, CancellationToken cancellationToken)
+    public ValueTask<ReadResult> GetAsync(ReadOnlyMemory<byte> key, ResponseScope scope, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
         Requests.CheckKey(key.Span);
         return service.QueryInAsync(_context, StoreRequest.Get(key), scope, consistency, static read => read, cancellationToken);
@@ -89,7 +89,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
     /// Scans a prefix for a caller that streams the response. Whatever <paramref name="scope"/> does not hold is sent directly from the store.
     /// </summary>
     public ValueTask<RangeResult> ScanAsync(
-        ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> after, int limit, AnswerScope scope, ReadConsistency? consistency, CancellationToken cancellationToken)
+        ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> after, int limit, ResponseScope scope, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
         Requests.CheckScan(prefix.Span, after.Span, limit);
         var scan = new StoreQuery.Scan(prefix, after, limit, KeyValueRequests.ScanBytesMax) { Memory = scope };
@@ -118,8 +118,8 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
     Call<byte[]?> IStoreChannel.ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken) =>
         service.Store is null ? Call.Failed<byte[]?>(RequestErrors.NoStore()) : service.ExecuteAsync(_context, command, Raw, cancellationToken);
 
-    Call<StoreAnswer> IStoreChannel.QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken) => service.Store is null
-        ? Call.Failed<StoreAnswer>(RequestErrors.NoStore())
+    Call<StoreResponse> IStoreChannel.QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken) => service.Store is null
+        ? Call.Failed<StoreResponse>(RequestErrors.NoStore())
         : service.QueryAsync(_context, StoreRequest.Of(query), consistency, static read => read.Answer!, cancellationToken);
 
     IAsyncEnumerable<WatchBatch> IStoreChannel.WatchAsync(WatchRequest request, CancellationToken cancellationToken)

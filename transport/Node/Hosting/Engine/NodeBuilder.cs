@@ -224,7 +224,7 @@ internal sealed class NodeBuilder
             Reads = new ReadRule(EngineSettings.ToConsistency(Options.ReadConsistency.DefaultPolicy), Options.ReadConsistency.AllowClientOverride),
             Requests = Metrics.Requests,
             ReadCounts = Metrics.ReadCounts,
-            OnAnswerOvertaken = observer.OnAnswerOvertaken,
+            OnResponseCompacted = observer.OnAnswerOvertaken,
             Watches = new WatchReader(watches, new ByteBudget(MemoryPlan.PendingWriteBytesOf(Options))).WatchAsync,
         };
     }
@@ -239,7 +239,7 @@ internal sealed class NodeBuilder
             KeyBytesMax = Options.Limits.MaxKeyBytes,
             OnUnreadable = observer.OnUnreadable,
             StoreService = service,
-            AnswerServiceRead = gateway.AnswerNativeAsync,
+            AnswerServiceRead = gateway.ReadForNativeClientAsync,
         },
         IsMember = (peer, directory) => service.Loop.Counters.Members.Find(peer) is { Identity: var known } && (known.IsNone || known == directory),
         Observer = observer,

@@ -39,6 +39,6 @@ internal sealed class EmbeddedServiceChannel(ServiceGateway gateway, string name
     public Call<ReadOnlyMemory<byte>> SendAsync(string message, string idempotencyKey, byte[] json, CancellationToken cancellationToken) =>
         gateway.SendAsync(context, name, new ServiceCommand.Call(message, idempotencyKey, json, IsRemote: false) { IsFromHandler = HandlerFlow.Machine == name }, cancellationToken);
 
-    public Task<ServiceAnswer> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken) =>
+    public Task<ServiceResponse> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken) =>
         gateway.ReadAsync(context, read, consistency, cancellationToken);
 }

@@ -23,7 +23,7 @@ internal sealed class EventPages(StoreService service, MachineReader reader)
     /// Decides by an event's name whether the reader may see it. Null if the reader is the embedding application, which gets all events.
     /// </param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>A page as described at <see cref="ServiceAnswer.Events"/>. It has no events if the wait timed out.</returns>
+    /// <returns>A page as described at <see cref="ServiceResponse.Events"/>. It has no events if the wait timed out.</returns>
     public async Task<EventPage> ReadAsync(HostedMachine machine, ServiceRead.Events read, Predicate<string>? isVisible, CancellationToken cancellationToken)
     {
         (EventPosition after, bool hasCaughtUp, long began) = (read.After, false, Stopwatch.GetTimestamp());

@@ -31,7 +31,7 @@ internal sealed class PlainMessage(ServiceGateway gateway, RequestContext contex
     }
 
     public async Task<ReadOnlyMemory<byte>> QueryAsync(byte[] json, ReadConsistency? consistency, CancellationToken cancellationToken) =>
-        ((ServiceAnswer.Result)await gateway.ReadAsync(context, new ServiceRead.Query(service, type.Name, json), consistency, cancellationToken).ConfigureAwait(false)).Json;
+        ((ServiceResponse.Result)await gateway.ReadAsync(context, new ServiceRead.Query(service, type.Name, json), consistency, cancellationToken).ConfigureAwait(false)).Json;
 
     /// <param name="json">The command.</param>
     /// <param name="idempotencyKey">The idempotency key, or an empty string for none.</param>
@@ -39,6 +39,6 @@ internal sealed class PlainMessage(ServiceGateway gateway, RequestContext contex
     public async Task<ReadOnlyMemory<byte>> SendAsync(byte[] json, string idempotencyKey, CancellationToken cancellationToken)
     {
         var call = new ServiceCommand.Call(type.Name, idempotencyKey, ServiceGateway.WriteStored(type, ServiceGateway.ReadPlain(type, json)), IsRemote: true);
-        return PlainOf(type.Answer, await gateway.SendAsync(context, service, call, cancellationToken).ConfigureAwait(false));
+        return PlainOf(type.ReplyFormat, await gateway.SendAsync(context, service, call, cancellationToken).ConfigureAwait(false));
     }
 }

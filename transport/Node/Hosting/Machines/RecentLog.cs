@@ -38,8 +38,8 @@ internal sealed record RecentLog(IReadOnlyList<StateMachineCommand> Commands, st
             RecentOutcome.Skipped => StateMachineCommandOutcome.Skipped,
             _ => throw new InvariantViolationException($"unknown outcome {command.Outcome}"),
         },
-        Reply = command is { Outcome: RecentOutcome.Applied, Answer.Length: > 0 } ? Copy(command.Answer) : null,
-        Failure = command.Outcome == RecentOutcome.Failed ? Copy(command.Answer).ToString()
+        Reply = command is { Outcome: RecentOutcome.Applied, Reply.Length: > 0 } ? Copy(command.Reply) : null,
+        Failure = command.Outcome == RecentOutcome.Failed ? Copy(command.Reply).ToString()
             : command.Outcome == RecentOutcome.Halted && fault?.Index == command.Index ? fault.Cause
             : null,
     };

@@ -92,7 +92,7 @@ internal sealed class ServiceGateway(
     }
 
     /// <summary>Authorizes a read, confirms its consistency, and executes it.</summary>
-    public async Task<ServiceAnswer> ReadAsync(RequestContext context, ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
+    public async Task<ServiceResponse> ReadAsync(RequestContext context, ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
         (TimeSpan startedAt, Exception? failure) = (store.Now, null);
         try
@@ -118,7 +118,7 @@ internal sealed class ServiceGateway(
 
     /// <summary>Executes a native client's read, whose consistency the connection has already confirmed.</summary>
     /// <exception cref="DEngineException">The client has to authenticate again, or to use another node. Other failures are returned as responses.</exception>
-    public async Task<ServiceAnswer> AnswerNativeAsync(Caller caller, ServiceRead read, CancellationToken cancellationToken)
+    public async Task<ServiceResponse> ReadForNativeClientAsync(Caller caller, ServiceRead read, CancellationToken cancellationToken)
     {
         try
         {
@@ -127,7 +127,7 @@ internal sealed class ServiceGateway(
         }
         catch (ApplyFailedException thrown)
         {
-            return new ServiceAnswer.Failure(ServiceAnswer.Failure.HandlerThrew, $"{thrown.ExceptionType}: {thrown.ExceptionMessage}");
+            return new ServiceResponse.Failure(ServiceResponse.Failure.HandlerThrew, $"{thrown.ExceptionType}: {thrown.ExceptionMessage}");
         }
         catch (StateMachineHaltedException halted) when (read is not ServiceRead.Rejection)
         {
@@ -135,11 +135,11 @@ internal sealed class ServiceGateway(
             IReadOnlyList<StateMachineMember> members = all.First(status => status.Name == read.Service).Members;
             bool isOfThisNode = members.Any(member => member.NodeId == node.NodeId && member.HaltedAt is not null)
                 && members.Any(static member => member is { HaltedAt: null, Version: not null });
-            return new ServiceAnswer.Failure(halted.Code, halted.Message, isOfThisNode);
+            return new ServiceResponse.Failure(halted.Code, halted.Message, isOfThisNode);
         }
         catch (DEngineException error) when (error is not (UnauthenticatedException or NoLeaderException or NotReadyException))
         {
-            return new ServiceAnswer.Failure(error.Code, error.Message);
+            return new ServiceResponse.Failure(error.Code, error.Message);
         }
     }
 
@@ -178,7 +178,7 @@ internal sealed class ServiceGateway(
         byte[] result;
         try
         {
-            result = type.Answer!.WritePlain(type.Run(query, context));
+            result = type.ReplyFormat!.WritePlain(type.Run(query, context));
         }
         catch (Exception thrown)
         {
@@ -204,16 +204,16 @@ internal sealed class ServiceGateway(
         throw new InvalidRequestException(message, ErrorCodes.NotFound) { IsConfidential = true };
     }
 
-    private async Task<ServiceAnswer> AnswerAsync(RequestContext context, ServiceRead read, CancellationToken cancellationToken)
+    private async Task<ServiceResponse> AnswerAsync(RequestContext context, ServiceRead read, CancellationToken cancellationToken)
     {
-        ServiceAnswer answer;
+        ServiceResponse answer;
         try
         {
             answer = read switch
             {
                 ServiceRead.Query query => await QueryAsync(context, query, cancellationToken).ConfigureAwait(false),
                 ServiceRead.Rejection refusal => await ThrowCauseAsync(context, refusal, cancellationToken).ConfigureAwait(false),
-                _ => new ServiceAnswer.Events(await ReadEventsAsync(context, read, cancellationToken).ConfigureAwait(false)),
+                _ => new ServiceResponse.Events(await ReadEventsAsync(context, read, cancellationToken).ConfigureAwait(false)),
             };
         }
         finally
@@ -223,19 +223,19 @@ internal sealed class ServiceGateway(
             if (context.IsRemote) _ = Access.Demand(context.Caller, RequestOf(read));
         }
 
-        return context.IsRemote && Access.IsEnabled && answer is ServiceAnswer.Events { Page: var page }
-            ? new ServiceAnswer.Events(page with { Events = [.. page.Events.Where(stored => Allows(context, read.Service, ServiceAccess.Events, stored.Name))] })
+        return context.IsRemote && Access.IsEnabled && answer is ServiceResponse.Events { Page: var page }
+            ? new ServiceResponse.Events(page with { Events = [.. page.Events.Where(stored => Allows(context, read.Service, ServiceAccess.Events, stored.Name))] })
             : answer;
     }
 
-    private async Task<ServiceAnswer> QueryAsync(RequestContext context, ServiceRead.Query read, CancellationToken cancellationToken)
+    private async Task<ServiceResponse> QueryAsync(RequestContext context, ServiceRead.Query read, CancellationToken cancellationToken)
     {
         HostedMachine machine = Find(read.Service, context);
         if (machine.Service!.Messages.Find(read.Message) is not QueryType type || (context.IsRemote && !type.IsExposed)) throw Unknown(machine.Service, read.Message, context);
         ServiceErrors.CheckLength(type.Name, read.Json.Length, node.Options.Limits.MaxValueBytes);
         object query = ReadPlain(type, read.Json.Span);
         string? caller = Access.State is { IsEnabled: true } rights ? context.Caller.UserIn(rights)?.Name : null;
-        return new ServiceAnswer.Result(await reader
+        return new ServiceResponse.Result(await reader
             .QueryAsync(machine, store.Loop.ClusterClock, now => Run(type, query, now with { Caller = caller }), cancellationToken).ConfigureAwait(false));
     }
 
@@ -256,7 +256,7 @@ internal sealed class ServiceGateway(
 
     /// <summary>Throws an exception that explains why a command was rejected, for a leader or a client of a release before 0.5.</summary>
     /// <returns>An empty result if this node knows no cause.</returns>
-    public async Task<ServiceAnswer> ThrowCauseAsync(RequestContext context, ServiceRead.Rejection refused, CancellationToken cancellationToken)
+    public async Task<ServiceResponse> ThrowCauseAsync(RequestContext context, ServiceRead.Rejection refused, CancellationToken cancellationToken)
     {
         if (refused.Outcome == OperationOutcome.Malformed && store.Loop.Counters.Members.Level < FeatureLevel.Fourth)
         {
@@ -275,6 +275,6 @@ internal sealed class ServiceGateway(
 
         DEngineException? cause = await released
             .FindCauseAsync(machine, call.Encode(machine.Prefix).Span.ToArray(), refused.Outcome, cancellationToken).ConfigureAwait(false);
-        return cause is null ? new ServiceAnswer.Result(default) : throw cause;
+        return cause is null ? new ServiceResponse.Result(default) : throw cause;
     }
 }

@@ -12,12 +12,12 @@ internal readonly record struct RevisionEvents(long Revision, int Count);
 /// <param name="watch">Selects the changes.</param>
 /// <param name="revisions">One or more revisions, in ascending order.</param>
 /// <param name="firstOffset">The number of changes to skip in the first revision.</param>
-internal sealed class EventList(AnswerScope scope, WatchRequest watch, IReadOnlyList<RevisionEvents> revisions, int firstOffset = 0)
+internal sealed class EventList(ResponseScope scope, WatchRequest watch, IReadOnlyList<RevisionEvents> revisions, int firstOffset = 0)
     : StoredList(scope, revisions[0].Revision)
 {
     private readonly WatchCursor _filter = new(watch);
 
-    public EventList(AnswerScope scope, long revision, UnreadEvents events)
+    public EventList(ResponseScope scope, long revision, UnreadEvents events)
         : this(scope, events.Watch, [new RevisionEvents(revision, events.Count)], events.Offset)
     {
     }
@@ -30,11 +30,11 @@ internal sealed class EventList(AnswerScope scope, WatchRequest watch, IReadOnly
     /// <summary>Returns the batch with its events loaded, for a front end that sends it as one frame.</summary>
     /// <exception cref="RevisionCompactedException">The events have been compacted.</exception>
     /// <exception cref="IOException">A value cannot be read.</exception>
-    public static WatchBatch Fill(StoreService service, AnswerRoom room, WatchBatch batch)
+    public static WatchBatch Fill(StoreService service, ResponseMemoryPool room, WatchBatch batch)
     {
         if (batch.Unread is not { } unread) return batch;
         List<KeyEvent> read = new(unread.Count);
-        using AnswerScope scope = new(service, room);
+        using ResponseScope scope = new(service, room);
         _ = new EventList(scope, batch.Revision, unread).Peek(static _ => 0, unread.Count, long.MaxValue, read);
         return batch with { Events = read, Unread = null };
     }

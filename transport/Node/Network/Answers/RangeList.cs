@@ -6,7 +6,7 @@ namespace DEngine.Network.Answers;
 /// <summary>The entries of a range at one revision, in the order of their keys.</summary>
 /// <param name="scope">The scope that has executed the query.</param>
 /// <param name="query">The query, which must specify its revision. Its limit does not restrict the list.</param>
-internal class RangeList(AnswerScope scope, RangeQuery query) : StoredList(scope, query.Options.Revision)
+internal class RangeList(ResponseScope scope, RangeQuery query) : StoredList(scope, query.Options.Revision)
 {
     protected RangeQuery Query => query;
 
@@ -17,7 +17,7 @@ internal class RangeList(AnswerScope scope, RangeQuery query) : StoredList(scope
     protected override bool FillsCache => query.Keys.IsSingleKey;
 
     /// <summary>Creates a list in the order that the query requests.</summary>
-    public static RangeList Of(AnswerScope scope, RangeQuery query, CancellationToken cancellationToken) =>
+    public static RangeList Of(ResponseScope scope, RangeQuery query, CancellationToken cancellationToken) =>
         query.Options.OrderBy == RangeOrder.Key || query.Keys.IsSingleKey ? new RangeList(scope, query) : new SortedRangeList(scope, query, cancellationToken);
 
     protected override IEnumerable<Item> Items(PublishedRoot root) => PassedKey is not null && query.Keys.IsSingleKey

@@ -7,19 +7,19 @@ namespace DEngine.Network.Answers;
 /// A range that is sorted by something other than its keys. One scan of the range finds a window of the next versions, whose addresses are kept for as long as
 /// the memory pool allows. An item's position is its 1-based number in the list.
 /// </summary>
-internal sealed class SortedRangeList(AnswerScope scope, RangeQuery query, CancellationToken cancellationToken) : RangeList(scope, query)
+internal sealed class SortedRangeList(ResponseScope scope, RangeQuery query, CancellationToken cancellationToken) : RangeList(scope, query)
 {
     /// <summary>
     /// A window after the first has this many items, or this fraction of the store's keys if that is more, so that a list of any length needs only a few scans.
     /// </summary>
     private const int WindowItemsMin = 1 << 16, WindowShare = 16;
 
-    private readonly AnswerRoom _room = scope.Room;
+    private readonly ResponseMemoryPool _room = scope.Room;
 
     /// <summary>
     /// The addresses in the current window. The last window is not released explicitly, because the pool reclaims it when it needs the space.
     /// </summary>
-    private AnswerRoom.Share? _window;
+    private ResponseMemoryPool.Share? _window;
 
     /// <summary>The position of the item before the window.</summary>
     private int _windowPosition;

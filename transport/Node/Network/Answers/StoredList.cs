@@ -21,7 +21,7 @@ internal readonly record struct Item(Row Record, long ReplacedAddress = 0, int P
 /// so a compaction cannot abort the response unless that view is revoked. It checks no permissions, because its caller has already been authorized for the same
 /// keys and revision. Not thread-safe, and must not be used on the event loop.
 /// </summary>
-internal abstract class StoredList(AnswerScope scope, long revision)
+internal abstract class StoredList(ResponseScope scope, long revision)
 {
     private (byte[]? Key, int Position, long Count) _peeked;
 
@@ -135,7 +135,7 @@ internal abstract class StoredList(AnswerScope scope, long revision)
     private DEngineException Gone(PublishedRoot root)
     {
         if (!NeedsTrees) return new RevisionCompactedException(Math.Max(root.Header.CompactRevision, revision + 1));
-        scope.Service.OnAnswerOvertaken?.Invoke(revision);
+        scope.Service.OnResponseCompacted?.Invoke(revision);
         return new NotReadyException("history was compacted while this range was being read; retry, or read fewer keys");
     }
 

@@ -8,7 +8,7 @@ namespace DEngine.Network.Answers;
 internal sealed record StoredPage(StoredList List, int Count)
 {
     /// <returns>The page to stream, or null if its entries are already loaded.</returns>
-    public static StoredPage? Of(AnswerScope scope, UnreadPage? unread) =>
+    public static StoredPage? Of(ResponseScope scope, UnreadPage? unread) =>
         unread is null ? null : new(RangeList.Of(scope, unread.Query, CancellationToken.None), unread.Count);
 
     /// <summary>Reads all entries, for a front end that sends them as one frame. They point into the store's slabs, and are the same on each call.</summary>

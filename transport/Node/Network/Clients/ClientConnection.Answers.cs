@@ -202,8 +202,8 @@ internal sealed partial class ClientConnection
     {
         if (!SpeaksStore && status is ReadStatus.Unauthenticated or ReadStatus.PermissionDenied) status = ReadStatus.NoStore;
         if (KnowsCauses && read.Rejection?.Encode() is { } cause && cause.Length <= _frameBytesMax - ResultOverheadBytes)
-            MessageEncoder.Write(frames, new ClientAnswer(read.Id, status), new(cause));
-        else if (read.IsQuery) MessageEncoder.Write(frames, new ClientAnswer(read.Id, status));
+            MessageEncoder.Write(frames, new ClientQueryResponse(read.Id, status), new(cause));
+        else if (read.IsQuery) MessageEncoder.Write(frames, new ClientQueryResponse(read.Id, status));
         else if (read.IsScan) MessageEncoder.BeginScanResult(frames, read.Id).End(status, more: false, revision: 0);
         else MessageEncoder.Write(frames, new ClientGetResult(read.Id, status, Found: false, Revision: 0));
     }
@@ -213,13 +213,13 @@ internal sealed partial class ClientConnection
         : read.IsScan ? WritePage(frames, read.Id, result.Answer!, hasRoom)
         : WriteEntry(frames, read.Id, result.Entry, hasRoom);
 
-    private LongFrame LongFrameOf(ReadForm read, StoreAnswer answer)
+    private LongFrame LongFrameOf(ReadForm read, StoreResponse answer)
     {
         StoredPage?[] stored = [.. answer.Pages.Select(page => StoredPage.Of(_scope!, page.Unread))];
         long bytes = answer.Pages.Sum(static page => (page.Unread?.Bytes ?? page.Entries.Sum(BytesOf)) + (RecordHeaderBytes * (1 + (page.Unread?.Count ?? page.Entries.Count))));
         return new LongFrame(bytes, frame =>
         {
-            StoreAnswer whole = answer with { Pages = [.. answer.Pages.Zip(stored, static (page, unread) => unread is null ? page : page with { Entries = unread.ReadAll() })] };
+            StoreResponse whole = answer with { Pages = [.. answer.Pages.Zip(stored, static (page, unread) => unread is null ? page : page with { Entries = unread.ReadAll() })] };
             if (Write(frame, read, new ReadResult(null, whole), hasRoom: true) is not ReadStatus.Ready and var status) WriteFailure(frame, read, status);
         });
     }
@@ -242,7 +242,7 @@ internal sealed partial class ClientConnection
         return ReadStatus.Ready;
     }
 
-    private ReadStatus WritePage(FrameBuffer frames, ulong id, StoreAnswer answer, bool hasRoom)
+    private ReadStatus WritePage(FrameBuffer frames, ulong id, StoreResponse answer, bool hasRoom)
     {
         RangeResult page = answer.Pages[0];
         if (page.Entries is [var first, ..] && BytesOf(first) > FrameFormat.PayloadBytesMax(_answerBytesMax)) return ReadStatus.TooLarge;

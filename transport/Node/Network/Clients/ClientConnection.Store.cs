@@ -34,19 +34,19 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     private Task<ReadResult>? _longAnswer;
 
     /// <summary>The scope of <see cref="_longAnswer"/>.</summary>
-    private AnswerScope? _longScope;
+    private ResponseScope? _longScope;
 
     /// <summary>
     /// The scope of the response that was gathered last. If it holds any resources, no further read is gathered until that response has been sent. Only the
     /// writing task uses it.
     /// </summary>
-    private AnswerScope? _scope;
+    private ResponseScope? _scope;
 
     /// <summary>A long frame that is sent after the gathered frames. Nothing more is gathered until it has been sent. Only the writing task uses it.</summary>
     private LongFrame? _longFrame;
 
     /// <summary>The pool for responses that do not fit in the clients' memory budget. If it is null, such responses are rejected.</summary>
-    public AnswerRoom? Room { get; init; }
+    public ResponseMemoryPool? Room { get; init; }
 
     /// <summary>Whether the client supports queries and watches. False if it uses an older wire version.</summary>
     public bool SpeaksStore { get; init; }
@@ -126,21 +126,21 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         return null;
     }
 
-    private AnswerScope? NewScope() => CanSendFromStore ? new AnswerScope(_service, Room!, isOneFrame: true) : null;
+    private ResponseScope? NewScope() => CanSendFromStore ? new ResponseScope(_service, Room!, isOneFrame: true) : null;
 
     private void BeginLongQuery()
     {
         (_longAnswer, _longScope) = (null, null);
         if (!_longQueries.TryPeek(out ClientRead? read)) return;
-        AnswerScope? scope = _longScope = NewScope();
+        ResponseScope? scope = _longScope = NewScope();
         _longAnswer = Task.Run(() => _service.Read(Caller, read.Request, scope));
         _ = _longAnswer.ContinueWith(_ => DecideHere(read, ReadStatus.Ready), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
-    private ReadStatus WriteAnswer(FrameBuffer frames, ulong id, StoreAnswer answer, bool hasRoom)
+    private ReadStatus WriteAnswer(FrameBuffer frames, ulong id, StoreResponse answer, bool hasRoom)
     {
         StoreCodec.Write(new FieldWriter(_attachment), answer);
-        return WriteWithAttachment(frames, new ClientAnswer(id, ReadStatus.Ready), hasRoom);
+        return WriteWithAttachment(frames, new ClientQueryResponse(id, ReadStatus.Ready), hasRoom);
     }
 
     private ReadStatus WriteBatch(FrameBuffer frames, ulong id, WatchBatch batch)

@@ -54,7 +54,7 @@ internal sealed partial class ClientConnection : IFlushable
 
     /// <summary>The frame size limit for gets and scans: the lower of the client's limit and the node's own.</summary>
     private readonly int _answerBytesMax;
-    private readonly AnswerExchange<ClientRead, RealThreads> _answers;
+    private readonly ResponseExchange<ClientRead, RealThreads> _answers;
     private readonly ClientWatches.BatchWriter _writeBatch;
     private readonly ByteBudget _memory;
     private readonly ByteBudget _readMemory;
@@ -90,7 +90,7 @@ internal sealed partial class ClientConnection : IFlushable
         _writeBatch = WriteBatch;
         _commands = new PendingCommands(this);
         _answerBytesMax = Math.Min(answerBytesMax, options.ClientFrameBytesMax);
-        _answers = new AnswerExchange<ClientRead, RealThreads>(_frameBytesMax, options.ClientRequestsInFlightMax);
+        _answers = new ResponseExchange<ClientRead, RealThreads>(_frameBytesMax, options.ClientRequestsInFlightMax);
     }
 
     /// <summary>The node that serves the connection.</summary>
@@ -361,7 +361,7 @@ public sealed record ClientServices(
     internal StoreService? StoreService { get; init; }
 
     /// <summary>Executes a read of one of the application's services, once it has been confirmed. If it is null, such a read is not a valid request.</summary>
-    internal Func<Caller, ServiceRead, CancellationToken, Task<ServiceAnswer>>? AnswerServiceRead { get; init; }
+    internal Func<Caller, ServiceRead, CancellationToken, Task<ServiceResponse>>? AnswerServiceRead { get; init; }
 
     /// <summary>
     /// Returns these services, with a request service for gets and scans added if they have none. That service's audit records are never read.

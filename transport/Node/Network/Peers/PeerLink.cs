@@ -124,7 +124,7 @@ internal sealed class PeerLink
     /// The incarnation of the peer that responded when its address was last dialed (Z4). It is <see cref="Incarnation.None"/> if none did, and
     /// <see cref="Incarnation.NotAsked"/> before the first attempt. Thread-safe.
     /// </summary>
-    public Incarnation Answering => _answer?.Directory.Incarnation ?? (_isAsked ? Incarnation.None : Incarnation.NotAsked);
+    public Incarnation RespondingIncarnation => _answer?.Directory.Incarnation ?? (_isAsked ? Incarnation.None : Incarnation.NotAsked);
 
     /// <summary>
     /// Called when a process has connected to this node as the peer. Ends any backoff delay. If a different incarnation of the directory responded at the

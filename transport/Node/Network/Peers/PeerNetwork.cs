@@ -82,7 +82,7 @@ public sealed class PeerNetwork(
     {
         if (Find(target) is not { IsConnected: true } link) return;
         PeerLink ahead = Find(_ahead, target) ?? OpenAhead(link);
-        (ahead.IsConnected && ahead.Answering == link.Answering ? ahead : link).Append(frame);
+        (ahead.IsConnected && ahead.RespondingIncarnation == link.RespondingIncarnation ? ahead : link).Append(frame);
     }
 
     /// <inheritdoc/>
@@ -119,7 +119,7 @@ public sealed class PeerNetwork(
     public bool IsConnected(NodeId peer) => Find(peer)?.IsConnected ?? false;
 
     /// <inheritdoc/>
-    public Incarnation AnsweringAt(NodeId peer) => Find(peer)?.Answering ?? Incarnation.None;
+    public Incarnation AnsweringAt(NodeId peer) => Find(peer)?.RespondingIncarnation ?? Incarnation.None;
 
     /// <summary>Closes all connections. Call it after the event loop has stopped.</summary>
     public async ValueTask DisposeAsync()

@@ -35,7 +35,7 @@ internal interface IPendingRead : IReadReceiver
 /// The result of a read: either the record of a get, which is null if the key is absent, or the response to a query. A get with a scope may have a response
 /// too.
 /// </summary>
-internal readonly record struct ReadResult(KeyValueRecord? Record, StoreAnswer? Answer)
+internal readonly record struct ReadResult(KeyValueRecord? Record, StoreResponse? Answer)
 {
     public RequestOutcome Outcome => RequestOutcomes.Of(Answer?.Status ?? StoreStatus.Ok);
 
@@ -62,7 +62,7 @@ internal readonly record struct ReadResult(KeyValueRecord? Record, StoreAnswer? 
 /// <summary>A read whose caller holds a task. While there is no leader, it is retried until its deadline.</summary>
 internal sealed class PendingQuery<T>(
     StoreService service, Caller caller, StoreRequest request, ReadConsistency consistency, Func<ReadResult, T> resultOf, CancellationToken cancellationToken)
-    : PendingCall<T>(cancellationToken), IPendingRead, IAbandonable, IDecidedAnswer
+    : PendingCall<T>(cancellationToken), IPendingRead, IAbandonable, IDecidedResponse
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(20);
 
@@ -83,7 +83,7 @@ internal sealed class PendingQuery<T>(
     public bool IsCounted { get; init; }
 
     /// <summary>The scope of a streamed response, or null if all entries are read into memory.</summary>
-    public AnswerScope? Scope { get; init; }
+    public ResponseScope? Scope { get; init; }
 
     public Call<T> Begin()
     {
@@ -131,7 +131,7 @@ internal sealed class PendingQuery<T>(
         else Fail(error, ReadStatus.NoLeader);
     }
 
-    void IDecidedAnswer.Run()
+    void IDecidedResponse.Run()
     {
         if (_status is { } status) OnDecided(status);
         else service.Confirm(this);

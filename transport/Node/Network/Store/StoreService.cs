@@ -38,7 +38,7 @@ internal sealed class StoreService
         Access = new AccessGate(loop, CatchUpAsync, audit);
         Rates = new RequestRates(this);
         loop.LoginProofs.UnixMs = static () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-        loop.OnAnswersDue += FlushAnswers;
+        loop.OnFlushResponses += FlushAnswers;
     }
 
     public NodeLoop Loop { get; }
@@ -49,7 +49,7 @@ internal sealed class StoreService
 
     public RequestErrors Errors { get; }
 
-    public AnswerQueue Answers { get; } = new();
+    public ResponseQueue Answers { get; } = new();
 
     public UnappliedWrites Unapplied { get; } = new();
 
@@ -79,7 +79,7 @@ internal sealed class StoreService
     /// <summary>
     /// Called with the revision of a range response that was aborted while it was being sent, because its read view was revoked and its revision was compacted.
     /// </summary>
-    public Action<long>? OnAnswerOvertaken { get; init; }
+    public Action<long>? OnResponseCompacted { get; init; }
 
     /// <summary>Runs a watch, which ends only with an exception.</summary>
     public Func<StoreService, RequestContext, WatchRequest, CancellationToken, IAsyncEnumerable<WatchBatch>> Watches { get; init; } =
@@ -118,11 +118,11 @@ internal sealed class StoreService
     /// <param name="resultOf">Converts the result. It runs on the thread that performed the read.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Call<T> QueryAsync<T>(in RequestContext context, in StoreRequest request, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
-        QueryInAsync(context, request, (AnswerScope?)request.Query?.Memory, asked, resultOf, cancellationToken);
+        QueryInAsync(context, request, (ResponseScope?)request.Query?.Memory, asked, resultOf, cancellationToken);
 
     /// <summary>Executes a get or a query for a front end that streams from the store whatever its scope does not hold in memory.</summary>
     public Call<T> QueryInAsync<T>(
-        in RequestContext context, in StoreRequest request, AnswerScope? scope, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
+        in RequestContext context, in StoreRequest request, ResponseScope? scope, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
         Rates.Count(context) is { } refusal ? Rates.RejectAsync<T>(refusal, DelayedRejections.BytesOf(request), cancellationToken)
         : new PendingQuery<T>(
             this, context.Caller, request with { StaysLocal = context.ReadsOwnWrites && asked == ReadConsistency.Eventual },
@@ -201,7 +201,7 @@ internal sealed class StoreService
     /// </summary>
     /// <exception cref="NotReadyException">The store has been closed.</exception>
     /// <exception cref="IOException">A value is on disk and cannot be read.</exception>
-    public ReadResult Read(Caller caller, in StoreRequest request, AnswerScope? scope = null)
+    public ReadResult Read(Caller caller, in StoreRequest request, ResponseScope? scope = null)
     {
         try
         {
@@ -210,11 +210,11 @@ internal sealed class StoreService
             return new(null, request.Query switch
             {
                 null => null,
-                StoreQuery.Ranges or StoreQuery.Evaluate or StoreQuery.Scan when scope is not null => scope.Answer(request.Query),
+                StoreQuery.Ranges or StoreQuery.Evaluate or StoreQuery.Scan when scope is not null => scope.Execute(request.Query),
                 StoreQuery.Scan scan => QueryReader.Scan(_reader, scan),
                 StoreQuery.Users users => AnswerUsers(caller, users, Access.State),
-                StoreQuery.RevisionAt or StoreQuery.TimeOf => Loop.Times.Answer((Store ?? throw RequestErrors.NoStore()).Newest, request.Query, Now),
-                var query => (Store ?? throw RequestErrors.NoStore()).Read(query, QueryReader.Answer),
+                StoreQuery.RevisionAt or StoreQuery.TimeOf => Loop.Times.Query((Store ?? throw RequestErrors.NoStore()).Newest, request.Query, Now),
+                var query => (Store ?? throw RequestErrors.NoStore()).Read(query, QueryReader.Execute),
             });
         }
         catch (ObjectDisposedException closed)
@@ -242,7 +242,7 @@ internal sealed class StoreService
 
     private static StoreRequest RequestOf(CommandBuffer command) => StoreRequest.Command(command.Payload[SessionEnvelope.HeaderSize..]);
 
-    private static StoreAnswer AnswerUsers(Caller caller, StoreQuery.Users query, AccessState rights) =>
+    private static StoreResponse AnswerUsers(Caller caller, StoreQuery.Users query, AccessState rights) =>
         new(StoreStatus.Ok, 0, 0, 0) { Access = rights.ViewOf(caller.MarkIn(rights), query) };
 
     private void FlushAnswers()
@@ -254,10 +254,10 @@ internal sealed class StoreService
     /// <summary>
     /// Gets a key within a scope. A value that is in memory needs no read view, unless the scope cannot hold it, so that it must be sent from a view.
     /// </summary>
-    private ReadResult Get(ReadOnlyMemory<byte> key, AnswerScope scope) =>
+    private ReadResult Get(ReadOnlyMemory<byte> key, ResponseScope scope) =>
         Store!.TryGetWithoutView(key.Span, out KeyValueRecord? found) && (found is null || scope.TryHold(RangeReader.EntryBytes + key.Length + found.Value.Length))
             ? new(found, null)
-            : new(null, scope.Answer(new StoreQuery.Ranges([new RangeQuery(key, RangeOptions.Default)]) { Memory = scope }));
+            : new(null, scope.Execute(new StoreQuery.Ranges([new RangeQuery(key, RangeOptions.Default)]) { Memory = scope }));
 
     private Call<bool> WaitForLoopAsync(ReadConsistency consistency, CancellationToken cancellationToken) =>
         new PendingQuery<bool>(this, Caller.Trusted, default, consistency, static _ => true, cancellationToken).Begin();

@@ -133,7 +133,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     /// <summary>
     /// Raised on the event loop at the end of a pass, and before it runs application code, which may wait for a caller. Subscribe before <see cref="Start"/>.
     /// </summary>
-    internal event Action? OnAnswersDue;
+    internal event Action? OnFlushResponses;
 
     /// <summary>The node's access control. Other threads may read the state that it has published.</summary>
     internal AccessControl Access => _node.Access;
@@ -279,12 +279,12 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     {
         foreach (IFlushable receiver in _dirty) receiver.Flush();
         _dirty.Clear();
-        OnAnswersDue?.Invoke();
+        OnFlushResponses?.Invoke();
     }
 
     void IMachineCallWatcher.OnCall(in MachineCall call)
     {
-        OnAnswersDue?.Invoke();
+        OnFlushResponses?.Invoke();
         _stalls.OnCall(call);
     }
 

@@ -7,10 +7,10 @@ using DEngine.Server.Http;
 namespace DEngine.Server.CommandLine.Access;
 
 /// <summary>A command's output, both as human-readable lines and as JSON.</summary>
-internal sealed record AccessAnswer(IEnumerable<string> Lines, JsonObject Json)
+internal sealed record AccessOutput(IEnumerable<string> Lines, JsonObject Json)
 {
     /// <summary>Creates the output of a successful change.</summary>
-    public static AccessAnswer Done(string line) => new([line], new JsonObject { ["succeeded"] = true });
+    public static AccessOutput Done(string line) => new([line], new JsonObject { ["succeeded"] = true });
 
     public static JsonArray ArrayOf(IEnumerable<string> names) => [.. names.Select(name => (JsonNode)name)];
 }
@@ -20,7 +20,7 @@ internal sealed record AccessAnswer(IEnumerable<string> Lines, JsonObject Json)
 /// </summary>
 internal static class AccessCommands
 {
-    public static Command Define(Terminal terminal, Command command, Func<StoreAuth, ParseResult, CancellationToken, Task<AccessAnswer>> run)
+    public static Command Define(Terminal terminal, Command command, Func<StoreAuth, ParseResult, CancellationToken, Task<AccessOutput>> run)
     {
         ClientOptions options = new(terminal, oneNode: false);
         options.AddTo(command);
@@ -31,7 +31,7 @@ internal static class AccessCommands
                 DEngineClient client = options.Connect(parsed);
                 await using (client.ConfigureAwait(false))
                 {
-                    AccessAnswer answer = await run(client.Auth, parsed, cancellationToken).ConfigureAwait(false);
+                    AccessOutput answer = await run(client.Auth, parsed, cancellationToken).ConfigureAwait(false);
                     foreach (string line in options.IsJson(parsed) ? [answer.Json.ToJsonString(Readable)] : answer.Lines) terminal.Out.WriteLine(line);
                     return ExitCode.Done;
                 }
@@ -52,7 +52,7 @@ internal static class AccessCommands
 
             int Fail(int exitCode, string code, string message)
             {
-                if (options.IsJson(parsed)) terminal.Out.WriteLine(JsonSerializer.Serialize(new ErrorAnswer(code, message, null), ApiJson.Default.ErrorAnswer));
+                if (options.IsJson(parsed)) terminal.Out.WriteLine(JsonSerializer.Serialize(new ErrorResponseBody(code, message, null), ApiJson.Default.ErrorResponseBody));
                 return terminal.Fail(exitCode, message);
             }
         });
@@ -64,7 +64,7 @@ internal static class AccessCommands
         Define(terminal, command, async (auth, parsed, cancellationToken) =>
         {
             await change(auth, parsed, cancellationToken).ConfigureAwait(false);
-            return AccessAnswer.Done(line(parsed));
+            return AccessOutput.Done(line(parsed));
         });
 
     private static JsonSerializerOptions Readable { get; } = new() { Encoder = ApiResponse.WriterOptions.Encoder };

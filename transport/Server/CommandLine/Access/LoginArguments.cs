@@ -87,4 +87,4 @@ internal sealed class Login(string user, string password)
     public string Password => password;
 }
 
-internal sealed record LoginAnswer(string Token);
+internal sealed record LoginResponseBody(string Token);

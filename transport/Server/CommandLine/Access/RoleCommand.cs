@@ -21,7 +21,7 @@ internal sealed class RoleCommand(Terminal terminal)
     private readonly Option<string?> _service = new("--service") { Description = "Apply the permission to a service instead of keys", HelpName = "NAME" };
     private readonly Option<string?> _message = new("--message") { Description = "Only this command, query or event of the service", HelpName = "NAME" };
 
-    public static AccessAnswer Describe(StoreRole role)
+    public static AccessOutput Describe(StoreRole role)
     {
         IReadOnlyList<KeyPermission> permissions = role.Name == Root ? [new KeyPermission(KeyRange.All, KeyAccess.ReadWrite)] : role.Permissions;
         JsonObject json = new() { ["name"] = role.Name, ["permissions"] = new JsonArray([.. permissions.Select(JsonOf)]) };
@@ -49,7 +49,7 @@ internal sealed class RoleCommand(Terminal terminal)
         AccessCommands.Define(terminal, new("list", "List the roles"), async (auth, _, token) =>
         {
             string[] names = [.. (await auth.ListRolesAsync(token).ConfigureAwait(false)).Select(role => role.Name)];
-            return new(names, new JsonObject { ["roles"] = AccessAnswer.ArrayOf(names) });
+            return new(names, new JsonObject { ["roles"] = AccessOutput.ArrayOf(names) });
         }),
         AccessCommands.Define(
             terminal,
@@ -99,27 +99,27 @@ internal sealed class RoleCommand(Terminal terminal)
         string TextOf(ReadOnlyMemory<byte> key) => isText ? Encoding.UTF8.GetString(key.Span) : Convert.ToBase64String(key.Span);
     }
 
-    private async Task<AccessAnswer> GrantAsync(StoreAuth auth, ParseResult parsed, CancellationToken cancellationToken)
+    private async Task<AccessOutput> GrantAsync(StoreAuth auth, ParseResult parsed, CancellationToken cancellationToken)
     {
         string role = parsed.GetRequiredValue(_name);
         if (ServiceOf(parsed) is not { } service)
         {
             await auth.GrantPermissionAsync(role, KeysOf(parsed), AccessOf(parsed), cancellationToken).ConfigureAwait(false);
-            return AccessAnswer.Done($"{RoleOf(parsed)} has the permission {NameOf(AccessOf(parsed))} on {Show(KeysOf(parsed))}");
+            return AccessOutput.Done($"{RoleOf(parsed)} has the permission {NameOf(AccessOf(parsed))} on {Show(KeysOf(parsed))}");
         }
 
         ServiceAccess access = ServiceAccessText.TryParse(parsed.GetRequiredValue(_access)) ?? throw new CommandFailedException(
             ExitCode.WrongUse, $"ACCESS: found {ScreenText.Quote(parsed.GetRequiredValue(_access))}, allowed with --service: {ServiceAccessText.Allowed}");
         await auth.GrantServicePermissionAsync(role, service, access, parsed.GetValue(_message), cancellationToken).ConfigureAwait(false);
-        return AccessAnswer.Done($"{RoleOf(parsed)} has the permission {ServiceAccessText.Of(access)} on {Show(service, parsed.GetValue(_message))}");
+        return AccessOutput.Done($"{RoleOf(parsed)} has the permission {ServiceAccessText.Of(access)} on {Show(service, parsed.GetValue(_message))}");
     }
 
-    private async Task<AccessAnswer> RevokeAsync(StoreAuth auth, ParseResult parsed, CancellationToken cancellationToken)
+    private async Task<AccessOutput> RevokeAsync(StoreAuth auth, ParseResult parsed, CancellationToken cancellationToken)
     {
         (string role, string? service, string? message) = (parsed.GetRequiredValue(_name), ServiceOf(parsed), parsed.GetValue(_message));
         if (service is null) await auth.RevokePermissionAsync(role, KeysOf(parsed), cancellationToken).ConfigureAwait(false);
         else await auth.RevokeServicePermissionAsync(role, service, message, cancellationToken).ConfigureAwait(false);
-        return AccessAnswer.Done($"{RoleOf(parsed)} no longer has the permission on {(service is null ? Show(KeysOf(parsed)) : Show(service, message))}");
+        return AccessOutput.Done($"{RoleOf(parsed)} no longer has the permission on {(service is null ? Show(KeysOf(parsed)) : Show(service, message))}");
     }
 
     /// <summary>Returns the service's name, or null if the permission is on keys.</summary>

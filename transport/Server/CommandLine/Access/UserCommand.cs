@@ -40,7 +40,7 @@ internal sealed class UserCommand(Terminal terminal)
         AccessCommands.Define(terminal, new("list", "List the users"), async (auth, _, token) =>
         {
             string[] names = [.. (await auth.ListUsersAsync(token).ConfigureAwait(false)).Select(user => user.Name)];
-            return new(names, new JsonObject { ["users"] = AccessAnswer.ArrayOf(names) });
+            return new(names, new JsonObject { ["users"] = AccessOutput.ArrayOf(names) });
         }),
         AccessCommands.Change(
             terminal, new("passwd", "Change a user's password, and end its sessions") { _name, _interactive },
@@ -60,25 +60,25 @@ internal sealed class UserCommand(Terminal terminal)
 
     private static CommandFailedException WrongUse(string message) => new(ExitCode.WrongUse, $"{message}. Nothing was changed.");
 
-    private async Task<AccessAnswer> AddAsync(StoreAuth auth, ParseResult parsed, CancellationToken cancellationToken)
+    private async Task<AccessOutput> AddAsync(StoreAuth auth, ParseResult parsed, CancellationToken cancellationToken)
     {
         (string name, string? password) = (parsed.GetRequiredValue(_login), parsed.GetValue(_password));
         if (password is null && name.Split(':', 2) is [var before, var behind]) (name, password) = (before, behind);
         if (!parsed.GetValue(_noPassword)) password ??= ReadPassword(parsed, name);
         else if (password is not null) throw WrongUse("specify a password or --no-password, not both");
         await auth.AddUserAsync(name, password, cancellationToken).ConfigureAwait(false);
-        return AccessAnswer.Done($"user {ScreenText.Quote(name)} was added");
+        return AccessOutput.Done($"user {ScreenText.Quote(name)} was added");
     }
 
-    private async Task<AccessAnswer> GetAsync(StoreAuth auth, ParseResult parsed, CancellationToken cancellationToken)
+    private async Task<AccessOutput> GetAsync(StoreAuth auth, ParseResult parsed, CancellationToken cancellationToken)
     {
         StoreUser user = await auth.GetUserAsync(parsed.GetRequiredValue(_name), cancellationToken).ConfigureAwait(false)
             ?? throw new InvalidRequestException($"There is no user {Quoted(parsed, _name)}. `dengine user list` shows the users.", ErrorCodes.UserNotFound);
         List<string> lines = [$"user: {user.Name}{(user.HasPassword ? "" : " (no password)")}", $"roles: {string.Join(' ', user.Roles)}"];
-        JsonObject json = new() { ["name"] = user.Name, ["has_password"] = user.HasPassword, ["roles"] = AccessAnswer.ArrayOf(user.Roles) };
+        JsonObject json = new() { ["name"] = user.Name, ["has_password"] = user.HasPassword, ["roles"] = AccessOutput.ArrayOf(user.Roles) };
         if (!parsed.GetValue(_detail)) return new(lines, json);
 
-        List<AccessAnswer> roles = [];
+        List<AccessOutput> roles = [];
         foreach (string role in user.Roles)
         {
             // The root role can be granted without having been added, and other users may not request a role that does not exist.

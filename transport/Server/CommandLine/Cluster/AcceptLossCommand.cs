@@ -45,7 +45,7 @@ internal sealed class AcceptLossCommand(Terminal terminal) : ClusterCommand(term
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        Terminal.Out.WriteLine(JsonSerializer.Deserialize(body, ApiJson.Default.AcceptLossAnswer)!.Message);
+        Terminal.Out.WriteLine(JsonSerializer.Deserialize(body, ApiJson.Default.AcceptLossResponseBody)!.Message);
         return ExitCode.Done;
     }
 }

@@ -20,7 +20,7 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        ClusterAnswer answer = JsonSerializer.Deserialize(body, ApiJson.Default.ClusterAnswer)!;
+        ClusterResponseBody answer = JsonSerializer.Deserialize(body, ApiJson.Default.ClusterResponseBody)!;
         string leader = answer.Leader is { } known ? $"node {known.Id} at {known.Address}" : "none";
         Terminal.Out.WriteLine($"leader {leader}, term {answer.Term}");
         Terminal.Out.WriteLine(
@@ -44,22 +44,22 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
             Terminal.Out.WriteLine($"THE ARCHIVE HAS A LATER STATE than this cluster started with, in lineage {lineage}. See docs/operating/runbook.md");
         if (answer.BackupProblem is { } late)
             Terminal.Out.WriteLine($"THE ARCHIVE IS LATE. {late}");
-        foreach (FailedMigrationAnswer database in answer.FailedMigrations ?? [])
+        foreach (FailedMigrationResponseBody database in answer.FailedMigrations ?? [])
             Terminal.Out.WriteLine($"A MIGRATION OF {database.Name} HAS FAILED: its schema is at version {database.SchemaVersion} instead of "
                 + $"{database.Version}. See `dengine machine list`");
-        foreach (AlertAnswer alert in answer.CriticalAlerts ?? [])
+        foreach (AlertResponseBody alert in answer.CriticalAlerts ?? [])
             Terminal.Out.WriteLine($"CRITICAL ON NODE {answer.NodeId}: {alert.Message} Look up {alert.Name} in docs/operating/runbook.md");
         Terminal.Out.WriteLine($"the members as node {answer.MembersSeenBy} sees them:");
         int width = answer.Members.Select(member => $"{member.Address}  ".Length).Append(24).Max();
         Terminal.Out.WriteLine($"{"node",-6}{"address".PadRight(width)}{"role",-14}{"status",-15}{"match",10}{"lag",8}{"last heard",12}{"round trip",12}  digest");
-        foreach (MemberAnswer member in answer.Members)
+        foreach (MemberResponseBody member in answer.Members)
         {
             Terminal.Out.WriteLine(
                 $"{member.Id,-6}{(member.Address ?? "").PadRight(width)}{member.Role,-14}{member.Problem ?? member.Status,-15}{Number(member.MatchIndex),10}{Number(member.Lag),8}"
                 + $"{Time(member.LastHeardMs),12}{Time(member.RoundTripUs / 1000.0),12}  {Digest(member)}");
         }
 
-        foreach (MemberAnswer member in answer.Members)
+        foreach (MemberResponseBody member in answer.Members)
         {
             if (member.CatchUpStage is { } stage) Terminal.Out.WriteLine($"node {member.Id} is catching up: {Describe(stage)}");
             if (member.Preference is null) continue;
@@ -81,7 +81,7 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
         _ => "it is in a stage that this release does not recognize",
     };
 
-    private static string DescribePreference(MemberAnswer member) => (member.Preference, (member.PreferenceDelayMs + 999) / 1000) switch
+    private static string DescribePreference(MemberResponseBody member) => (member.Preference, (member.PreferenceDelayMs + 999) / 1000) switch
     {
         ("waiting", > 0 and var seconds) => $": leadership moves to it in {seconds} s, if it stays healthy",
         ("waiting", _) => ": leadership moves to it once the leader services have stopped, and no membership change or snapshot transfer is in progress",
@@ -102,7 +102,7 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
     };
 
     /// <summary>Formats a member's digest with its entry's index, because digests of different entries cannot be compared.</summary>
-    private static string Digest(MemberAnswer member) => member.Digest is { } digest ? $"{digest} at {Number(member.DigestIndex)}" : "-";
+    private static string Digest(MemberResponseBody member) => member.Digest is { } digest ? $"{digest} at {Number(member.DigestIndex)}" : "-";
 
     /// <summary>Formats a number that may be missing, because only the leader knows the other members' progress.</summary>
     private static string Number(long? number) => number?.ToString(System.Globalization.CultureInfo.InvariantCulture) ?? "-";

@@ -15,7 +15,7 @@ internal static class TopText
 
     /// <param name="top">A node's response.</param>
     /// <param name="screen">The size of the screen that the text has to fit, or null to include every row.</param>
-    public static string Of(TopAnswer top, (int Columns, int Lines)? screen = null)
+    public static string Of(TopResponse top, (int Columns, int Lines)? screen = null)
     {
         ScreenTables text = new();
         text.Add([.. Headlines(top)], []);
@@ -61,7 +61,7 @@ internal static class TopText
         }
     }
 
-    private static IEnumerable<string> Headlines(TopAnswer top)
+    private static IEnumerable<string> Headlines(TopResponse top)
     {
         yield return $"{Rate(top.Total.Requests)} requests/s, {Size(top.Total.Bytes)}/s and {Rate(top.Total.Errors)} errors/s over the last {top.Seconds} s"
             + (top.IsEstimate ? ", estimated" : "");
@@ -92,7 +92,7 @@ internal static class TopText
     /// <summary>
     /// Returns the request rate that the prefix rows cover. A row under another row's prefix is skipped, because it is already counted there.
     /// </summary>
-    private static double ShownRequests(TopAnswer top) => top.Prefixes
+    private static double ShownRequests(TopResponse top) => top.Prefixes
         .Where(row => !top.Prefixes.Any(other => !ReferenceEquals(other, row) && other.Keys.Prefix is not null && BytesOf(row.Keys).AsSpan().StartsWith(BytesOf(other.Keys))))
         .Sum(static row => row.PerSecond.Requests);
 

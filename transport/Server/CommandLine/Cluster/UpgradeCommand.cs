@@ -14,17 +14,17 @@ internal sealed class UpgradeCommand(Terminal terminal) : ClusterCommand(termina
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        UpgradeAnswer answer = Read(body);
+        UpgradeResponseBody answer = Read(body);
         Terminal.Out.WriteLine($"the cluster is at feature level {answer.FeatureLevel}, the highest that all its nodes support");
         return WhyHeldBack(answer) is { } reason ? Terminal.Fail(ExitCode.No, reason) : ExitCode.Done;
     }
 
     protected override int Judge(byte[] body) => WhyHeldBack(Read(body)) is null ? ExitCode.Done : ExitCode.No;
 
-    private static UpgradeAnswer Read(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.UpgradeAnswer)!;
+    private static UpgradeResponseBody Read(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.UpgradeResponseBody)!;
 
     /// <returns>The reason why the feature level cannot be higher, or null if no member holds it back and it is at least this release's newest level.</returns>
-    private static string? WhyHeldBack(UpgradeAnswer answer)
+    private static string? WhyHeldBack(UpgradeResponseBody answer)
     {
         if (answer.HeldBackBy is [_, ..] older)
             return $"node {string.Join(", ", older)} runs an older version, which prevents a higher feature level: "

@@ -193,7 +193,7 @@ internal sealed class LockCommand(Terminal terminal)
     private int Fail(ParseResult parsed, int exitCode, string code, string message)
     {
         if (_options.IsJson(parsed))
-            terminal.Out.WriteLine(JsonSerializer.Serialize(new ErrorAnswer(code, message, null), ApiJson.Default.ErrorAnswer));
+            terminal.Out.WriteLine(JsonSerializer.Serialize(new ErrorResponseBody(code, message, null), ApiJson.Default.ErrorResponseBody));
         return terminal.Fail(exitCode, message);
     }
 }

@@ -6,20 +6,20 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Machines;
 
-internal sealed record MachinesAnswer(MachineAnswer[] Machines);
+internal sealed record MachinesResponseBody(MachineResponseBody[] Machines);
 
-internal sealed record MachineAnswer(
-    string Name, int Version, long ComparedIndex, string? Problem, MachineMemberAnswer[] Members, int? SchemaVersion = null, string? MigrationProblem = null)
+internal sealed record MachineResponseBody(
+    string Name, int Version, long ComparedIndex, string? Problem, MachineMemberResponseBody[] Members, int? SchemaVersion = null, string? MigrationProblem = null)
 {
     public bool HasProblem => Problem is not null || MigrationProblem is not null || Members.Any(member => member.Problem is not null);
 }
 
-internal sealed record MachineMemberAnswer(uint Id, int? Version, long? HaltedAt, string? Problem);
+internal sealed record MachineMemberResponseBody(uint Id, int? Version, long? HaltedAt, string? Problem);
 
 internal sealed record MachineOrder(
     string Name, long? Index = null, uint? NodeId = null, string? Handler = null, string? Position = null, string? Key = null, bool? All = null);
 
-internal sealed record MachineOrderAnswer(
+internal sealed record MachineAdminResponseBody(
     int? Version, bool? Changed, int Succeeded = 0, int FailedAgain = 0, int Dropped = 0, string? MigrationProblem = null);
 
 /// <summary>Implements the <c>machine</c> commands, which manage the state machines of an application that embeds the engine.</summary>
@@ -45,12 +45,12 @@ internal static class MachineCommand
         new("NAME") { Description = "The name of the service or state machine, as listed by `dengine machine list`" };
 
     /// <summary>Prints a state machine's version, its members, and the reason for any halt.</summary>
-    public static void Print(TextWriter output, MachineAnswer machine)
+    public static void Print(TextWriter output, MachineResponseBody machine)
     {
         string state = machine.Problem is null ? "" : "; not serving requests on the queried node";
         string schema = machine.SchemaVersion is { } schemaVersion ? $", schema version {schemaVersion}" : "";
         output.WriteLine($"{machine.Name}: {DescribeHalt(machine)}version {machine.Version}{schema}, compared up to entry {machine.ComparedIndex}{state}");
-        foreach (MachineMemberAnswer member in machine.Members)
+        foreach (MachineMemberResponseBody member in machine.Members)
         {
             string code = member.Version is { } version ? $"has version {version}" : "has not announced a version";
             output.WriteLine($"  node {member.Id} {code}{(member.HaltedAt is { } index ? $", halted at entry {index}" : "")}");
@@ -62,22 +62,22 @@ internal static class MachineCommand
     }
 
     /// <summary>Names the entry that an operator would skip: the queried node's, or else the one at which most members have halted.</summary>
-    private static string DescribeHalt(MachineAnswer machine)
+    private static string DescribeHalt(MachineResponseBody machine)
     {
-        IGrouping<long?, MachineMemberAnswer>? halted = machine.Members.Where(member => member.HaltedAt is not null).GroupBy(member => member.HaltedAt)
+        IGrouping<long?, MachineMemberResponseBody>? halted = machine.Members.Where(member => member.HaltedAt is not null).GroupBy(member => member.HaltedAt)
             .MaxBy(members => (members.Any(member => IsQueriedNodesHalt(machine, member)), members.Count()));
         return halted is null ? ""
             : $"halted at entry {halted.Key} on {(halted.Count() == 1 ? "node" : "nodes")} {string.Join(", ", halted.Select(member => member.Id))}; ";
     }
 
     /// <summary>The state machine's problem is the queried node's halt message, which may be followed by the progress of its repair.</summary>
-    private static bool IsQueriedNodesHalt(MachineAnswer machine, MachineMemberAnswer member) =>
+    private static bool IsQueriedNodesHalt(MachineResponseBody machine, MachineMemberResponseBody member) =>
         member.Problem is { } halt && machine.Problem?.StartsWith(halt, StringComparison.Ordinal) == true;
 
     /// <summary>Escapes text for display, because the message of a failed migration can quote the application's data.</summary>
     private static string Shown(string text) => ScreenText.Show(Encoding.UTF8.GetBytes(text));
 
-    private static MachineAnswer[] Read(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.MachinesAnswer)!.Machines;
+    private static MachineResponseBody[] Read(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.MachinesResponseBody)!.Machines;
 
     private static Argument<string> HandlerArgument() =>
         new("HANDLER") { Description = "The name of the event handler, as listed by `dengine machine show`, such as Mailer:Sold" };
@@ -92,10 +92,10 @@ internal static class MachineCommand
 
         protected override int Show(ParseResult parsed, byte[] body)
         {
-            MachineAnswer[] machines = Read(body);
+            MachineResponseBody[] machines = Read(body);
             if (machines.Length == 0)
                 Terminal.Out.WriteLine("this node has no state machines other than the key-value store");
-            foreach (MachineAnswer machine in machines)
+            foreach (MachineResponseBody machine in machines)
                 MachineCommand.Print(Terminal.Out, machine);
             return Judge(body);
         }

@@ -24,17 +24,17 @@ internal sealed class MachineLogCommand(Terminal terminal) : ClusterCommand(term
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        var answer = AnswerFields.Parse(body);
-        AnswerFields[] commands = answer.List("commands");
-        foreach (AnswerFields command in commands) Terminal.Out.WriteLine(LineOf(command));
+        var answer = ResponseFields.Parse(body);
+        ResponseFields[] commands = answer.List("commands");
+        foreach (ResponseFields command in commands) Terminal.Out.WriteLine(LineOf(command));
         if (commands.Length == 0) Terminal.Warn($"node {answer.Number("node_id")} has not applied any command to this state machine since the node started");
         if (answer.Text("problem") is { } problem) Terminal.Warn(problem);
         return Judge(body);
     }
 
-    protected override int Judge(byte[] body) => AnswerFields.Parse(body).RawText("problem") is null ? ExitCode.Done : ExitCode.No;
+    protected override int Judge(byte[] body) => ResponseFields.Parse(body).RawText("problem") is null ? ExitCode.Done : ExitCode.No;
 
-    private static string LineOf(AnswerFields command)
+    private static string LineOf(ResponseFields command)
     {
         string message = $"{command.Text("message")} {command.Excerpt("command")}".TrimStart();
         string what = command.RawText("kind") switch

@@ -9,7 +9,7 @@ internal abstract class MachineOrderCommand(Terminal terminal, string path, bool
 {
     protected Argument<string> Name { get; } = MachineCommand.NameArgument();
 
-    protected static MachineOrderAnswer AnswerOf(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.MachineOrderAnswer)!;
+    protected static MachineAdminResponseBody AnswerOf(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.MachineAdminResponseBody)!;
 
     protected static bool HasChanged(byte[] body) => AnswerOf(body).Changed == true;
 

@@ -4,19 +4,19 @@ using DEngine.Server.CommandLine.Shared;
 namespace DEngine.Server.CommandLine.Machines;
 
 /// <summary>Prints the part of <c>machine show</c> that lists a service's pending and failed work, with the commands to run next.</summary>
-internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, string machine)
+internal sealed class ServiceWorkText(TextWriter output, ResponseFields answer, string machine)
 {
     private string WithoutLeader => answer.Is("handlers_are_from_leader") ? "" : " (only the leader knows their failures, and it did not respond)";
 
-    public void Print(AnswerFields events)
+    public void Print(ResponseFields events)
     {
         PrintTimers();
         PrintCalls();
         string range = events.Number("count") == 0 ? "none" : $"{events.Number("count")}, from {events.Text("oldest")} to {events.Text("newest")}";
         output.WriteLine($"events: {range}; {events.Number("bytes")} of {events.Number("bytes_max")} bytes");
-        AnswerFields[] handlers = answer.List("handlers");
+        ResponseFields[] handlers = answer.List("handlers");
         output.WriteLine(handlers.Length == 0 ? "handlers: none" : $"handlers{WithoutLeader}:");
-        foreach (AnswerFields handler in handlers) PrintHandler(handler);
+        foreach (ResponseFields handler in handlers) PrintHandler(handler);
         PrintFailed();
     }
 
@@ -32,16 +32,16 @@ internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, st
         };
     }
 
-    private static string Listed(long count, AnswerFields[] rows, string which) =>
+    private static string Listed(long count, ResponseFields[] rows, string which) =>
         count > rows.Length ? $"; showing the {which} {rows.Length} (use --timers COUNT for more)" : "";
 
-    private static string MessageOf(AnswerFields row, string json) => $"{row.Text("message")} {row.Excerpt(json)}".TrimStart();
+    private static string MessageOf(ResponseFields row, string json) => $"{row.Text("message")} {row.Excerpt(json)}".TrimStart();
 
     private void PrintTimers()
     {
-        (long count, AnswerFields[] timers) = (answer.Number("timer_count"), answer.List("timers"));
+        (long count, ResponseFields[] timers) = (answer.Number("timer_count"), answer.List("timers"));
         output.WriteLine(count == 0 ? "timers: none" : $"timers: {count} pending{Listed(count, timers, "first")}");
-        foreach (AnswerFields timer in timers)
+        foreach (ResponseFields timer in timers)
         {
             long left = timer.Number("left_ms");
             string when = (left < 0 ? $"overdue by {Span(-left)}" : $"in {Span(left)}") + (timer.Date("date") is { } date ? $", at {date}" : "");
@@ -55,11 +55,11 @@ internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, st
 
     private void PrintCalls()
     {
-        (AnswerFields[] handlers, AnswerFields[] calls) = (answer.List("call_handlers"), answer.List("calls"));
+        (ResponseFields[] handlers, ResponseFields[] calls) = (answer.List("call_handlers"), answer.List("calls"));
         if (handlers.Length == 0) return;
         long count = handlers.Sum(handler => handler.Number("pending"));
         output.WriteLine(count == 0 ? "calls: none" : $"calls{WithoutLeader}: {count} pending{Listed(count, calls, "oldest")}");
-        foreach (AnswerFields call in calls)
+        foreach (ResponseFields call in calls)
         {
             output.WriteLine($"  {call.Text("key")}  for {Span(call.Number("age_ms"))}  {MessageOf(call, "request")}");
             if (call.Text("last_failure") is not { } failure) continue;
@@ -76,7 +76,7 @@ internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, st
         }
 
         output.WriteLine("call handlers:");
-        foreach (AnswerFields handler in handlers)
+        foreach (ResponseFields handler in handlers)
         {
             output.WriteLine($"  {handler.Text("message")}: {handler.Number("pending")} pending");
             if (handler.Text("problem") is { } problem) output.WriteLine($"    stuck: {problem}");
@@ -89,9 +89,9 @@ internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, st
         if (answer.FindNumber("dropped_timers") is > 0 and var dropped)
             output.WriteLine($"dropped: {dropped} failed timers so far, because the limit on retained failures was reached");
         if (answer.FindNumber("failed_count") is not (> 0 and var count)) return;
-        AnswerFields[] failed = answer.List("failed");
+        ResponseFields[] failed = answer.List("failed");
         output.WriteLine($"failed: {count} kept{Listed(count, failed, "oldest")}");
-        foreach (AnswerFields row in failed)
+        foreach (ResponseFields row in failed)
         {
             (string kind, string outcome) = row.Text("outcome") is { } ended
                 ? ("result of call", $"  {ended} {row.Excerpt("answer") ?? row.Text("reason")}".TrimEnd())
@@ -107,7 +107,7 @@ internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, st
         output.WriteLine($"    dengine machine drop {machine} INDEX");
     }
 
-    private void PrintHandler(AnswerFields handler)
+    private void PrintHandler(ResponseFields handler)
     {
         (string? name, string? position) = (handler.Text("name"), handler.Text("position"));
         output.WriteLine($"  {name}: {(position is null ? "no event pending" : $"{handler.Number("pending")} pending, at event {position} {handler.Excerpt("event")}")}");

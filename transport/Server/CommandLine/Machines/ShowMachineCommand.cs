@@ -36,8 +36,8 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        var answer = AnswerFields.Parse(body);
-        MachineAnswer machine = answer.AsMachine();
+        var answer = ResponseFields.Parse(body);
+        MachineResponseBody machine = answer.AsMachine();
         MachineCommand.Print(Terminal.Out, machine);
         ShowState(answer, machine);
         if (answer.FindNumber("wal_bytes") is { } wal)
@@ -50,7 +50,7 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
         return Judge(body);
     }
 
-    protected override int Judge(byte[] body) => AnswerFields.Parse(body).AsMachine().HasProblem ? ExitCode.No : ExitCode.Done;
+    protected override int Judge(byte[] body) => ResponseFields.Parse(body).AsMachine().HasProblem ? ExitCode.No : ExitCode.Done;
 
     private async Task<ClusterReply> PrintStateAsync(ClusterClient cluster, string name, CancellationToken cancellationToken)
     {
@@ -78,7 +78,7 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
         }
     }
 
-    private void ShowState(AnswerFields answer, MachineAnswer machine)
+    private void ShowState(ResponseFields answer, MachineResponseBody machine)
     {
         if (answer.Excerpt("state") is not { } state)
         {

@@ -6,9 +6,9 @@ namespace DEngine.Server.CommandLine.Quotas;
 
 internal sealed record QuotaRequest(string? User, string? Prefix, long? RequestsPerSecond = null, long? Leases = null, long? Bytes = null, long? Keys = null);
 
-internal sealed record QuotaAnswer(string? User, string? Prefix, string Resource, long Limit, long Used);
+internal sealed record QuotaResponseBody(string? User, string? Prefix, string Resource, long Limit, long Used);
 
-internal sealed record QuotasAnswer(QuotaAnswer[] Quotas);
+internal sealed record QuotasResponseBody(QuotaResponseBody[] Quotas);
 
 /// <summary>Implements the <c>quota</c> commands, which set, show and remove the limits of users and prefixes.</summary>
 internal static class QuotaCommands
@@ -22,7 +22,7 @@ internal static class QuotaCommands
 
     private static int ShowAll(Terminal terminal, byte[] body)
     {
-        foreach (QuotaAnswer quota in JsonSerializer.Deserialize(body, ApiJson.Default.QuotasAnswer)!.Quotas)
+        foreach (QuotaResponseBody quota in JsonSerializer.Deserialize(body, ApiJson.Default.QuotasResponseBody)!.Quotas)
         {
             string subject = quota.User is { } user ? $"user {ScreenText.Quote(user)}" : $"prefix {ScreenText.Quote(quota.Prefix!)}";
             terminal.Out.WriteLine($"{subject}\t{quota.Used} of {quota.Limit} {quota.Resource.Replace('_', ' ')}");
@@ -81,7 +81,7 @@ internal static class QuotaCommands
         protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
             cluster.PostAsync("/quota/delete", Body(Subject.Of(parsed)), cancellationToken);
 
-        protected override int Judge(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalAnswer)!.Succeeded ? ExitCode.Done : ExitCode.No;
+        protected override int Judge(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalResponseBody)!.Succeeded ? ExitCode.Done : ExitCode.No;
 
         protected override int Show(ParseResult parsed, byte[] body)
         {

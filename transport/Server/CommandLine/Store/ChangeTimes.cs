@@ -6,16 +6,16 @@ using DEngine.Server.Http;
 
 namespace DEngine.Server.CommandLine.KeyValue;
 
-internal sealed record TimesAnswer(TimedRevision[] Times);
+internal sealed record TimesResponseBody(TimedRevision[] Times);
 
-internal sealed record TimedRevision(long Revision, TimeSpanAnswer? Time);
+internal sealed record TimedRevision(long Revision, TimeSpanResponseBody? Time);
 
-internal sealed record TimeSpanAnswer(DateTimeOffset Earliest, DateTimeOffset Latest);
+internal sealed record TimeSpanResponseBody(DateTimeOffset Earliest, DateTimeOffset Latest);
 
 /// <summary>Fetches and formats the times at which the entries in a response were last changed, for <c>--show-time</c>.</summary>
 internal sealed class ChangeTimes
 {
-    private readonly Dictionary<long, TimeSpanAnswer?> _times = [];
+    private readonly Dictionary<long, TimeSpanResponseBody?> _times = [];
 
     public static Option<bool> MakeOption() => new("--show-time") { Description = "Print the time at which each key changed, in the first column" };
 
@@ -26,7 +26,7 @@ internal sealed class ChangeTimes
     /// Formats the whole second after which the change was made, so that passing it to <c>--at</c> reads the state before the change. If only a longer interval
     /// is known, both ends are given, separated by a slash as in ISO 8601.
     /// </summary>
-    public static string Text(TimeSpanAnswer? time)
+    public static string Text(TimeSpanResponseBody? time)
     {
         if (time is null) return "unknown";
         (long before, long after) = (time.Earliest.AddMilliseconds(-1).ToUnixTimeSeconds(), time.Latest.AddMilliseconds(-1).ToUnixTimeSeconds() + 1);
@@ -43,7 +43,7 @@ internal sealed class ChangeTimes
         {
             ClusterReply reply = await cluster.GetAsync($"/times?revisions={string.Join(',', some)}", cancellationToken).ConfigureAwait(false);
             if (reply.Status != HttpStatusCode.OK) return reply.Status == HttpStatusCode.NotFound ? throw NodeTooOld() : reply;
-            foreach (TimedRevision timed in JsonSerializer.Deserialize(reply.Body, ApiJson.Default.TimesAnswer)!.Times) _times[timed.Revision] = timed.Time;
+            foreach (TimedRevision timed in JsonSerializer.Deserialize(reply.Body, ApiJson.Default.TimesResponseBody)!.Times) _times[timed.Revision] = timed.Time;
         }
 
         return null;

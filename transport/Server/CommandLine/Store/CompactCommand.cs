@@ -37,7 +37,7 @@ internal sealed class CompactCommand(Terminal terminal) : ClusterCommand(termina
 
     internal static int ShowHistory(Terminal terminal, byte[] body)
     {
-        terminal.Out.WriteLine($"compacted, history begins at revision {JsonSerializer.Deserialize(body, ApiJson.Default.CompactAnswer)!.CompactRevision}");
+        terminal.Out.WriteLine($"compacted, history begins at revision {JsonSerializer.Deserialize(body, ApiJson.Default.CompactResponseBody)!.CompactRevision}");
         return ExitCode.Done;
     }
 }

@@ -39,14 +39,14 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        ConditionalAnswer answer = JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalAnswer)!;
+        ConditionalResponseBody answer = JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalResponseBody)!;
         if (!answer.Succeeded)
             return Terminal.Fail(ExitCode.No, "there is no such key");
         Terminal.Out.WriteLine($"{(parsed.GetValue(_prefix) ? $"{answer.Deleted} " : "")}deleted, revision {answer.Revision}");
         return ExitCode.Done;
     }
 
-    protected override int Judge(byte[] body) => SwapCommand.JudgeAnswer(body);
+    protected override int Judge(byte[] body) => SwapCommand.ExitCodeOfCondition(body);
 
     private static Task<ClusterReply> SendAsync(ClusterClient cluster, DeleteRequest request, CancellationToken cancellationToken) =>
         cluster.PostAsync("/delete", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.DeleteRequest), cancellationToken);
@@ -62,10 +62,10 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
                 ClusterReply reply = await SendAsync(cluster, request, cancellationToken).ConfigureAwait(false);
                 if (reply.Status != HttpStatusCode.OK)
                     return reply;
-                ConditionalAnswer piece = JsonSerializer.Deserialize(reply.Body, ApiJson.Default.ConditionalAnswer)!;
+                ConditionalResponseBody piece = JsonSerializer.Deserialize(reply.Body, ApiJson.Default.ConditionalResponseBody)!;
                 (deleted, isDone) = (deleted + piece.Deleted, piece.More != true);
                 if (isDone)
-                    return reply with { Body = JsonSerializer.SerializeToUtf8Bytes(new(deleted > 0, piece.Revision, deleted), ApiJson.Default.ConditionalAnswer) };
+                    return reply with { Body = JsonSerializer.SerializeToUtf8Bytes(new(deleted > 0, piece.Revision, deleted), ApiJson.Default.ConditionalResponseBody) };
             }
         }
         finally

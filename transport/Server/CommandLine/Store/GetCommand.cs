@@ -60,7 +60,7 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
         if (parsed.GetValue(_prefix))
             return Terminal.Fail(ExitCode.No, "there is no such key");
 
-        byte[] value = JsonSerializer.Deserialize(body, ApiJson.Default.EntryAnswer)!.ValueBytes;
+        byte[] value = JsonSerializer.Deserialize(body, ApiJson.Default.EntryResponseBody)!.ValueBytes;
         Terminal.Write(value, parsed.GetValue(_raw) ? "" : Environment.NewLine, keepsLines: true);
         return ExitCode.Done;
     }
@@ -72,7 +72,7 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
         ClusterReply reply = await cluster.GetAsync(get, cancellationToken).ConfigureAwait(false);
         if (reply.Status != HttpStatusCode.OK)
             return reply;
-        EntryAnswer entry = JsonSerializer.Deserialize(reply.Body, ApiJson.Default.EntryAnswer)!;
+        EntryResponseBody entry = JsonSerializer.Deserialize(reply.Body, ApiJson.Default.EntryResponseBody)!;
         if (await times.FetchAsync(cluster, [entry.Revision], cancellationToken).ConfigureAwait(false) is { } refusal)
             return refusal;
 
@@ -101,6 +101,6 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
                 return reply;
         }
 
-        static IEnumerable<long> RevisionsIn(byte[] page) => JsonSerializer.Deserialize(page, ApiJson.Default.ScanAnswer)!.Entries.Select(static entry => entry.Revision);
+        static IEnumerable<long> RevisionsIn(byte[] page) => JsonSerializer.Deserialize(page, ApiJson.Default.ScanResponseBody)!.Entries.Select(static entry => entry.Revision);
     }
 }

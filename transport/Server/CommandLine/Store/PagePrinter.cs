@@ -37,9 +37,9 @@ internal sealed class PagePrinter(Terminal terminal, bool isJson, ChangeTimes? t
         if (_isJsonOpen) terminal.Out.WriteLine($$"""],"revision":{{Revision}},"more":{{(_hasMore ? "true" : "false")}}}""");
     }
 
-    private static EntryAnswer Read(JsonElement entry) => entry.Deserialize(ApiJson.Default.EntryAnswer)!;
+    private static EntryResponseBody Read(JsonElement entry) => entry.Deserialize(ApiJson.Default.EntryResponseBody)!;
 
-    private void WriteLine(EntryAnswer entry)
+    private void WriteLine(EntryResponseBody entry)
     {
         if (times is not null) terminal.Out.Write(times.ColumnOf(entry.Revision));
         entry.WriteLine(terminal);

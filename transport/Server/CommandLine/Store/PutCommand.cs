@@ -52,7 +52,7 @@ internal sealed class PutCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        Terminal.Out.WriteLine($"written, revision {JsonSerializer.Deserialize(body, ApiJson.Default.PutAnswer)!.Revision}");
+        Terminal.Out.WriteLine($"written, revision {JsonSerializer.Deserialize(body, ApiJson.Default.PutResponseBody)!.Revision}");
         return ExitCode.Done;
     }
 

@@ -23,7 +23,7 @@ internal sealed class RevisionOptions
     public static async Task<ClusterReply> AtAsync(ClusterClient cluster, DateTimeOffset time, Func<long, Task<ClusterReply>> ask, CancellationToken cancellationToken)
     {
         ClusterReply reply = await cluster.GetAsync($"/revision?at={TimeOption.Text(time)}", cancellationToken).ConfigureAwait(false);
-        return reply.Status == HttpStatusCode.OK ? await ask(JsonSerializer.Deserialize(reply.Body, ApiJson.Default.PutAnswer)!.Revision).ConfigureAwait(false)
+        return reply.Status == HttpStatusCode.OK ? await ask(JsonSerializer.Deserialize(reply.Body, ApiJson.Default.PutResponseBody)!.Revision).ConfigureAwait(false)
             : reply.Status == HttpStatusCode.NotFound ? throw ChangeTimes.NodeTooOld()
             : reply;
     }

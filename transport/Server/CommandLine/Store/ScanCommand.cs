@@ -47,8 +47,8 @@ internal sealed class ScanCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        ScanAnswer answer = JsonSerializer.Deserialize(body, ApiJson.Default.ScanAnswer)!;
-        foreach (EntryAnswer entry in answer.Entries)
+        ScanResponseBody answer = JsonSerializer.Deserialize(body, ApiJson.Default.ScanResponseBody)!;
+        foreach (EntryResponseBody entry in answer.Entries)
             entry.WriteLine(Terminal);
         if (answer.More)
             Terminal.Warn($"there are more keys; {Continuation(answer.Entries[^1])}");
@@ -59,7 +59,7 @@ internal sealed class ScanCommand(Terminal terminal) : ClusterCommand(terminal)
     /// Returns advice on how to continue the scan. A command-line argument cannot contain a zero byte or invalid UTF-8, so <c>--after</c> cannot name every
     /// key.
     /// </summary>
-    private string Continuation(EntryAnswer last) => last.KeyEncoding is not null || last.Key.Contains('\0', StringComparison.Ordinal)
+    private string Continuation(EntryResponseBody last) => last.KeyEncoding is not null || last.Key.Contains('\0', StringComparison.Ordinal)
         ? "the last key is not text, so --after cannot specify it: increase --limit"
         : $"continue with --after {(Terminal.IsErrorScreen ? ScreenText.Quote(last.Key) : last.Key)}";
 }

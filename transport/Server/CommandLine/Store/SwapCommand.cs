@@ -35,15 +35,15 @@ internal sealed class SwapCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        ConditionalAnswer answer = JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalAnswer)!;
+        ConditionalResponseBody answer = JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalResponseBody)!;
         if (!answer.Succeeded)
             return Terminal.Fail(ExitCode.No, $"not swapped: {(parsed.GetValue(_absent) ? "the key exists" : "the key is missing or has another value")} (revision {answer.Revision})");
         Terminal.Out.WriteLine($"swapped, revision {answer.Revision}");
         return ExitCode.Done;
     }
 
-    protected override int Judge(byte[] body) => JudgeAnswer(body);
+    protected override int Judge(byte[] body) => ExitCodeOfCondition(body);
 
-    public static int JudgeAnswer(byte[] body) =>
-        JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalAnswer)!.Succeeded ? ExitCode.Done : ExitCode.No;
+    public static int ExitCodeOfCondition(byte[] body) =>
+        JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalResponseBody)!.Succeeded ? ExitCode.Done : ExitCode.No;
 }

@@ -4,15 +4,15 @@ using System.Text.Json;
 
 namespace DEngine.Server.CommandLine.KeyValue;
 
-internal sealed record TxnAnswer(bool Succeeded, long Revision, TxnStepAnswer[] Responses, bool ValuesUnavailable);
+internal sealed record TxnResponseBody(bool Succeeded, long Revision, TxnStepResponseBody[] Responses, bool ValuesUnavailable);
 
-internal sealed record TxnStepAnswer(TxnPutAnswer? Put, TxnDeleteAnswer? Delete, TxnGetAnswer? Get, TxnAnswer? Txn);
+internal sealed record TxnStepResponseBody(TxnPutResponseBody? Put, TxnDeleteResponseBody? Delete, TxnGetResponseBody? Get, TxnResponseBody? Txn);
 
-internal sealed record TxnPutAnswer(string? Lease, EntryAnswer? Previous);
+internal sealed record TxnPutResponseBody(string? Lease, EntryResponseBody? Previous);
 
-internal sealed record TxnDeleteAnswer(long Deleted, EntryAnswer[]? Previous, bool More);
+internal sealed record TxnDeleteResponseBody(long Deleted, EntryResponseBody[]? Previous, bool More);
 
-internal sealed record TxnGetAnswer(EntryAnswer[]? Entries, long? Count, bool More);
+internal sealed record TxnGetResponseBody(EntryResponseBody[]? Entries, long? Count, bool More);
 
 /// <summary>Implements <c>txn</c>, which sends its input as the body of <c>POST /txn</c>, and prints a line for each operation that ran.</summary>
 internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
@@ -35,7 +35,7 @@ internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        TxnAnswer answer = JsonSerializer.Deserialize(body, ApiJson.Default.TxnAnswer)!;
+        TxnResponseBody answer = JsonSerializer.Deserialize(body, ApiJson.Default.TxnResponseBody)!;
         Terminal.Out.WriteLine($"{OutcomeOf(answer)}, revision {answer.Revision}");
         Show(answer.Responses, indent: "");
         if (answer.ValuesUnavailable)
@@ -47,7 +47,7 @@ internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
         return answer.Succeeded ? ExitCode.Done : ExitCode.No;
     }
 
-    protected override int Judge(byte[] body) => SwapCommand.JudgeAnswer(body);
+    protected override int Judge(byte[] body) => SwapCommand.ExitCodeOfCondition(body);
 
     /// <summary>Converts the input to UTF-8, because Windows PowerShell and Notepad save text as UTF-16 with a byte order mark.</summary>
     private static byte[] AsUtf8(byte[] text)
@@ -62,13 +62,13 @@ internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
         }
     }
 
-    private static string OutcomeOf(TxnAnswer answer) => answer.Succeeded ? "succeeded" : "failed";
+    private static string OutcomeOf(TxnResponseBody answer) => answer.Succeeded ? "succeeded" : "failed";
 
-    private void Show(TxnStepAnswer[] steps, string indent)
+    private void Show(TxnStepResponseBody[] steps, string indent)
     {
-        foreach (TxnStepAnswer step in steps)
+        foreach (TxnStepResponseBody step in steps)
         {
-            (string line, EntryAnswer[]? entries, bool more) = step switch
+            (string line, EntryResponseBody[]? entries, bool more) = step switch
             {
                 { Put: { } put } => (put.Lease is null ? "put" : $"put: lease {put.Lease}", put.Previous is null ? null : new[] { put.Previous }, false),
                 { Delete: { } delete } => ($"delete: {delete.Deleted} deleted", delete.Previous, delete.More),
@@ -77,7 +77,7 @@ internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
                 _ => ("get: unavailable", null, false),
             };
             Terminal.Out.WriteLine($"{indent}{line}{(more ? "; more keys are not shown" : "")}");
-            foreach (EntryAnswer entry in entries ?? [])
+            foreach (EntryResponseBody entry in entries ?? [])
             {
                 Terminal.Out.Write($"{indent}  ");
                 entry.WriteLine(Terminal);

@@ -6,9 +6,9 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.KeyValue;
 
-internal sealed record RevisionAnswer(long Revision, EventAnswer[] Events, TimeSpanAnswer? Time = null);
+internal sealed record RevisionResponseBody(long Revision, EventResponseBody[] Events, TimeSpanResponseBody? Time = null);
 
-internal sealed record EventAnswer(string Type, string Key, string? Value, string? Encoding, string? KeyEncoding, EntryAnswer? Previous);
+internal sealed record EventResponseBody(string Type, string Key, string? Value, string? Encoding, string? KeyEncoding, EntryResponseBody? Previous);
 
 /// <summary>
 /// Implements <c>watch</c>, which prints changes until it is interrupted. If its node fails or stops responding, it resumes on another node after the last
@@ -104,7 +104,7 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
     /// <returns>The revision up to which all changes have been printed.</returns>
     private static long Print(Terminal output, byte[] json, bool isJson, bool withProgress, bool withTime)
     {
-        RevisionAnswer revision = JsonSerializer.Deserialize(json, ApiJson.Default.RevisionAnswer)!;
+        RevisionResponseBody revision = JsonSerializer.Deserialize(json, ApiJson.Default.RevisionResponseBody)!;
         try
         {
             if (revision.Events.Length == 0 && !withProgress)
@@ -124,11 +124,11 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
         }
     }
 
-    private static void Print(Terminal output, string timeColumn, long revision, EventAnswer change)
+    private static void Print(Terminal output, string timeColumn, long revision, EventResponseBody change)
     {
         output.Out.Write($"{timeColumn}{revision}\t{change.Type}\t");
-        output.Write(EntryAnswer.Bytes(change.Key, change.KeyEncoding), change.Value is null && change.Previous is null ? "" : "\t");
-        output.Write(EntryAnswer.Bytes(change.Value, change.Encoding), change.Previous is null ? "" : "\t");
+        output.Write(EntryResponseBody.Bytes(change.Key, change.KeyEncoding), change.Value is null && change.Previous is null ? "" : "\t");
+        output.Write(EntryResponseBody.Bytes(change.Value, change.Encoding), change.Previous is null ? "" : "\t");
         output.Write(change.Previous?.ValueBytes ?? [], Environment.NewLine);
     }
 }

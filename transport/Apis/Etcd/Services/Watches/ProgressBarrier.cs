@@ -65,7 +65,7 @@ internal sealed class ProgressBarrier
     /// <param name="storeRevision">Returns the store's revision. It is called under the lock, so that no later revision can have been let through.</param>
     /// <param name="send">Sends the progress response with the given revision.</param>
     /// <param name="cancellationToken">Canceled when the stream ends.</param>
-    public async Task AnswerAsync(Func<long> storeRevision, Func<long, Task> send, CancellationToken cancellationToken)
+    public async Task RespondAsync(Func<long> storeRevision, Func<long, Task> send, CancellationToken cancellationToken)
     {
         Request request;
         lock (_gate)

@@ -76,7 +76,7 @@ internal sealed class WatchOutput : IAsyncDisposable
     }
 
     /// <summary>Writes a response whose lists are streamed from the store. Call it only during a turn.</summary>
-    public Task WriteAsync(WatchResponse response, LongAnswer lists) => lists.WriteAsync(_responses, response, _context, _ending);
+    public Task WriteAsync(WatchResponse response, StreamedResponse lists) => lists.WriteAsync(_responses, response, _context, _ending);
 
     public void EndTurn() => _turn.Release();
 

@@ -59,7 +59,7 @@ internal sealed class WatchSession : IAsyncDisposable
     {
         WatchRequest.RequestUnionOneofCase.CreateRequest => CreateAsync(request.CreateRequest),
         WatchRequest.RequestUnionOneofCase.CancelRequest => CancelAsync(request.CancelRequest.WatchId),
-        WatchRequest.RequestUnionOneofCase.ProgressRequest => _progress.AnswerAsync(
+        WatchRequest.RequestUnionOneofCase.ProgressRequest => _progress.RespondAsync(
             () => _call.Keys.Revision, revision => _output.SendAsync(new WatchResponse { Header = _call.Header(revision), WatchId = NoWatch }), _ending.Token),
 
         // etcd ignores an unknown request.

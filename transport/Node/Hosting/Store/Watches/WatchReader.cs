@@ -35,7 +35,7 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
         bool startsLocally = request.Options is { FromRevision: 0, StartsLocally: true } && !hub.Guard.IsHidden && hub.Newest.Header.HasHistory;
         Start? arrival = startsLocally ? Start.At(hub.Newest) : null;
         OpenWatch watch = await OpenAsync(service, hub, context, request, shown, cancellationToken).ConfigureAwait(false);
-        AnswerLoan? loan = request.Options.LeavesLongUnread ? new(memory) : null;
+        ResponseMemoryLoan? loan = request.Options.LeavesLongUnread ? new(memory) : null;
         try
         {
             // A cancellation frees the watch's slot even if its reader never resumes.

@@ -13,10 +13,10 @@ internal sealed class BackupNowCommand(Terminal terminal) : ClusterCommand(termi
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        BackupAnswer answer = JsonSerializer.Deserialize(body, ApiJson.Default.BackupAnswer)!;
+        BackupResponseBody answer = JsonSerializer.Deserialize(body, ApiJson.Default.BackupResponseBody)!;
         Terminal.Out.WriteLine($"the archive has a full backup: --revision {answer.Revision} --lineage {answer.History}");
         return ExitCode.Done;
     }
 }
 
-internal sealed record BackupAnswer(long Revision, string History);
+internal sealed record BackupResponseBody(long Revision, string History);

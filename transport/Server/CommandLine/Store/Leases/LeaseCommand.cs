@@ -8,13 +8,13 @@ namespace DEngine.Server.CommandLine.Leases;
 
 internal sealed record LeaseRequest(string? Id = null, double? TtlSecs = null);
 
-internal sealed record LeaseAnswer(string Id, double TtlSecs, double GrantedTtlSecs, int KeyCount, EntryAnswer[]? Keys, string? Owner);
+internal sealed record LeaseResponseBody(string Id, double TtlSecs, double GrantedTtlSecs, int KeyCount, EntryResponseBody[]? Keys, string? Owner);
 
 internal sealed record OwnedLeasesRequest(string? Owner, bool? Ownerless, string? From);
 
-internal sealed record OwnedLeasesAnswer(long Revoked, string? Next);
+internal sealed record OwnedLeasesResponseBody(long Revoked, string? Next);
 
-internal sealed record LeasesAnswer(LeaseAnswer[] Leases);
+internal sealed record LeasesResponseBody(LeaseResponseBody[] Leases);
 
 /// <summary>Implements the <c>lease</c> commands, which grant, renew, revoke and show leases.</summary>
 internal static class LeaseCommand
@@ -28,11 +28,11 @@ internal static class LeaseCommand
         new ShowOne(terminal).Build(),
     };
 
-    private static LeaseAnswer Read(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.LeaseAnswer)!;
+    private static LeaseResponseBody Read(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.LeaseResponseBody)!;
 
     private static byte[] Body(LeaseRequest request) => JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.LeaseRequest);
 
-    private static string Line(LeaseAnswer lease) =>
+    private static string Line(LeaseResponseBody lease) =>
         $"{lease.Id}\t{lease.TtlSecs:0.#} of {lease.GrantedTtlSecs} s left\t{lease.KeyCount} {(lease.KeyCount == 1 ? "key" : "keys")}"
         + (lease.Owner is null ? "" : $"\tof {ScreenText.Quote(lease.Owner)}");
 
@@ -132,18 +132,18 @@ internal static class LeaseCommand
             if (!IsOfMany(parsed))
                 return await cluster.PostAsync("/lease/revoke", BodyOf(parsed), cancellationToken).ConfigureAwait(false);
             string? owner = parsed.GetValue(_owner);
-            OwnedLeasesAnswer all = new(Revoked: 0, Next: null);
+            OwnedLeasesResponseBody all = new(Revoked: 0, Next: null);
             do
             {
                 byte[] request = JsonSerializer.SerializeToUtf8Bytes(new OwnedLeasesRequest(owner, owner is null ? true : null, all.Next), ApiJson.Default.OwnedLeasesRequest);
                 ClusterReply reply = await cluster.PostUntilDoneAsync("/leases/revoke", request, cancellationToken).ConfigureAwait(false);
                 if (reply.Status != HttpStatusCode.OK)
                     return reply;
-                OwnedLeasesAnswer piece = ReadOwned(reply.Body);
+                OwnedLeasesResponseBody piece = ReadOwned(reply.Body);
                 all = piece with { Revoked = all.Revoked + piece.Revoked };
             }
             while (all.Next is not null);
-            return new ClusterReply(HttpStatusCode.OK, JsonSerializer.SerializeToUtf8Bytes(all, ApiJson.Default.OwnedLeasesAnswer));
+            return new ClusterReply(HttpStatusCode.OK, JsonSerializer.SerializeToUtf8Bytes(all, ApiJson.Default.OwnedLeasesResponseBody));
         }
 
         protected override int Show(ParseResult parsed, byte[] body)
@@ -155,7 +155,7 @@ internal static class LeaseCommand
             return ExitCode.Done;
         }
 
-        private static OwnedLeasesAnswer ReadOwned(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.OwnedLeasesAnswer)!;
+        private static OwnedLeasesResponseBody ReadOwned(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.OwnedLeasesResponseBody)!;
 
         private bool IsOfMany(ParseResult parsed) => parsed.GetValue(_owner) is not null || parsed.GetValue(_ownerless);
     }
@@ -170,9 +170,9 @@ internal static class LeaseCommand
 
         protected override int Show(ParseResult parsed, byte[] body)
         {
-            LeaseAnswer lease = Read(body);
+            LeaseResponseBody lease = Read(body);
             Terminal.Out.WriteLine(Line(lease));
-            foreach (EntryAnswer key in lease.Keys ?? [])
+            foreach (EntryResponseBody key in lease.Keys ?? [])
                 key.WriteLine(Terminal);
             return ExitCode.Done;
         }
@@ -187,7 +187,7 @@ internal static class LeaseCommand
 
         protected override int Show(ParseResult parsed, byte[] body)
         {
-            foreach (LeaseAnswer lease in JsonSerializer.Deserialize(body, ApiJson.Default.LeasesAnswer)!.Leases)
+            foreach (LeaseResponseBody lease in JsonSerializer.Deserialize(body, ApiJson.Default.LeasesResponseBody)!.Leases)
                 Terminal.Out.WriteLine(Line(lease));
             return ExitCode.Done;
         }

@@ -133,7 +133,7 @@ internal sealed class RevertCommand(Terminal terminal)
             string message = $"{reason} {report?.Standing ?? NothingChanged}";
             string code = isInterrupted ? "interrupted" : (e as DEngineException)?.Code ?? "failed";
             if (_options.IsJson(parsed))
-                terminal.Out.WriteLine(JsonSerializer.Serialize(new ErrorAnswer(code, message, null), ApiJson.Default.ErrorAnswer));
+                terminal.Out.WriteLine(JsonSerializer.Serialize(new ErrorResponseBody(code, message, null), ApiJson.Default.ErrorResponseBody));
             return terminal.Fail(ExitCodeOf(e), message);
         }
     }

@@ -118,7 +118,7 @@ internal sealed class RevertReport(Terminal terminal, bool isJson, RevertPlan pl
         WriteJson(json =>
         {
             json.WriteString("action"u8, action);
-            JsonAnswer.WriteKey(json, key.Span);
+            JsonResponseWriter.WriteKey(json, key.Span);
         });
     }
 

@@ -85,24 +85,24 @@ internal sealed class ReleaseComparison : IDisposable
         }
 
         if (old is null) return null;
-        if (!today.Answer.Span.SequenceEqual(old.Answer.Span)) return DescribeReplies(today, old);
+        if (!today.Reply.Span.SequenceEqual(old.Reply.Span)) return DescribeReplies(today, old);
         if (today.DataDigest == old.DataDigest) return null;
         (string Today, string Before) events = (today.DescribeEvents(), old.DescribeEvents());
         return events.Today != events.Before ? At(today, ReplayDifferenceKind.Events, events) : At(today, ReplayDifferenceKind.Timers, (today.DescribeTimers(), old.DescribeTimers()));
 
-        static string Outcome(ReplayedCode code) => code.Halt is { } halt ? $"halts: {halt}" : code.Answer.IsEmpty ? "continues" : Excerpt(code.Answer.Span, 0);
+        static string Outcome(ReplayedCode code) => code.Halt is { } halt ? $"halts: {halt}" : code.Reply.IsEmpty ? "continues" : Excerpt(code.Reply.Span, 0);
     }
 
     /// <summary>For a batch, describes the first command whose replies differ.</summary>
     private static ReplayDifference DescribeReplies(ReplayedCode today, ReplayedCode old)
     {
-        foreach ((int position, (ReadOnlyMemory<byte> ofToday, ReadOnlyMemory<byte> ofOld)) in today.BatchAnswers.Zip(old.BatchAnswers).Index())
+        foreach ((int position, (ReadOnlyMemory<byte> ofToday, ReadOnlyMemory<byte> ofOld)) in today.BatchCommandReplies.Zip(old.BatchCommandReplies).Index())
         {
             if (ofToday.Span.SequenceEqual(ofOld.Span)) continue;
             return At(today, ReplayDifferenceKind.Reply, Excerpts(ofToday.Span, ofOld.Span)) with { Command = today.CommandAt(position) };
         }
 
-        return At(today, ReplayDifferenceKind.Reply, Excerpts(today.Answer.Span, old.Answer.Span));
+        return At(today, ReplayDifferenceKind.Reply, Excerpts(today.Reply.Span, old.Reply.Span));
     }
 
     private static (string Today, string Before) Excerpts(ReadOnlySpan<byte> today, ReadOnlySpan<byte> before)

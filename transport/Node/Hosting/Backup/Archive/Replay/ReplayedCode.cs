@@ -60,14 +60,14 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
     public StateMachineCommand? Command => RecentLog.Of(_replica).Commands is [.., var last] && last.Index == Index ? last : null;
 
     /// <summary>The outcome of the last step. For an exception, only its type is included, as in comparisons between nodes.</summary>
-    public ReadOnlyMemory<byte> Answer => Halt is { } halt ? Encoding.UTF8.GetBytes($"halts: {halt}")
+    public ReadOnlyMemory<byte> Reply => Halt is { } halt ? Encoding.UTF8.GetBytes($"halts: {halt}")
         : Thrown is { } thrown ? Encoding.UTF8.GetBytes($"throws {thrown.GetType().Name}")
         : _step is { Kind: StepKind.Service, IsBatch: false } && ServiceReply.TryRead(_reply.WrittenMemory) is { } reply
             ? reply.Status == ServiceStatus.Ok ? reply.Body : Encoding.UTF8.GetBytes($"{reply.Status}")
         : NamedStateMachine.TryReadReply(_reply.WrittenMemory, out ReadOnlyMemory<byte> own) ? own : default;
 
     /// <summary>The reply to each command, if the last step was a batch whose caller would have received them. Otherwise it is empty.</summary>
-    public ReadOnlyMemory<byte>[] BatchAnswers =>
+    public ReadOnlyMemory<byte>[] BatchCommandReplies =>
         _step.IsBatch && Halt is null && NamedStateMachine.TryReadReply(_reply.WrittenMemory, out ReadOnlyMemory<byte> all)
             ? BatchReplies.Split(all, _step.CommandCount) : [];
 
@@ -91,15 +91,15 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
         NoteHalt();
     }
 
-    /// <summary>Describes one command of the last step, which was a batch that has <see cref="BatchAnswers"/>.</summary>
+    /// <summary>Describes one command of the last step, which was a batch that has <see cref="BatchCommandReplies"/>.</summary>
     public StateMachineCommand CommandAt(int position)
     {
-        ReadOnlyMemory<byte> reply = BatchAnswers[position];
+        ReadOnlyMemory<byte> reply = BatchCommandReplies[position];
         return Command! with
         {
             Message = $"position {position} in a batch of {_step.CommandCount}",
             Command = Excerpt(CommandBatch.CommandAt(_step.Bytes.Span, position), RecentCommands.CommandBytesMax),
-            Reply = reply.IsEmpty ? null : Excerpt(reply.Span, RecentCommands.AnswerBytesMax),
+            Reply = reply.IsEmpty ? null : Excerpt(reply.Span, RecentCommands.ReplyBytesMax),
         };
 
         static ByteExcerpt Excerpt(ReadOnlySpan<byte> bytes, int lengthMax) => new(bytes[..Math.Min(bytes.Length, lengthMax)].ToArray(), bytes.Length);

@@ -1,0 +1,79 @@
+using DEngine.Core.Members;
+using DEngine.Core.Orders;
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Network;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Runs;
+
+/// <summary>
+/// Checks that an admin request that is already satisfied, or cannot be satisfied, gets exactly the response that says so, and changes nothing. Under faults
+/// such a request may simply wait, so the check needs a healthy cluster.
+/// </summary>
+internal static class AdminResponseChecker
+{
+    private const int OrdersMax = 16;
+
+    private static readonly NodeId Stranger = new(99);
+
+    /// <param name="world">A cluster whose faults have ended, and whose nodes have addresses.</param>
+    /// <param name="leader">The cluster's leader.</param>
+    /// <param name="follower">A healthy voter, which receives the admin requests.</param>
+    /// <param name="patience">The timeout for each admin request.</param>
+    /// <returns>A description of the request that got a wrong response, or null if all responses were correct.</returns>
+    public static string? FindWrong(SimulatedWorld world, SimulatedNode leader, SimulatedNode follower, TimeSpan patience)
+    {
+        Membership before = world.Members;
+        long term = world.HighestTerm();
+        foreach ((MemberOrder order, OrderStatus expected) in Orders(world, leader, follower))
+        {
+            PendingOrder pending = follower.SubmitOrder(order, patience);
+            world.RunUntil(world.Queue.Now + (patience * 2), () => pending.Result is not null);
+
+            // Slow disks or links can end a term even without faults. The responses then come from a different leader.
+            if (world.HighestTerm() != term) return world.Excuses.ExcusesElections(world.HighestTerm() - term) ? null : $"{order} has ended term {term}";
+            if (pending.Result?.Answer.Status != expected) return $"{order} is answered {pending.Result?.Answer.Status} and not {expected}";
+            if (!world.Members.Voters.SequenceEqual(before.Voters)) return $"{order} has changed the voters";
+        }
+
+        return FindUnlimited(world, follower, MemberOrder.Change([follower.Id], []), patience);
+    }
+
+    /// <summary>
+    /// Checks that a node accepts only a limited number of concurrent admin requests, and rejects the next one. Returns a description of the failure, or null.
+    /// </summary>
+    private static string? FindUnlimited(SimulatedWorld world, SimulatedNode node, MemberOrder order, TimeSpan patience)
+    {
+        PendingOrder[] given = [.. Enumerable.Range(0, OrdersMax + 1).Select(_ => node.SubmitOrder(order, patience))];
+
+        // The node's own join request may occupy one slot.
+        if (given[^3].Result is not null || given[^1].Result != new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false))
+            return $"{node.Id} does not carry {OrdersMax} orders and no more";
+        bool isOver = world.RunUntil(world.Queue.Now + (patience * 2), () => given.All(pending => pending.Result is not null));
+        return isOver ? null : $"{node.Id} does not end {OrdersMax} orders";
+    }
+
+    private static IEnumerable<(MemberOrder, OrderStatus)> Orders(SimulatedWorld world, SimulatedNode leader, SimulatedNode follower)
+    {
+        Membership members = world.Members;
+        yield return (MemberOrder.Transfer(leader.Id), OrderStatus.Done);
+        yield return (MemberOrder.Transfer(Stranger), OrderStatus.NotMember);
+        yield return (MemberOrder.Change([follower.Id], []), OrderStatus.Done);
+        yield return (MemberOrder.Change([], [Stranger]), OrderStatus.NotMember);
+        yield return (MemberOrder.Change([], members.Voters.ToArray()), OrderStatus.LastVoter);
+        yield return (MemberOrder.Join(follower.Id, address: null), OrderStatus.Done);
+        yield return (MemberOrder.Join(follower.Id, members.FindOrDefault(follower.Id).Address), OrderStatus.Done);
+        yield return (MemberOrder.Join(follower.Id, members.FindOrDefault(leader.Id).Address), OrderStatus.AddressTaken);
+        yield return (MemberOrder.Join(leader.Id, SimulatedAddresses.Nowhere), OrderStatus.NumberTaken);
+        yield return (MemberOrder.JoinSelf(follower.Id, SimulatedAddresses.Nowhere), OrderStatus.NumberTaken);
+        foreach (Member member in members.Members.ToArray())
+        {
+            if (member.IsVoter && member.IsWitness) yield return (MemberOrder.Transfer(member.Id), OrderStatus.Witness);
+            if (member.Attributes != MemberAttributes.ReadOnly) continue;
+            yield return (MemberOrder.Transfer(member.Id), OrderStatus.NotVoter);
+            yield return (MemberOrder.Change([member.Id], []), OrderStatus.ReadOnly);
+        }
+    }
+}

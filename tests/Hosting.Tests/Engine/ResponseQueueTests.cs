@@ -1,0 +1,97 @@
+using System.Buffers;
+using DEngine.Core.StateMachine;
+using DEngine.Network.Service;
+
+namespace DEngine.Hosting.Tests.Engine;
+
+/// <summary>Callers that are answered in one pass share threads, and must not notice.</summary>
+public sealed class ResponseQueueTests
+{
+    private static readonly AsyncLocal<int> Identity = new();
+
+    [Fact]
+    public async Task A_long_read_holds_up_no_other_answer()
+    {
+        var queue = new ResponseQueue();
+        var second = new TaskCompletionSource();
+        var first = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        queue.Add(new Answer(() => first.SetResult(second.Task.Wait(EngineCluster.Patience))));
+        queue.Add(new Answer(second.SetResult));
+        queue.Flush();
+        Assert.True(await first.Task);
+    }
+
+    [Fact]
+    public async Task A_caller_without_a_context_of_its_own_does_not_get_that_of_the_one_before()
+    {
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, new EngineServices { RequestTimeout = EngineCluster.Patience });
+        IKeyValueClient client = (await cluster.WaitForLeaderAsync()).Client;
+        int[] found = await Task.Run(() =>
+        {
+            using (ExecutionContext.SuppressFlow()) return Task.WhenAll(Enumerable.Range(1, 500).Select(PutAsync));
+        });
+        Assert.Equal([0], found.Distinct());
+
+        async Task<int> PutAsync(int caller)
+        {
+            await client.PutAsync("key"u8.ToArray(), default);
+            int before = Identity.Value;
+            Identity.Value = caller;
+            return before;
+        }
+    }
+
+    [Fact]
+    public async Task An_answer_does_not_wait_for_the_capture_that_follows_its_command()
+    {
+        using var machine = new WaitingMachine();
+        await using var cluster = new EngineCluster(1, options => options.Snapshot.MaxLogEntriesBeforeSnapshot = 20) { StateMachines = { ["own"] = () => machine } };
+        EmbeddedEngine engine = await cluster.StartNodeAsync(1);
+        while (!machine.WasAnswered.Task.IsCompleted)
+        {
+            await engine.StateMachine<WaitingMachine>().ProposeBytesAsync(new byte[1]);
+            machine.OnAnswered();
+        }
+
+        Assert.True(await machine.WasAnswered.Task);
+    }
+
+    private sealed class Answer(Action caller) : IDecidedResponse
+    {
+        public void Run() => caller();
+    }
+
+    /// <summary>Its first capture of a command waits until the caller of the last one has its answer.</summary>
+    private sealed class WaitingMachine : IStateMachine, IStateCapture
+    {
+        private int _applied;
+        private int _answered;
+
+        public TaskCompletionSource<bool> WasAnswered { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void OnAnswered() => Interlocked.Increment(ref _answered);
+
+        public IStateCapture Capture()
+        {
+            if (_applied > 0 && !WasAnswered.Task.IsCompleted)
+                WasAnswered.SetResult(SpinWait.SpinUntil(() => Volatile.Read(ref _answered) == _applied, EngineCluster.Patience));
+            return this;
+        }
+
+        public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => _applied++;
+
+        public bool WriteNext(IBufferWriter<byte> output) => false;
+
+        public void Dispose()
+        {
+        }
+
+        public void Publish(long appliedIndex)
+        {
+        }
+
+        public IStateRestore BeginRestore() => throw new InvalidOperationException("This node has no snapshot.");
+
+        public void Restore(IStateRestore restore, long appliedIndex) => throw new InvalidOperationException("This node has no snapshot.");
+    }
+}

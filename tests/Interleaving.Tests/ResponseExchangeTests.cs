@@ -1,0 +1,90 @@
+using DEngine.Network.Clients;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire.Frames;
+using Xunit.Abstractions;
+
+namespace DEngine.Interleaving.Tests;
+
+public sealed class ResponseExchangeTests(ITestOutputHelper output)
+{
+    /// <summary>The loop goes on adding answers while the ones before are being sent.</summary>
+    [Fact]
+    public void Each_answer_is_sent_once_and_whole() => Interleavings.TryAll(output, "the loop and who writes answers", () =>
+    {
+        ResponseExchange<object, ExploredThreads> answers = New();
+        int sent = 0;
+        void Loop()
+        {
+            for (ulong id = 1; id <= 2; id++)
+            {
+                answers.Add(new ClientResult(id, CommandStatus.Applied, NodeId.None), default);
+                answers.Wake();
+            }
+        }
+
+        void Writer()
+        {
+            while (sent < 2)
+            {
+                ExploredThreads.Await(answers.WaitAsync());
+                while (answers.Take(out int count) is { Length: > 0 } frames)
+                {
+                    byte[] before = frames.WrittenSpan.ToArray();
+                    ThreadSet.Step("send");
+                    Assert.Equal(before, frames.WrittenSpan);
+                    sent += count;
+                }
+            }
+        }
+
+        return new Trial([Loop, Writer], () => Assert.Equal(2, sent));
+    });
+
+    /// <summary>One request at a time may be under way here: the next one is read when the answer to the last has been sent.</summary>
+    [Fact]
+    public void A_request_is_read_when_there_is_room() => Interleavings.TryAll(output, "who reads requests and who writes answers", () =>
+    {
+        ResponseExchange<object, ExploredThreads> answers = New();
+        int underWay = 0;
+        void Reader()
+        {
+            for (int i = 0; i < 2; i++)
+            {
+                while (!answers.HasRoom) ExploredThreads.Await(answers.WaitForRoomAsync());
+                answers.OnRequest();
+                Assert.Equal(1, ++underWay);
+            }
+        }
+
+        void Writer()
+        {
+            for (int i = 0; i < 2; i++)
+            {
+                ThreadSet.Step("answer", () => underWay > 0);
+                underWay--;
+                answers.OnSent(1);
+            }
+        }
+
+        return new Trial([Reader, Writer], () => Assert.True(answers.HasRoom));
+    });
+
+    /// <summary>The connection breaks while the one task waits for room, or the other for work: it ends.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void No_task_waits_at_a_connection_that_is_closed(bool isReading) => Interleavings.TryAll(output, isReading ? "a reader and an end" : "a writer and an end", () =>
+    {
+        ResponseExchange<object, ExploredThreads> answers = New();
+        answers.OnRequest();
+        void Wait()
+        {
+            while (!answers.IsClosed) ExploredThreads.Await(isReading ? answers.WaitForRoomAsync() : answers.WaitAsync());
+        }
+
+        return new Trial([Wait, answers.Close], () => { });
+    });
+
+    private static ResponseExchange<object, ExploredThreads> New() => new(FrameFormat.ClientFrameBytesMax, 1);
+}

@@ -1,0 +1,134 @@
+using System.Reflection;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.Tests.Invariants;
+using DEngine.Simulation.Workload;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Network;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Runs;
+
+/// <summary>A native client has written once, and is then told what no correct node or router says.</summary>
+public sealed class ClientQueryResponseTests
+{
+    private readonly Stage _stage = new("c0 put x 1; until c0 ok", "native-clients 1");
+
+    private SimulatedWorld World => _stage.World;
+
+    private SimulatedClient Client => World.Clients[0];
+
+    private NativeWay Way => Client.Native!;
+
+    private Entry Written => World.States.EntryAt(World.States.LastIndex);
+
+    private byte[] Reply => [.. World.States.At(Written.Index).Outcome.Reply];
+
+    [Fact]
+    public void A_reply_can_be_read()
+    {
+        var book = new OperationBook(World, _stage.Plan, 0);
+        Red("ANS", "got a reply that cannot be read for Write x", () => book.Applied(Client.Latest!, Reply.AsSpan(1), World.Queue.Now));
+    }
+
+    [Fact]
+    public void A_number_that_is_used_again_gets_its_first_answer()
+    {
+        var repeated = new RepeatedNumbers(World, _stage.Plan, 0);
+        var again = new Request(0, RequestKind.Repetition) { Payload = Written.Payload, FirstEntry = Written.Position, FirstReply = Reply };
+        var answer = new Answer { Status = CommandStatus.Applied, Reply = Reply };
+        repeated.OnAnswer(again, answer);
+        Red("ANS", "cannot be read for a number used again", () => repeated.OnAnswer(again, answer with { Reply = [] }));
+        Red("XO", "got another answer than before", () => repeated.OnAnswer(again with { FirstReply = [] }, answer));
+    }
+
+    [Fact]
+    public void A_client_is_told_of_what_it_waits_for_and_not_that_it_is_malformed()
+    {
+        ClientOperation over = Client.Latest!, current = Begin(ClientFunction.Write);
+        Red("ANS", "and waits for something else", () => Client.OnNativeWrite(over, OperationOutcome.Applied, Reply));
+        Red("ANS", "was told Malformed (Unstated) for a well-formed command", () => Client.OnNativeWrite(current, OperationOutcome.Malformed, []));
+        Client.OnNativeWrite(current, OperationOutcome.Overloaded, []);
+    }
+
+    /// <summary>A new session knows nothing of the write, and so stands for one that forgets a cancellation.</summary>
+    [Fact]
+    public void A_cancelled_write_is_given_back()
+    {
+        SimulatedClient right = WithOverdueWrite(out _);
+        right.OnWake();
+        Assert.False(right.IsBusy);
+
+        SimulatedClient wrong = WithOverdueWrite(out RunPlan plan);
+        typeof(SimulatedClient).GetField("_session", BindingFlags.Instance | BindingFlags.NonPublic)!
+            .SetValue(wrong, new SessionClient(plan.Node.OwnSession, wrong, 1));
+        Red("ANS", "has cancelled a write, and is told nothing", wrong.OnWake);
+
+        static SimulatedClient WithOverdueWrite(out RunPlan plan)
+        {
+            var stage = new Stage(settings: "hasty yes");
+            (SimulatedClient client, plan) = (stage.World.Clients[0], stage.Plan);
+            client.Begin(new OperationStep(0, 2, ClientFunction.Write, "x") { Value = "2" });
+            client.Latest!.GiveUpAt = stage.World.Queue.Now;
+            return client;
+        }
+    }
+
+    [Fact]
+    public void A_router_gives_an_operation_back_once() =>
+        Red("ANS", "was told twice what came of its operation 1", () => ((IClientPort)Way).Complete(1, OperationOutcome.Applied, Reply));
+
+    [Fact]
+    public void Only_what_has_been_sent_is_unknown()
+    {
+        ClientOperation sent = Begin(ClientFunction.Write);
+        ((IClientPort)Way).Complete(2, OperationOutcome.Unknown, []);
+        Assert.Equal("Info", sent.Outcome);
+        Way.OnClosed(Way.Wire!);
+        Begin(ClientFunction.Delete, number: 3);
+        Red("ANS", "none of its attempts can have been applied", () => ((IClientPort)Way).Complete(3, OperationOutcome.Unknown, []));
+    }
+
+    [Fact]
+    public void A_router_gives_an_operation_back_by_its_deadline()
+    {
+        ClientOperation operation = Begin(ClientFunction.Read);
+        operation.GiveUpAt = World.Queue.Now;
+        Way.OnWake();
+        operation.GiveUpAt -= TimeSpan.FromTicks(1);
+        Red("ANS", "has not been told what came of Read x", Way.OnWake);
+    }
+
+    [Fact]
+    public void A_router_leaves_a_node_that_finds_no_leader()
+    {
+        void AnswerAndWait(SimulatedWire wire)
+        {
+            Way.OnAnswer(new Request(0, RequestKind.Read) { Attempt = 77 }, wire, new Answer { ReadStatus = ReadStatus.NoLeader });
+            World.RunUntil(World.Queue.Now + NativeClientPlan.RouterOf(_stage.Plan).LeaderlessMax + Ms(50));
+            Way.OnWake();
+        }
+
+        // The router does not know the second connection, so it never hangs up.
+        AnswerAndWait(Way.Wire!);
+        SimulatedWire unknown = new Stage().World.Wires.Dial(Way, 0, 77, 0);
+        Red("ANS", "stays with a node that has found no leader", () => AnswerAndWait(unknown));
+    }
+
+    [Fact]
+    public void A_node_answers_a_request_once()
+    {
+        long number = World.Register(new Request(0, RequestKind.Read));
+        World.Answer(_stage[1], number, new Answer());
+        Red("ANS", "was answered twice", () => World.Answer(_stage[1], number, new Answer()));
+    }
+
+    private ClientOperation Begin(ClientFunction function, long number = 2)
+    {
+        Client.Begin(new OperationStep(0, number, function, "x") { Value = "2" });
+        return Client.Latest!;
+    }
+}

@@ -1,0 +1,120 @@
+using DEngine.Etcd.Rpc;
+using DEngine.Etcd.Serving;
+using DEngine.Network.Answers;
+using DEngine.Protocol.KeyValue;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace DEngine.Etcd.Services.Keys;
+
+/// <summary>
+/// Converts the store's results to the response of one call. Entries that the store has not read yet become the lists of a <see cref="StreamedResponse"/>.
+/// </summary>
+internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext context)
+{
+    private StreamedResponse? _long;
+
+    /// <summary>The revision for the header of the transaction's next operation.</summary>
+    private long _revision;
+
+    private StreamedResponse Long => _long ??= new StreamedResponse(scope.Room);
+
+    /// <summary>Converts an entry without copying its bytes, which the store never changes.</summary>
+    public static KeyValue KeyValueOf(KeyValueEntry entry) => new()
+    {
+        Key = UnsafeByteOperations.UnsafeWrap(entry.Key),
+        Value = UnsafeByteOperations.UnsafeWrap(entry.Value),
+        CreateRevision = entry.CreateRevision,
+        ModRevision = entry.Revision,
+        Version = entry.Version,
+        Lease = entry.Lease,
+    };
+
+    public static RangeResponse RangeOf(IReadOnlyList<KeyValueEntry> entries, bool more, long? count)
+    {
+        RangeResponse response = new() { More = more, Count = count ?? entries.Count };
+        response.Kvs.Capacity = entries.Count;
+        for (int i = 0; i < entries.Count; i++) response.Kvs.Add(KeyValueOf(entries[i]));
+        return response;
+    }
+
+    /// <returns>The response without its header.</returns>
+    public RangeResponse Range(RangeRequest request, RangeResult page)
+    {
+        if (page.Unread is not { } unread) return RangeOf(page.Entries, page.More, page.Count);
+        RangeResponse answer = Whole(request, unread, page.Count);
+        _long?.BelongTo(context, isWrite: false);
+        return answer;
+    }
+
+    /// <returns>The response without its header.</returns>
+    public Rpc.TxnResponse Txn(TxnRequest request, TxnResult result, bool isWrite)
+    {
+        // The reply does not contain the store's revision before the transaction. The revision just below the transaction's own shows the same state.
+        _revision = Changes(result) ? result.StoreRevision - 1 : result.StoreRevision;
+        Rpc.TxnResponse answer = Branch(request, result);
+        _long?.BelongTo(context, isWrite);
+        return answer;
+    }
+
+    private static bool Changes(TxnResult result) =>
+        result.Responses.Any(static response => response.Kind == TxnResponseKind.Put || response.Deleted > 0 || (response.Nested is { } nested && Changes(nested)));
+
+    /// <summary>
+    /// Adds a list that is read from the store as it is sent. A page that the store's limits have truncated is returned unread, and its list continues to the
+    /// end of the range.
+    /// </summary>
+    private ListPart AddEntries(IMessage owner, int field, UnreadPage unread, long countMax = long.MaxValue) =>
+        Long.Add(owner, field, ItemMessage.KeyValue, RangeList.Of(scope, unread.Query, context.CancellationToken), countMax);
+
+    private RangeResponse Whole(RangeRequest request, UnreadPage unread, long? count)
+    {
+        RangeResponse answer = new();
+        ListPart part = AddEntries(answer, RangeResponse.KvsFieldNumber, unread, Requests.LimitOf(request));
+        (answer.More, answer.Count) = (part.More, count ?? part.Count);
+        return answer;
+    }
+
+    private Rpc.TxnResponse Branch(TxnRequest request, TxnResult result)
+    {
+        Rpc.TxnResponse answer = new() { Header = new ResponseHeader(), Succeeded = result.Succeeded };
+        for (int i = 0; i < result.Responses.Count; i++)
+        {
+            (RequestOp op, TxnResponse response) = ((result.Succeeded ? request.Success : request.Failure)[i], result.Responses[i]);
+            if (response.Kind == TxnResponseKind.Put || response.Deleted > 0) _revision = result.StoreRevision;
+            answer.Responses.Add(response.Kind switch
+            {
+                TxnResponseKind.Put => new ResponseOp { ResponsePut = Put(response) },
+                TxnResponseKind.Delete => new ResponseOp { ResponseDeleteRange = Delete(response) },
+                TxnResponseKind.Get => new ResponseOp { ResponseRange = Get(op.RequestRange, response) },
+                _ => new ResponseOp { ResponseTxn = Branch(op.RequestTxn, response.Nested!) },
+            });
+        }
+
+        return answer;
+    }
+
+    private RangeResponse Get(RangeRequest request, TxnResponse response)
+    {
+        RangeResponse answer = response.Unread is { } unread ? Whole(request, unread, response.Count) : RangeOf(response.Entries, response.More, response.Count);
+        answer.Header = Header();
+        return answer;
+    }
+
+    private PutResponse Put(TxnResponse response)
+    {
+        PutResponse answer = new() { Header = Header(), PrevKv = response.Entry is { } old ? KeyValueOf(old) : null };
+        if (response.Unread is { } unread) _ = AddEntries(answer, PutResponse.PrevKvFieldNumber, unread);
+        return answer;
+    }
+
+    private DeleteRangeResponse Delete(TxnResponse response)
+    {
+        DeleteRangeResponse answer = new() { Header = Header(), Deleted = response.Deleted };
+        if (response.Unread is { } unread) _ = AddEntries(answer, DeleteRangeResponse.PrevKvsFieldNumber, unread);
+        else answer.PrevKvs.AddRange(response.Entries.Select(KeyValueOf));
+        return answer;
+    }
+
+    private ResponseHeader Header() => new() { Revision = _revision };
+}

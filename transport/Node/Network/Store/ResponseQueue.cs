@@ -1,0 +1,119 @@
+using System.Collections.Concurrent;
+using DEngine.Threads;
+
+namespace DEngine.Network.Service;
+
+/// <summary>
+/// Moves the responses of a pass off the event loop as one batch, because each would otherwise wake a thread that preempts the loop. They go to the thread
+/// pool, where their callers continue. If the pool leaves them waiting, a fallback thread of the node delivers them, because all pool threads may be blocked on
+/// these very responses.
+/// </summary>
+internal sealed class ResponseQueue : IThreadPoolWorkItem
+{
+    /// <summary>After this many responses, the thread returns to the thread pool, which has other work too.</summary>
+    private const int AnswersInTurnMax = 256;
+
+    private const int StandInsMax = 16;
+
+    private static readonly TimeSpan PoolPatience = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan StandInIdleTime = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentQueue<IDecidedResponse> _answers = new();
+    private readonly object _standInGate = new();
+    private bool _isDirty;
+    private int _isThreadRequested;
+    private int _isWatched;
+    private int _standIns;
+
+    /// <summary>The response that was first in the queue at the last check.</summary>
+    private IDecidedResponse? _oldest;
+
+    /// <summary>Queues a response. Call it only on the event loop, and call <see cref="Flush"/> afterwards.</summary>
+    public void Add(IDecidedResponse answer)
+    {
+        _answers.Enqueue(answer);
+        _isDirty = true;
+    }
+
+    /// <summary>Starts delivering the responses that were added. Call it only on the event loop.</summary>
+    public void Flush()
+    {
+        if (!_isDirty) return;
+        _isDirty = false;
+        RequestThread();
+    }
+
+    /// <summary>Queues a response, and starts delivering it. Thread-safe.</summary>
+    public void Post(IDecidedResponse answer)
+    {
+        _answers.Enqueue(answer);
+        RequestThread();
+    }
+
+    /// <summary>Makes sure that a thread will deliver the queued responses. Thread-safe.</summary>
+    public void RequestThread()
+    {
+        if (Interlocked.Exchange(ref _isThreadRequested, 1) == 0) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        if (Volatile.Read(ref _isWatched) == 0 && Interlocked.Exchange(ref _isWatched, 1) == 0) LookLater();
+        if (Volatile.Read(ref _standIns) == 0) return;
+        lock (_standInGate) Monitor.Pulse(_standInGate);
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        // This is a full fence, so a response that is added from here on is either found below, or gets its own thread.
+        Interlocked.Exchange(ref _isThreadRequested, 0);
+        RunAnswers();
+    }
+
+    private void RunAnswers()
+    {
+        for (int left = AnswersInTurnMax; left > 0 && _answers.TryDequeue(out IDecidedResponse? answer); left--)
+        {
+            // This response may involve a long read, which must not delay the others.
+            if (Volatile.Read(ref _isThreadRequested) == 0 && !_answers.IsEmpty) RequestThread();
+            answer.Run();
+        }
+    }
+
+    private void LookLater() => TimerThread.Shared.Once(PoolPatience, static queue => ((ResponseQueue)queue!).Look(), this);
+
+    private void Look()
+    {
+        _answers.TryPeek(out IDecidedResponse? first);
+        if (first is not null && first == _oldest && Volatile.Read(ref _standIns) < StandInsMax)
+        {
+            Interlocked.Increment(ref _standIns);
+            new Thread(StandIn) { IsBackground = true, Name = "dengine-answers" }.UnsafeStart();
+        }
+
+        _oldest = first;
+
+        // This is a full fence, so a response that is added from here on is either found below, or sets the timer itself.
+        Interlocked.Exchange(ref _isWatched, 0);
+        if (!_answers.IsEmpty && Interlocked.Exchange(ref _isWatched, 1) == 0) LookLater();
+    }
+
+    /// <summary>
+    /// Delivers responses on a fallback thread until the thread pool runs again, or no more arrive. The next check finds any response that it misses while
+    /// exiting.
+    /// </summary>
+    private void StandIn()
+    {
+        bool hasWork = true;
+        while (hasWork)
+        {
+            RunAnswers();
+            lock (_standInGate) hasWork = Volatile.Read(ref _isThreadRequested) == 1 && (!_answers.IsEmpty || Monitor.Wait(_standInGate, StandInIdleTime));
+        }
+
+        Interlocked.Decrement(ref _standIns);
+    }
+}
+
+/// <summary>A response that has been decided, but not yet delivered to its caller.</summary>
+internal interface IDecidedResponse
+{
+    /// <summary>Performs any pending read, and completes the caller's task. Never throws.</summary>
+    void Run();
+}
