@@ -68,7 +68,7 @@ internal sealed class StartReportJudge(NodeId node, DiskTruth before, PastHarm h
         if (before.Copy is not { } copy) return;
 
         // A log that this startup has written back was opened as recovering, so the copy's commit index was not used.
-        bool mustKnow = isWhole && report.WholeBeforeCut == 0 && harm == PastHarm.None && report.Damage.Length == 0 && found.Log.LastIndex > found.Log.Base.Index;
+        bool mustKnow = isWhole && report.CompleteThroughBeforeTruncation == 0 && harm == PastHarm.None && report.Damage.Length == 0 && found.Log.LastIndex > found.Log.Base.Index;
         long known = Math.Min(copy.Committed, found.Log.LastIndex);
         if (report.Committed > known || (mustKnow && report.Committed < known))
             throw Wrong($"takes {report.Committed} entries for committed; its copy says {copy.Committed}, and its log ends at {found.Log.Last}");

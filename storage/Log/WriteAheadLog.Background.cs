@@ -35,7 +35,7 @@ public sealed partial class WriteAheadLog : IBackgroundSync
         {
             segment.WaitForSync();
             _syncedThrough = end;
-            TellWhole();
+            RecordComplete();
             RecordDurableEnd(mustSync: false, committed);
         }
         catch (IOException)

@@ -79,7 +79,7 @@ public sealed partial class WriteAheadLog
             hardState, last, isNew, replay.TornBytes, life.Recovery, repairs, damage, replay.Pieces, IsFillable(standing), replay.DroppedBefore,
             _committed)
         {
-            WholeBeforeCut = replay.WholeBeforeCut,
+            CompleteThroughBeforeTruncation = replay.WholeBeforeCut,
         };
     }
 

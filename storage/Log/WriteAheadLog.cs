@@ -169,7 +169,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         try
         {
             if (_syncedThrough != segment.End || _background is not null) SyncSegment(segment);
-            TellWhole();
+            RecordComplete();
             RecordDurableEnd(mustSync: false);
         }
         catch (IOException)
@@ -388,7 +388,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     /// Records in the copy that the log is complete, unless the node is recovering. This becomes durable with a later sync, and until then the copy only claims
     /// less than it could.
     /// </summary>
-    private void TellWhole()
+    private void RecordComplete()
     {
         if (_life.Recovery != RecoveryReason.None) return;
         try

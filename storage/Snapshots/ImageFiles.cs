@@ -71,7 +71,7 @@ internal sealed class ImageFiles(IDisk disk, long reserveBytes, long portionByte
                 throw new ImageLostException(failure.Message, failure);
             }
 
-            return _reader.IsWhole ? false : throw new ImageLostException($"{name} is corrupted at offset {_reader.Sound}.");
+            return _reader.IsComplete ? false : throw new ImageLostException($"{name} is corrupted at offset {_reader.Sound}.");
         }
 
         private static SnapshotReader ReadHeader(IDisk disk, string name)

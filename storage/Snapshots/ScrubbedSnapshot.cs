@@ -16,7 +16,7 @@ internal sealed class ScrubbedSnapshot(IDiskFile file, LogPosition last) : IDisp
     public long Sound => _reader?.Sound ?? 0;
 
     /// <summary>Whether the end of the snapshot has been read.</summary>
-    public bool IsWhole => _reader is { IsWhole: true };
+    public bool IsComplete => _reader is { IsComplete: true };
 
     /// <summary>Reads and verifies the next chunks.</summary>
     /// <param name="bytesMax">The number of bytes to read. Reading stops after the chunk that reaches this limit.</param>
@@ -31,12 +31,12 @@ internal sealed class ScrubbedSnapshot(IDiskFile file, LogPosition last) : IDisp
         {
             _reader ??= SnapshotReader.Open(file);
             if (_reader.Last != last) return false;
-            while (!IsWhole && Sound - from < bytesMax)
+            while (!IsComplete && Sound - from < bytesMax)
             {
-                if (!_reader.TryRead(out _, out _) && !IsWhole) return false;
+                if (!_reader.TryRead(out _, out _) && !IsComplete) return false;
             }
 
-            return !IsWhole || Sound == file.Length;
+            return !IsComplete || Sound == file.Length;
         }
         catch (Exception error) when (ReadFailure.Is(error))
         {

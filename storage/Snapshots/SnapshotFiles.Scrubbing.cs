@@ -43,7 +43,7 @@ public sealed partial class SnapshotFiles
         if (_scrubbed is null && !TryBeginScrub()) return ScrubStep.Nothing;
         ScrubbedSnapshot snapshot = _scrubbed!;
         bool isSound = snapshot.TryRead(bytesMax, out long bytes);
-        if (isSound && !snapshot.IsWhole) return new ScrubStep(bytes, EndsPass: false);
+        if (isSound && !snapshot.IsComplete) return new ScrubStep(bytes, EndsPass: false);
         EndScrub();
         if (isSound) return new ScrubStep(bytes, EndsPass: false);
         SnapshotId id = Identify(snapshot.Last);

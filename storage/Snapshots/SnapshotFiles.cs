@@ -128,7 +128,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         SnapshotReader reader = SnapshotReader.Open(file, mayRepair: true);
         restore.BackupLevel = reader.Level;
         while (reader.TryRead(out SnapshotSection section, out ReadOnlySpan<byte> piece)) Read(reader, section, piece, restore, snapshot.Last);
-        if (!reader.IsWhole || reader.Last != snapshot.Last) throw LogDamage.Snapshot(name, reader.Sound, snapshot.Last.Index);
+        if (!reader.IsComplete || reader.Last != snapshot.Last) throw LogDamage.Snapshot(name, reader.Sound, snapshot.Last.Index);
         if (reader.Repairs.Count > 0)
         {
             foreach ((long offset, byte value) in reader.Repairs) file.Write(offset, [value]);

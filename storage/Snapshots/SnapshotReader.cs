@@ -44,9 +44,9 @@ internal sealed class SnapshotReader
     public uint Checksum { get; private set; }
 
     /// <summary>Whether the end of the snapshot has been read.</summary>
-    public bool IsWhole { get; private set; }
+    public bool IsComplete { get; private set; }
 
-    public SnapshotMark Mark => new(Sound, Checksum, Chunks, IsWhole);
+    public SnapshotMark Mark => new(Sound, Checksum, Chunks, IsComplete);
 
     private long Chunks { get; set; }
 
@@ -63,7 +63,7 @@ internal sealed class SnapshotReader
     }
 
     /// <summary>Returns true if the reader has read exactly this snapshot, to its end.</summary>
-    public bool Is(SnapshotId snapshot) => IsWhole && Last == snapshot.Last && Checksum == snapshot.Checksum && Sound == snapshot.Bytes;
+    public bool Is(SnapshotId snapshot) => IsComplete && Last == snapshot.Last && Checksum == snapshot.Checksum && Sound == snapshot.Bytes;
 
     /// <summary>Continues with another handle to the same file.</summary>
     internal void Reopen(IDiskFile file) => _file = file;
@@ -75,7 +75,7 @@ internal sealed class SnapshotReader
         // Read before resetting the state, so that a failed read does not make the header look corrupted.
         Span<byte> header = stackalloc byte[SnapshotFormat.HeaderBytes];
         int count = _file.Read(0, header);
-        (Last, Sound, Checksum, IsWhole, Chunks, NeedsDigest) = (LogPosition.Origin, 0, 0, false, 0, false);
+        (Last, Sound, Checksum, IsComplete, Chunks, NeedsDigest) = (LogPosition.Origin, 0, 0, false, 0, false);
         _repairs.Clear();
         int flipped = -1;
         if (!SnapshotFormat.TryReadHeader(header[..count], out LogPosition last, out uint checksum)
@@ -88,7 +88,7 @@ internal sealed class SnapshotReader
     /// <summary>Continues from where another reader of the same file stopped, unless the header has since become corrupted.</summary>
     public void GoOnFrom(SnapshotMark mark)
     {
-        if (Sound > 0) (Sound, Checksum, Chunks, IsWhole) = mark;
+        if (Sound > 0) (Sound, Checksum, Chunks, IsComplete) = mark;
     }
 
     /// <summary>Reads the next chunk, unless it is the end marker.</summary>
@@ -99,7 +99,7 @@ internal sealed class SnapshotReader
     {
         section = default;
         payload = default;
-        if (Sound == 0 || IsWhole || !TryReadChunk(out int length)) return false;
+        if (Sound == 0 || IsComplete || !TryReadChunk(out int length)) return false;
         ReadOnlySpan<byte> chunk = _chunk.AsSpan(0, length);
         section = SnapshotFormat.SectionOf(chunk);
         payload = chunk[SnapshotFormat.ChunkHeaderBytes..];
@@ -107,13 +107,13 @@ internal sealed class SnapshotReader
         {
             bool counts = payload.Length == sizeof(long) && BitConverter.ToInt64(payload) == Chunks;
             if (!counts) return false;
-            IsWhole = true;
+            IsComplete = true;
         }
 
         Sound += length;
         Checksum = SnapshotFormat.ChecksumIn(chunk);
         Chunks++;
-        return !IsWhole;
+        return !IsComplete;
     }
 
     private bool TryReadChunk(out int length)

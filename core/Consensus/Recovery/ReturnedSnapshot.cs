@@ -46,7 +46,7 @@ internal static class ReturnedSnapshot
         IReadOnlyList<Entry>? piece = found.Pieces?.MaxBy(static piece => piece[^1].Position);
         if (piece is not null && !Continues(piece, last)) return found;
         Queue<Entry> behind = new((piece ?? []).Where(entry => entry.Index > last.Index));
-        bool isWhole = found.WholeBeforeCut == last.Index + behind.Count;
+        bool isWhole = found.CompleteThroughBeforeTruncation == last.Index + behind.Count;
         try
         {
             while (behind.Count > 0)

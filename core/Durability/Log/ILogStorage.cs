@@ -118,7 +118,7 @@ public readonly record struct LogRecovery(
     /// The index at which the log ended when startup truncated it because of a lost snapshot, provided that the log was complete then and has received no entry
     /// since. Otherwise, 0.
     /// </summary>
-    internal long WholeBeforeCut { get; init; }
+    internal long CompleteThroughBeforeTruncation { get; init; }
 }
 
 /// <summary>The exception that is thrown when stored data that was once durable is corrupted or can no longer be read.</summary>

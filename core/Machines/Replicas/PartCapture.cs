@@ -21,7 +21,7 @@ internal sealed class PartCapture(string name, byte[] prefix, ImageHeader header
 
     public int LongestPieceBytes { get; private set; }
 
-    public bool IsWhole { get; private set; }
+    public bool IsComplete { get; private set; }
 
     public bool WriteNext(IBufferWriter<byte> output)
     {
@@ -34,8 +34,8 @@ internal sealed class PartCapture(string name, byte[] prefix, ImageHeader header
         try
         {
             _piece.ResetWrittenCount();
-            IsWhole = !state.WriteNext(_piece);
-            if (IsWhole) return false;
+            IsComplete = !state.WriteNext(_piece);
+            if (IsComplete) return false;
         }
         catch (Exception failure)
         {

@@ -51,7 +51,7 @@ internal sealed class ReplicaCaptures(Replica replica, NamedStateMachine code, S
 
         if (!replica.IsRunning) return false;
         if (part.Failure is null && part.Index >= history.Image?.Index) history.Image = null;
-        if (part.IsWhole && savedFiles is null) code.Bytes = part.Bytes;
+        if (part.IsComplete && savedFiles is null) code.Bytes = part.Bytes;
         if (part.LongestPieceBytes >= LongPieceBytes) set.QueueEvent(MachineWarning.OfLongPiece(replica.Name, part.LongestPieceBytes));
         _saveFailures = part.Failure is null ? 0 : _saveFailures + 1;
         if (part.Failure is not { } failure) return false;

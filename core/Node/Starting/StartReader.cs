@@ -34,7 +34,7 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
             && TryLoadSetAside(aside, [.. aside.ListSetAside().Where(other => ReturnedSnapshot.IsWanted(other.Last, _snapshot.Last, restsOn, entries, found))]);
 
         // This write cannot wait for the startup decision, because that decision depends on how many entries fit on the disk.
-        if (isSetAside || found.WholeBeforeCut > 0) found = ReturnedSnapshot.Rejoin(log, _snapshot.Last, entries, found, isSetAside);
+        if (isSetAside || found.CompleteThroughBeforeTruncation > 0) found = ReturnedSnapshot.Rejoin(log, _snapshot.Last, entries, found, isSetAside);
         var facts = new StartFacts
         {
             Snapshot = _snapshot,

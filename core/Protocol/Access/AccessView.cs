@@ -34,7 +34,7 @@ internal sealed record AccessView(StoreAuthStatus Status, IReadOnlyList<StoreUse
     /// Whether the caller may see all users and roles. A user without the root role sees only itself and its roles, and an unauthenticated caller sees only the
     /// status.
     /// </summary>
-    public required AccessVerdict Whole { get; init; }
+    public required AccessVerdict FullAccess { get; init; }
 
     /// <summary>
     /// Whether service permissions were omitted from the roles, because clients before 0.4 cannot parse them. Only clients of 0.4 read this, as the response's
@@ -46,7 +46,7 @@ internal sealed record AccessView(StoreAuthStatus Status, IReadOnlyList<StoreUse
         new StoreAuthStatus(fields.Flags(1)[0], fields.Number(min: 0)),
         fields.List(int.MaxValue, static fields => new StoreUser(fields.Name(), fields.Names(), fields.Flags(1)[0])), fields.Roles())
     {
-        Whole = (AccessVerdict)fields.Byte((byte)AccessVerdict.Denied),
+        FullAccess = (AccessVerdict)fields.Byte((byte)AccessVerdict.Denied),
     };
 
     public AccessVerdict VerdictOn(StoreQuery.Users query) => query.Question switch
@@ -54,7 +54,7 @@ internal sealed record AccessView(StoreAuthStatus Status, IReadOnlyList<StoreUse
         AccessQueryKind.AuthStatus => AccessVerdict.Allowed,
         AccessQueryKind.GetUser when Users.Any(user => user.Name == query.Name) => AccessVerdict.Allowed,
         AccessQueryKind.GetRole or AccessQueryKind.GetRoleWithServices when Roles.Any(role => role.Name == query.Name) => AccessVerdict.Allowed,
-        _ => Whole,
+        _ => FullAccess,
     };
 
     public void Write(FieldWriter fields)
@@ -62,6 +62,6 @@ internal sealed record AccessView(StoreAuthStatus Status, IReadOnlyList<StoreUse
         fields.Flags(Status.IsEnabled).Number(Status.Revision).Number(Users.Count);
         foreach (StoreUser user in Users) fields.Name(user.Name).Names(user.Roles).Flags(user.HasPassword);
         fields.Roles(Roles);
-        fields.Byte((byte)Whole);
+        fields.Byte((byte)FullAccess);
     }
 }

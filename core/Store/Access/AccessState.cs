@@ -131,7 +131,7 @@ internal sealed class AccessState
         [.. users.Select(static user => user.Describe())],
         [.. roles.Select(static role => role with { Permissions = [.. role.Permissions], ServicePermissions = [.. role.ServicePermissions] })])
     {
-        Whole = whole,
+        FullAccess = whole,
     };
 
     private Encoded Encode()

@@ -21,7 +21,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
 {
     private readonly SparseLog _entries = new();
     private readonly List<SegmentSummary> _segments = [];
-    private readonly WholeLogCut _cut = new();
+    private readonly IntactLogTruncation _cut = new();
     private LogExtent _extent = LogExtent.New;
     private DroppedPrefix _dropped;
     private long _highestClosed;
@@ -42,7 +42,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
     /// <remarks>The record of a drop may have been lost. If the first segments are gone, an intact log shows the drop by where it begins (D10).</remarks>
     public long DroppedBefore => IsDamaged || FirstNeeded == 1 ? _dropped.Before : Math.Max(_dropped.Before, _extent.First);
 
-    /// <inheritdoc cref="LogRecovery.WholeBeforeCut"/>
+    /// <inheritdoc cref="LogRecovery.CompleteThroughBeforeTruncation"/>
     public long WholeBeforeCut => IsDamaged || MayLackEnd ? 0 : _cut.LastIndex;
 
     public HardState HardState { get; private set; }

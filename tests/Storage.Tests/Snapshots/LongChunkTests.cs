@@ -40,7 +40,7 @@ public sealed class LongChunkTests
             {
             }
 
-            Assert.Equal((isRight, needsDigest), (reader.IsWhole, reader.NeedsDigest));
+            Assert.Equal((isRight, needsDigest), (reader.IsComplete, reader.NeedsDigest));
         }
     }
 

@@ -61,8 +61,8 @@ public sealed class MonitoringPort : IAsyncDisposable
             using var deadline = new CancellationTokenSource(HeadTimeout);
             byte[] head = new byte[PlainHttp.HeadBytesMax];
             int count = await PlainHttp.PeekHeadAsync(socket, head, deadline.Token).ConfigureAwait(false);
-            if (PlainHttp.IsWhole(head.AsSpan(0, count)) && await _served.TakeFromAsync(_waiting, socket).ConfigureAwait(false) && _http(socket)) return;
-            if (count == head.Length && !PlainHttp.IsWhole(head))
+            if (PlainHttp.IsHeadComplete(head.AsSpan(0, count)) && await _served.TakeFromAsync(_waiting, socket).ConfigureAwait(false) && _http(socket)) return;
+            if (count == head.Length && !PlainHttp.IsHeadComplete(head))
                 await PlainHttp.RespondAsync(socket, PlainHttp.LongHead, head, deadline.Token).ConfigureAwait(false);
         }
 #pragma warning disable CA1031 // Whatever it was: it must not be lost.

@@ -33,13 +33,13 @@ internal static class PlainHttp
         while (true)
         {
             int count = await FirstBytes.ReceiveAsync(socket, buffer, SocketFlags.Peek, deadline).ConfigureAwait(false);
-            if (count == 0 || count == buffer.Length || IsWhole(buffer.Span[..count])) return count;
+            if (count == 0 || count == buffer.Length || IsHeadComplete(buffer.Span[..count])) return count;
             await Task.Delay(HeadPause, deadline).ConfigureAwait(false);
         }
     }
 
     public static bool IsHealthCheck(ReadOnlySpan<byte> head) =>
-        IsWhole(head) && Encoding.ASCII.GetString(head[..Math.Min(head.Length, 16)]).Split(' ', '?')
+        IsHeadComplete(head) && Encoding.ASCII.GetString(head[..Math.Min(head.Length, 16)]).Split(' ', '?')
             is [var method, var path, ..] && IsHealthCheck(method, path);
 
     /// <summary>
@@ -60,7 +60,7 @@ internal static class PlainHttp
     }
 
     /// <summary>Returns whether the request's headers are complete. Empty lines before the request do not count as their end.</summary>
-    public static bool IsWhole(ReadOnlySpan<byte> head)
+    public static bool IsHeadComplete(ReadOnlySpan<byte> head)
     {
         ReadOnlySpan<byte> request = head.TrimStart("\r\n"u8);
         return request.IndexOf("\n\r\n"u8) >= 0 || request.IndexOf("\n\n"u8) >= 0;

@@ -55,7 +55,7 @@ public readonly record struct FrameResult(FrameStatus Status, FrameError Error, 
 {
     internal static FrameResult NeedMore(int length) => new(FrameStatus.NeedMore, FrameError.None, length, default);
 
-    internal static FrameResult Whole(int length, MessageKind kind) => new(FrameStatus.Frame, FrameError.None, length, kind);
+    internal static FrameResult Complete(int length, MessageKind kind) => new(FrameStatus.Frame, FrameError.None, length, kind);
 
     internal static FrameResult Invalid(FrameError error) => new(FrameStatus.Invalid, error, 0, default);
 }
@@ -124,6 +124,6 @@ public static class FrameParser
     private static FrameResult Finish(bool intact, byte kind, int length)
     {
         if (!intact) return FrameResult.Invalid(FrameError.BadChecksum);
-        return FrameFormat.IsKnown(kind) ? FrameResult.Whole(length, (MessageKind)kind) : FrameResult.Invalid(FrameError.UnknownKind);
+        return FrameFormat.IsKnown(kind) ? FrameResult.Complete(length, (MessageKind)kind) : FrameResult.Invalid(FrameError.UnknownKind);
     }
 }

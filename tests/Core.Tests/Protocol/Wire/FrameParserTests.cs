@@ -124,7 +124,7 @@ public sealed class FrameParserTests
         {
             byte[] frame = RawFrame.Of((byte)kind, [1, 2, 3]);
             FrameResult expected = Enum.IsDefined((MessageKind)kind)
-                ? FrameResult.Whole(frame.Length, (MessageKind)kind)
+                ? FrameResult.Complete(frame.Length, (MessageKind)kind)
                 : FrameResult.Invalid(FrameError.UnknownKind);
             Assert.Equal(expected, FrameParser.Parse(frame, Max));
         }

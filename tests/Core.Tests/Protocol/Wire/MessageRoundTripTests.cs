@@ -29,7 +29,7 @@ public sealed class MessageRoundTripTests
         Prop.ForAll(SampleGenerators.ByKind[kind].ToArbitrary(), sample =>
         {
             byte[] frame = sample.ToFrame();
-            Assert.Equal(FrameResult.Whole(frame.Length, kind), FrameParser.Parse(frame, frame.Length));
+            Assert.Equal(FrameResult.Complete(frame.Length, kind), FrameParser.Parse(frame, frame.Length));
             var handler = new RecordingHandler();
             Assert.Equal(DecodeError.None, _decoder.Decode(frame, ref handler));
             Assert.Equal([sample.Expected], handler.Calls);

@@ -68,7 +68,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
         if (isNamed) MachineName.ToPrefix("a").CopyTo(piece, 0);
         byte[] bytes = Encode(At(10), [(section, piece)], out _);
         bytes[100] ^= 1;
-        Assert.Equal(isRight, ReadAll(bytes, mayRepair: true).IsWhole);
+        Assert.Equal(isRight, ReadAll(bytes, mayRepair: true).IsComplete);
     }
 
     [Theory]
@@ -82,8 +82,8 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
         byte[] bytes = Encode(10, 3, out _);
         bytes[at] ^= 0x80;
         SnapshotReader reader = ReadAll(bytes);
-        Assert.Equal((sound, false, 0), (reader.Sound, reader.IsWhole, reader.Repairs.Count));
-        Assert.True(ReadAll(bytes, mayRepair: true).IsWhole);
+        Assert.Equal((sound, false, 0), (reader.Sound, reader.IsComplete, reader.Repairs.Count));
+        Assert.True(ReadAll(bytes, mayRepair: true).IsComplete);
     }
 
     [Theory]
@@ -95,7 +95,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     {
         byte[] bytes = Encode(At(10), [(SnapshotSection.State, []), (SnapshotSection.End, [count, .. new byte[length - 1]])], out _, hasEnd: false);
         SnapshotReader reader = ReadAll(bytes);
-        Assert.Equal((isWhole, isWhole ? bytes.Length : 48), (reader.IsWhole, reader.Sound));
+        Assert.Equal((isWhole, isWhole ? bytes.Length : 48), (reader.IsComplete, reader.Sound));
     }
 
     [Fact]
@@ -124,7 +124,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
         Disk.FlipBit(Name(10), 100, 0);
         using IDiskFile file = Disk.Open(Name(10));
         SnapshotReader reader = SnapshotReader.Open(file, mayRepair: true);
-        Assert.True(reader.TryRead(out _, out _) && !reader.TryRead(out _, out _) && reader is { IsWhole: true, NeedsDigest: true, Repairs.Count: 1 });
+        Assert.True(reader.TryRead(out _, out _) && !reader.TryRead(out _, out _) && reader is { IsComplete: true, NeedsDigest: true, Repairs.Count: 1 });
         file.Write(0, new byte[36]);
         reader.Rewind();
         Assert.Equal((default, LogPosition.Origin, false, 0), (reader.Mark, reader.Last, reader.NeedsDigest, reader.Repairs.Count));

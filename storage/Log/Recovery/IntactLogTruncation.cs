@@ -8,7 +8,7 @@ namespace DEngine.Storage.Wal.Recovery;
 /// two consecutive records: one that the node is recovering, and a truncation of all entries. A startup that finds the log itself corrupted writes a record of
 /// its own before these two.
 /// </summary>
-internal sealed class WholeLogCut
+internal sealed class IntactLogTruncation
 {
     private bool _hasRecoveryJustBegun;
 
